@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 #[derive(Default)]
 pub(crate) struct Cancellation {
     interrupted: Cell<bool>,
+    calls_stopped: Cell<bool>,
     error: RefCell<Option<RunError>>,
     /// True after an interrupt or a fatal error. Other threads read it.
     set: Arc<AtomicBool>,
@@ -36,6 +37,16 @@ impl Cancellation {
     /// Returns the flag behind [`Self::is_set`], for other threads.
     pub(crate) fn flag(&self) -> Arc<AtomicBool> {
         Arc::clone(&self.set)
+    }
+
+    /// Records that the providers are asked to break off their calls.
+    pub(crate) fn stop_calls(&self) {
+        self.calls_stopped.set(true);
+    }
+
+    /// Returns true if they were asked to, so that a failed call may have done half of its work.
+    pub(crate) fn are_calls_stopped(&self) -> bool {
+        self.calls_stopped.get()
     }
 
     /// Returns true if the user interrupted the run.

@@ -14,3 +14,5 @@ pub const POLICY: &str = "policy";
 pub const MISSING_APPROVALS: &str = "missing-approvals";
 /// A plan would destroy something that must stay.
 pub const PROTECTED: &str = "protected";
+/// A warning that was saved with a plan is repeated before its apply.
+pub const SAVED_WARNING: &str = "saved-warning";

@@ -45,6 +45,7 @@ pub use install::{Found, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, Imported, Options};
+pub use planner::Interrupt;
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;

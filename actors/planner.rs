@@ -63,9 +63,14 @@ pub(crate) struct ApplyPlan {
 }
 
 /// Interrupts the run. Nothing new starts, and running work is finished and recorded.
-#[derive(Message)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
-pub(crate) struct Interrupt;
+pub enum Interrupt {
+    /// The calls in progress run to their end.
+    FinishCalls,
+    /// The providers are asked to break off the calls in progress.
+    StopCalls,
+}
 
 /// Stops every provider. Responds when all processes have exited.
 #[derive(Message)]
@@ -206,16 +211,20 @@ impl Handler<Ended> for Planner {
 impl Handler<Interrupt> for Planner {
     type Result = ();
 
-    fn handle(&mut self, _: Interrupt, _: &mut Self::Context) {
+    fn handle(&mut self, how: Interrupt, _: &mut Self::Context) {
         let context = &self.context;
-        if context.cancellation.is_interrupted() {
-            return;
+        let cancellation = &context.cancellation;
+
+        if !cancellation.is_interrupted() {
+            cancellation.interrupt();
+            context.progress.emit(Event::StopRequested {
+                running: cancellation.running(),
+            });
         }
-        context.cancellation.interrupt();
-        context.progress.emit(Event::StopRequested {
-            running: context.cancellation.running(),
-        });
-        context.nodes.providers.interrupt();
+        if how == Interrupt::StopCalls && !cancellation.are_calls_stopped() {
+            cancellation.stop_calls();
+            context.nodes.providers.interrupt();
+        }
     }
 }
 

@@ -220,9 +220,14 @@ impl Session {
     /// Interrupts the run. Nothing new starts, running work is finished and recorded, and then the
     /// plan or apply returns.
     pub fn interrupt(&self) {
+        self.interrupt_with(Interrupt::StopCalls);
+    }
+
+    /// Like [`Session::interrupt`], with a choice of what happens to the calls in progress.
+    pub fn interrupt_with(&self, how: Interrupt) {
         let planner = self.planner.clone();
         self.arbiter.spawn(async move {
-            if planner.send(Interrupt).await.is_err() {
+            if planner.send(how).await.is_err() {
                 tracing::debug!("the planner ended before the interrupt");
             }
         });

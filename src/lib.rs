@@ -41,9 +41,8 @@
 //! ```
 
 #[doc(inline)]
-pub use pravo_engine::{
-    Address, Applied, ApplyOptions, Assignment, CancelToken, Diagnostic, Error, Event, Help,
-    InitOptions, Label, Listener, LogMask, Operation, PlanOptions, Planned, Position, Project,
-    ProjectOptions, Refresh, Resource, SavedPlan, Selection, Severity, State, TransactionId,
-    serve_bundled_provider,
-};
+pub use pravo_engine::*;
+#[doc(inline)]
+pub use pravo_mcp as mcp;
+#[doc(inline)]
+pub use pravo_view as view;

@@ -174,9 +174,9 @@ impl PolicyChecker {
             match check_all(rule, documents) {
                 Ok(found) => {
                     verdict.satisfied += 1;
-                    verdict.demands.extend(found.demand.map(|demand| Demand {
-                        by: vec![name.clone()],
-                        ..demand
+                    verdict.demands.extend(found.demand.map(|mut demand| {
+                        demand.by = vec![name.clone()];
+                        demand
                     }));
                     let mistakes = found.mistakes.iter();
                     verdict.warnings.extend(

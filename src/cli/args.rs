@@ -14,8 +14,7 @@ pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
     Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
 };
-use pravo_engine::catalog::Category;
-use pravo_state::Address;
+use pravo_engine::{Address, Category};
 pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};

@@ -28,7 +28,7 @@ mod workspace;
 use crate::args::{Command, Plugin, Policy};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_state::json;
+use pravo_render::text::pretty_json;
 
 /// Runs a command that needs a root.
 ///
@@ -70,7 +70,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Version => {
             let version = env!("CARGO_PKG_VERSION");
             context.ui.result(&if context.global.json {
-                json::pretty(&serde_json::json!({ "version": version }))
+                pretty_json(&serde_json::json!({ "version": version }))
             } else {
                 format!("pravo {version}\n")
             });
@@ -88,7 +88,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
 /// Warns of files in the root that look like CUE but are not loaded.
 fn warn_of_names(context: &Context) {
     // A directory that cannot be read is an error of whatever loads it.
-    for name in pravo_spec::misnamed(context.project.root()).unwrap_or_default() {
+    for name in context.project.misnamed_files().unwrap_or_default() {
         context.ui.warn(&format!(
             "{name} is not read, because its name does not end in .cue; rename it if it belongs to \
              the specification"

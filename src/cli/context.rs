@@ -5,11 +5,11 @@ use crate::exit::Failure;
 use crate::interrupt::Interrupts;
 use crate::printer::Printer;
 use crate::render::named;
-use crate::render::paint::Paint;
 use crate::system;
 use crate::ui::Ui;
-use pravo_engine::{CancelToken, LogMask, Project, ProjectOptions};
-use pravo_state::{Diagnostic, Event};
+use pravo_engine::{CancelToken, Diagnostic, Event, LogMask, Project, ProjectOptions};
+use pravo_render::paint::Paint;
+use pravo_render::text::pretty_json;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -102,18 +102,18 @@ impl Context {
     }
 
     /// Returns the address of a record, spelt as in the language of the root.
-    pub(crate) fn address_of(&self, record: &pravo_state::Record) -> String {
+    pub(crate) fn address_of(&self, record: &pravo_engine::state::RecordedResource) -> String {
         if self.is_terraform {
             record.terraform_address()
         } else {
-            record.addr.to_string()
+            record.address().to_string()
         }
     }
 
     /// Prints a result: as text, or as a document where JSON is wanted.
     pub(crate) fn report(&self, text: &str, document: &serde_json::Value) {
         if self.global.json {
-            self.ui.result(&pravo_state::json::pretty(document));
+            self.ui.result(&pretty_json(document));
         } else {
             self.ui.result(text);
         }

@@ -1,7 +1,8 @@
 //! The exit codes, and the failures that lead to them.
 
 use crate::render::named::with_runnable_commands;
-use pravo_state::{Diagnostic, json};
+use pravo_engine::Diagnostic;
+use pravo_render::text::pretty_json;
 
 /// The exit code of the process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +77,7 @@ impl From<String> for Failure {
 /// Returns the JSON document for a failed command.
 pub(crate) fn document(failure: &Failure) -> String {
     let errors = entries(&failure.errors);
-    json::pretty(&serde_json::json!({
+    pretty_json(&serde_json::json!({
         "exit_code": failure.code as u8,
         "diagnostics": errors,
     }))

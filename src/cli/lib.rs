@@ -152,7 +152,9 @@ fn cue(ui: Ui, arguments: &[String]) -> u8 {
         &mut command::cue::CueContext {
             dir,
             variables: || {
-                system::platform().system_variables(&system::current_dir().unwrap_or_default())
+                system::plain_project(".")
+                    .map(|it| it.system_variables())
+                    .unwrap_or_default()
             },
             language: language.unwrap_or_default(),
             stdin: ui::stdin,

@@ -2,11 +2,11 @@
 
 use crate::render::download::Progress;
 use crate::render::live::{self, Live};
-use crate::render::spelling::Spelling;
-use crate::render::{events, progress};
+use crate::render::{events, named, progress, steps};
 use crate::system;
 use crate::ui::Ui;
-use pravo_state::Event;
+use pravo_engine::Event;
+use pravo_render::spelling::Spelling;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -27,6 +27,8 @@ struct Terminal {
     live: Option<Live>,
     /// True if the terminal shows them at the moment.
     drawn: bool,
+    has_shown_plan: bool,
+    applies_stored_plan: bool,
 }
 
 impl Printer {
@@ -38,6 +40,8 @@ impl Printer {
             printed: false,
             live: None,
             drawn: false,
+            has_shown_plan: false,
+            applies_stored_plan: false,
         })))
     }
 
@@ -64,11 +68,7 @@ impl Printer {
 
     /// Removes the live view, and ends the lines of progress with an empty one if there were any.
     pub(crate) fn end_progress(&self) {
-        let mut terminal = self.terminal();
-        terminal.erase();
-        if std::mem::take(&mut terminal.printed) {
-            terminal.ui.progress("");
-        }
+        self.terminal().end_progress();
     }
 
     fn draw_frames(&self) {
@@ -97,6 +97,11 @@ impl Terminal {
             self.ui.note(&line);
         }
         match event {
+            Event::Diagnosed { diagnostic, .. }
+                if self.applies_stored_plan && diagnostic.code() == Some("saved-warning") =>
+            {
+                self.ui.quote_warning(&diagnostic.summary)
+            }
             Event::Diagnosed { diagnostic, .. } => self.ui.report(diagnostic),
             Event::StopRequested { running } => {
                 // A second signal ends the process, which would leave the view standing.
@@ -108,17 +113,43 @@ impl Terminal {
                 self.ui
                     .note(&format!("Still {doing}... [{seconds}s elapsed]"));
             }
-            Event::PoliciesChecked { satisfied, refused } => self.ui.say(&match refused {
-                0 => format!("Policies: {satisfied} satisfied.\n"),
-                _ => format!("Policies: {satisfied} satisfied, {refused} refused.\n"),
-            }),
+            Event::PlanMade => {
+                self.end_progress();
+                self.has_shown_plan = true;
+            }
+            Event::ApplyStarting {
+                is_empty: false,
+                saved: None,
+            } if self.has_shown_plan => self.ui.say("\n"),
+            Event::SavedPlanRead {
+                tags,
+                inject_vars,
+                is_stored,
+            } => {
+                named::remember_tags(tags, *inject_vars);
+                self.applies_stored_plan = *is_stored;
+            }
+            Event::ApplyStarting {
+                saved: Some(part), ..
+            } => self.ui.emit(events::of_plan(&part.outline)),
             _ => self.downloads.show(event),
+        }
+
+        if let Some(text) = steps::text(event) {
+            self.ui.say(&text);
         }
         if self.ui.events {
             self.ui.emit(events::of_run(event));
         } else if let Some(line) = progress::line(event, &self.spelling) {
             self.ui.progress(&line);
             self.printed = true;
+        }
+    }
+
+    fn end_progress(&mut self) {
+        self.erase();
+        if std::mem::take(&mut self.printed) {
+            self.ui.progress("");
         }
     }
 

@@ -1,11 +1,8 @@
 //! Renders diagnostics and progress for the terminal. Plans and values are in `pravo_render`.
 
-pub(crate) mod declaration;
 pub(crate) mod download;
 pub(crate) mod events;
 pub(crate) mod live;
 pub(crate) mod named;
 pub(crate) mod progress;
-pub(crate) mod spelling;
-
-pub(crate) use pravo_render::{paint, plan, text};
+pub(crate) mod steps;

@@ -5,7 +5,7 @@
     reason = "the other files get the environment from this one"
 )]
 
-use pravo_engine::platform::Platform;
+use pravo_engine::{Project, ProjectOptions};
 use std::ffi::OsString;
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -20,9 +20,12 @@ pub(crate) fn variables() -> Vec<(OsString, OsString)> {
     std::env::vars_os().collect()
 }
 
-/// Returns the environment of the process, with relative paths starting from the current directory.
-pub(crate) fn platform() -> Platform {
-    Platform::new(variables(), current_dir().unwrap_or_default())
+/// Opens a directory with the environment of the process and no flags, for `pravo cue` and for the
+/// parser of flags. The command itself reports a directory that can't be opened.
+pub(crate) fn plain_project(dir: impl AsRef<std::path::Path>) -> Option<Project> {
+    let mut options = ProjectOptions::default();
+    options.environment = variables();
+    Project::open(dir, options).ok()
 }
 
 /// Returns the arguments of the process, with the name it was called by.

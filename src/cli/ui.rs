@@ -3,15 +3,14 @@
 //!
 //! Control characters are escaped here, so no text from a state, a plan or a provider can control
 //! the terminal. Line breaks are escaped where text is put into a line, by
-//! [`pravo_state::text::one_line`].
+//! [`pravo_render::text::one_line`].
 
 use crate::exit::Code;
 use crate::render::events;
 use crate::render::named::with_runnable_commands;
-use crate::render::paint::Paint;
-use crate::render::plan::Style;
+use pravo_engine::{Diagnostic, TextOptions};
 use pravo_render::diagnostic::{for_log, for_terminal};
-use pravo_state::Diagnostic;
+use pravo_render::paint::Paint;
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -49,12 +48,12 @@ pub(crate) struct Ui {
 }
 
 impl Ui {
-    /// Returns how plans are rendered.
-    pub(crate) fn style(self) -> Style {
-        Style {
-            paint: self.paint,
-            verbose: self.verbose,
-        }
+    /// Returns the options for rendering plans.
+    pub(crate) fn text_options(self) -> TextOptions {
+        let mut options = TextOptions::default();
+        options.color = self.paint.on;
+        options.verbose = self.verbose;
+        options
     }
 
     /// Returns true unless standard output is kept for a document.
@@ -136,6 +135,15 @@ impl Ui {
         };
         let mut out = io::stderr().lock();
         let _ = out.write_all(self.error_paint.printable(&text).as_bytes());
+    }
+
+    /// Prints a warning of a stored plan with its text, so that it reaches whoever reviews that.
+    pub(crate) fn quote_warning(self, text: &str) {
+        if !self.is_for_people() {
+            return self.warn(text);
+        }
+        let heading = self.paint.yellow("Warning:");
+        self.result(&format!("{heading} {}\n", text.replace('\n', "\n  ")));
     }
 
     /// Prints a warning of one line.

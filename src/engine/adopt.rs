@@ -12,7 +12,7 @@ pub use pravo_adopt::Remark;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::{InitOptions, init};
+use crate::init::InitOptions;
 use crate::project::Project;
 use crate::state::tfstate::read;
 use draft::Draft;
@@ -25,8 +25,9 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-/// The options of [`adopt`]. Paths are relative to the folder.
+/// The options of [`Project::adopt`]. Paths are relative to the folder.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct AdoptOptions {
     /// The state file, if it is not where Terraform keeps a local one.
     pub state: Option<PathBuf>,
@@ -44,8 +45,9 @@ pub struct AdoptOptions {
     pub cancel: CancelToken,
 }
 
-/// The result of [`adopt`].
+/// The result of [`Project::adopt`].
 #[derive(Debug, Default)]
+#[non_exhaustive]
 pub struct Adoption {
     /// The files of the specification.
     pub files: Vec<String>,
@@ -67,79 +69,83 @@ struct Recorded {
     expected: Option<HashSet<String>>,
 }
 
-/// Adopts the folder that is the project's root. It changes no object and no file of Terraform.
-///
-/// # Errors
-/// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
-/// that Terraform would not. The translation is then left in `adopt.rejected`.
-pub fn adopt(project: &Project, options: &AdoptOptions) -> Result<Adoption, Error> {
-    let context = &Context::begin(project);
-    let only_looks = options.dry_run || options.out.is_some();
-    let wrong = |ReadError(error)| Error::Specification(vec![error]);
-    let mut folder = Folder::read(&context.root).map_err(wrong)?;
-    modules::read(context, &mut folder)?;
-    let inputs = Inputs::read(
-        &folder,
-        &|name| context.platform.variable(name),
-        &options.var_files,
-    )
-    .map_err(wrong)?;
-    if !only_looks {
-        check_complete(&folder, &inputs)?;
-        refuse_outdated_file(context, options)?;
-    }
-    let mut recorded = match state_path(&context.root, &folder, options) {
-        Err(_) if only_looks && options.state.is_none() => Recorded::default(),
-        path => Recorded::read(context, &folder, path?)?,
-    };
-    recorded.expected = options
-        .plan
-        .as_deref()
-        .map(|path| check::changes_in(context, path))
-        .transpose()?;
-    let mut draft = Draft::new(project, folder.package(), only_looks)?;
-    let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
-    let schemas = schema_reader(draft.project.root());
-    let workspace = options.workspace.as_deref().unwrap_or("default");
-    let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
-    let mut job = Job {
-        folder,
-        inputs,
-        instances,
-        schemas: &schemas,
-        workspace,
-        modules: &modules::load(&draft.project, folder, has_schemas)?,
-        is_cautious: false,
-    };
-    let mut adoption = Adoption::default();
-    let result = loop {
-        let translation = translate(&job);
-        draft.replace(&translation)?;
-        adoption.remarks = translation.remarks;
-        let result = if only_looks {
-            look(&draft.project, &job, has_schemas)
-        } else {
-            records::import(&mut draft, &job, &recorded, &mut adoption)
-                .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
-        };
-        match result {
-            Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
-            result => break result,
+impl Project {
+    /// Adopts the folder that is the project's root. It changes no object and no file of Terraform.
+    ///
+    /// # Errors
+    /// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
+    /// that Terraform would not. The translation is then left in `adopt.rejected`.
+    pub fn adopt(&self, options: &AdoptOptions) -> Result<Adoption, Error> {
+        let context = &Context::begin(self);
+        let only_looks = options.dry_run || options.out.is_some();
+        let wrong = |ReadError(error)| Error::Specification(vec![error]);
+        let mut folder = Folder::read(&context.root).map_err(wrong)?;
+        modules::read(context, &mut folder)?;
+        let inputs = Inputs::read(
+            &folder,
+            &|name| context.platform.variable(name),
+            &options.var_files,
+        )
+        .map_err(wrong)?;
+        if !only_looks {
+            check_complete(&folder, &inputs)?;
+            refuse_outdated_file(context, options)?;
         }
-    };
-    if let Some(lack) = lacks(&job, has_schemas).filter(|_| only_looks) {
-        context.warn(&format!(
-            "the translation is not fully checked, because {lack}"
-        ));
+        let mut recorded = match state_path(&context.root, &folder, options) {
+            Err(_) if only_looks && options.state.is_none() => Recorded::default(),
+            path => Recorded::read(context, &folder, path?)?,
+        };
+        recorded.expected = options
+            .plan
+            .as_deref()
+            .map(|path| check::changes_in(context, path))
+            .transpose()?;
+        let mut draft = Draft::new(self, folder.package(), only_looks)?;
+        let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
+        let schemas = schema_reader(draft.project.root());
+        let workspace = options.workspace.as_deref().unwrap_or("default");
+        let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
+        let mut job = Job {
+            folder,
+            inputs,
+            instances,
+            schemas: &schemas,
+            workspace,
+            modules: &modules::load(&draft.project, folder, has_schemas)?,
+            is_cautious: false,
+        };
+        let mut adoption = Adoption::default();
+        let result = loop {
+            let translation = translate(&job);
+            draft.replace(&translation)?;
+            adoption.remarks = translation.remarks;
+            let result = if only_looks {
+                look(&draft.project, &job, has_schemas)
+            } else {
+                records::import(&mut draft, &job, &recorded, &mut adoption)
+                    .and_then(|()| check::check(&draft.project, &recorded, options, &mut adoption))
+            };
+            match result {
+                Err(Error::Specification(_)) if !job.is_cautious => job.is_cautious = true,
+                result => break result,
+            }
+        };
+        if let Some(lack) = lacks(&job, has_schemas).filter(|_| only_looks) {
+            context.warn(&format!(
+                "the translation is not fully checked, because {lack}"
+            ));
+        }
+        adoption.files = draft.files();
+        match (result, &options.out) {
+            (Ok(()), None) if only_looks => {}
+            (Ok(()), None) => draft.finish()?,
+            (Ok(()), Some(out)) => draft.keep_as(out)?,
+            (Err(error), _) => {
+                return Err(reject(context, draft, options, &adoption.remarks, &error));
+            }
+        }
+        Ok(adoption)
     }
-    adoption.files = draft.files();
-    match (result, &options.out) {
-        (Ok(()), None) if only_looks => {}
-        (Ok(()), None) => draft.finish()?,
-        (Ok(()), Some(out)) => draft.keep_as(out)?,
-        (Err(error), _) => return Err(reject(context, draft, options, &adoption.remarks, &error)),
-    }
-    Ok(adoption)
 }
 
 /// Fails if pravo has applied in this folder, so that the state file lacks those changes. An export
@@ -329,7 +335,7 @@ fn install(
     let mut has_all = true;
     for sources in groups {
         draft.write("providers.cue", &folder.providers_file(&sources), false)?;
-        match init(&draft.project, &InitOptions::default()) {
+        match draft.project.init_with_report(&InitOptions::default()) {
             Err(error) if only_looks => {
                 context.warn_of_errors("a provider has no schema", error.diagnostics());
                 has_all = false;

@@ -1,6 +1,6 @@
 //! Cancels plans and applies from another thread.
 
-use pravo_actors::Session;
+use pravo_actors::{Interrupt, Session};
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -15,16 +15,26 @@ struct Shared {
 }
 
 impl CancelToken {
-    /// Lets no further provider call start. Calls in progress finish and are recorded, and then the
-    /// operation returns an error. A token stays cancelled.
+    /// Stops as Ctrl-C does: no further provider call starts, and the providers are asked to break off
+    /// the calls in progress. Their results are recorded, and then the operation returns an error. A token
+    /// stays cancelled.
     pub fn cancel(&self) {
+        self.stop(Interrupt::StopCalls);
+    }
+
+    /// Like [`CancelToken::cancel`], but the changes in progress run to their end, however long that takes.
+    pub fn cancel_after_running_calls(&self) {
+        self.stop(Interrupt::FinishCalls);
+    }
+
+    fn stop(&self, how: Interrupt) {
         let sessions = {
             let mut shared = self.shared();
             shared.is_cancelled = true;
-            std::mem::take(&mut shared.sessions)
+            shared.sessions.clone()
         };
         for session in sessions.iter().filter_map(Weak::upgrade) {
-            session.interrupt();
+            session.interrupt_with(how);
         }
     }
 

@@ -2,6 +2,7 @@
 //! installed.
 
 mod modules;
+mod render;
 
 use crate::context::Context;
 use crate::error::Error;
@@ -11,7 +12,7 @@ use pravo_spec::modules::Source;
 use pravo_state::{Attribute, AttributeKind, Block, Type};
 use serde::Serialize;
 
-pub use pravo_spec::generate::{Category, package_name};
+pub use pravo_spec::generate::Category;
 
 const CATEGORIES: [Category; 5] = [
     Category::Provider,
@@ -23,7 +24,8 @@ const CATEGORIES: [Category; 5] = [
 
 /// A type of a provider, the provider itself, or a module.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Entry {
+#[non_exhaustive]
+pub struct SchemaEntry {
     /// Its name, such as `aws_s3_bucket`.
     pub name: String,
     /// Its category.
@@ -43,15 +45,15 @@ enum Origin<'a> {
 
 /// The result of a lookup.
 #[derive(Debug)]
-pub enum Found {
+enum Found {
     /// The entries whose names contain the text, sorted.
-    Matches(Vec<Entry>),
+    Matches(Vec<SchemaEntry>),
     /// The type of exactly that name, or a block of it.
     Exact {
         /// The type.
-        entry: Entry,
+        entry: SchemaEntry,
         /// The other entries with the same name, such as a data source beside a resource.
-        namesakes: Vec<Entry>,
+        namesakes: Vec<SchemaEntry>,
         /// The names of the blocks that lead to `block`; empty for the type itself.
         path: Vec<String>,
         /// The schema.
@@ -59,12 +61,42 @@ pub enum Found {
     },
 }
 
-/// Looks up `TYPE` or `TYPE.BLOCK…`. If no type has exactly that name, it searches the names. An
-/// empty text finds the providers, or everything in the given category.
-///
-/// # Errors
-/// Fails if nothing matches, or if the schemas are missing or damaged.
-pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
+/// The types that a search has found, or the schema of one type.
+#[derive(Debug)]
+pub struct SchemaLookup(Found);
+
+impl Project {
+    /// Looks up `TYPE` or `TYPE.BLOCK…`, as `pravo schema` does. If no type has exactly that name, it
+    /// searches the names. An empty text finds the providers, or everything in the given category.
+    ///
+    /// # Errors
+    /// Fails if nothing matches, or if the schemas are missing or damaged.
+    pub fn schema(&self, text: &str, category: Option<Category>) -> Result<SchemaLookup, Error> {
+        look_up(self, text, category).map(SchemaLookup)
+    }
+}
+
+impl SchemaLookup {
+    /// Returns the types that were found.
+    pub fn entries(&self) -> &[SchemaEntry] {
+        match &self.0 {
+            Found::Matches(entries) => entries,
+            Found::Exact { entry, .. } => std::slice::from_ref(entry),
+        }
+    }
+
+    /// Renders the list of types, or the attributes of one with a skeleton in CUE.
+    pub fn to_text(&self) -> String {
+        render::text(&self.0)
+    }
+
+    /// Returns the document of `pravo schema --json`.
+    pub fn to_json(&self) -> serde_json::Value {
+        render::document(&self.0)
+    }
+}
+
+fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
     let context = &Context::begin(project);
     let providers = read_schemas(project)?;
     let modules = pravo_spec::modules::sources(&context.load_options())?;
@@ -136,8 +168,8 @@ pub fn look_up(project: &Project, text: &str, category: Option<Category>) -> Res
     })
 }
 
-fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> Entry {
-    Entry {
+fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> SchemaEntry {
+    SchemaEntry {
         name: name.to_owned(),
         category,
         provider: source.to_owned(),
@@ -159,7 +191,7 @@ fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> 
 }
 
 /// Returns a nested block, or the fields of an attribute that holds objects.
-pub fn inner_block(block: &Block, name: &str) -> Option<Block> {
+fn inner_block(block: &Block, name: &str) -> Option<Block> {
     if let Some(nested) = block.nested(name) {
         return Some(nested.block.clone());
     }

@@ -2,45 +2,63 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::eval::eval;
+use crate::eval::EvalOptions;
 use crate::project::Project;
 use crate::terraform::recorded;
 use crate::terraform::take_over::Access;
-use pravo_spec::Showing;
+use pravo_spec::Language;
 
-/// Returns the value of an expression, as lines of text.
-pub type Answer<'a> = dyn Fn(&str) -> Result<String, Error> + 'a;
+/// Evaluates expressions with the recorded values, as `pravo console` does.
+pub struct Console {
+    project: Project,
+    /// The evaluated Terraform folder, or `None` for CUE.
+    folder: Option<Box<dyn Language>>,
+}
 
-/// Calls `session` with a function that answers expressions. A root with a CUE package is CUE,
-/// since an adopted folder keeps its `.tf` files. Any other is Terraform.
-///
-/// # Errors
-/// Fails if the files of Terraform are wrong.
-pub fn open<T>(project: &Project, session: impl FnOnce(&Answer<'_>) -> T) -> Result<T, Error> {
-    if pravo_spec::root_package(project.root()).is_some() {
-        let showing = Showing {
-            all: false,
-            json: false,
+impl Project {
+    /// Opens a console. A root with a CUE package is CUE, since an adopted folder keeps its `.tf`
+    /// files. Any other is Terraform.
+    ///
+    /// # Errors
+    /// Fails if the files of Terraform are wrong.
+    pub fn console(&self) -> Result<Console, Error> {
+        let project = self.clone();
+        if pravo_spec::root_package(self.root()).is_some() {
+            return Ok(Console {
+                project,
+                folder: None,
+            });
+        }
+
+        let context = &Context::begin(self);
+        let mut folder = if context.is_terraform {
+            let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+            recorded::evaluate(context, &opened.state)?
+        } else {
+            recorded::with_records(context, &Default::default())?
         };
-        return Ok(session(&|line| {
-            Ok(eval(project, &[line.to_owned()], showing)?.concat())
-        }));
+        folder.begin_apply();
+        Ok(Console {
+            project,
+            folder: Some(folder),
+        })
     }
+}
 
-    let context = &Context::begin(project);
-    let mut root = if context.is_terraform {
-        let opened = context.open_root(&context.settings()?, Access::Look, None)?;
-        recorded::evaluate(context, &opened.state)?
-    } else {
-        recorded::with_records(context, &Default::default())?
-    };
+impl Console {
+    /// Returns the value of an expression as lines of text, without sensitive values.
+    ///
+    /// # Errors
+    /// Fails if the expression is wrong.
+    pub fn evaluate(&mut self, expression: &str) -> Result<String, Error> {
+        if let Some(folder) = self.folder.as_mut().and_then(|it| it.as_terraform()) {
+            let value = folder.evaluation().answer(expression);
+            return Ok(value.map_err(Error::Specification)? + "\n");
+        }
 
-    let evaluation = root
-        .as_terraform()
-        .expect("it was loaded as a folder")
-        .evaluation();
-    evaluation.begin_apply();
-    Ok(session(&|line| {
-        Ok(evaluation.answer(line).map_err(Error::Specification)? + "\n")
-    }))
+        let values = self
+            .project
+            .eval(&[expression.to_owned()], &EvalOptions::default())?;
+        Ok(values.concat())
+    }
 }

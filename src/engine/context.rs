@@ -1,5 +1,6 @@
 //! The context of one operation: its project, and what it has opened and read so far.
 
+mod events;
 mod external;
 mod keys;
 mod seen;
@@ -17,13 +18,12 @@ use pravo_spec::{
     Specification, root_package,
 };
 use pravo_state::transaction::Commit;
-use pravo_state::{ClockAndRng, Diagnostic, Event, Holder, Host, Time};
+use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Instant;
 
 const EVALUATING: &str = "evaluating the specification";
 
@@ -59,6 +59,8 @@ pub(crate) struct Context {
     stored_plan: Option<String>,
     /// The warnings that [`Context::warn_once`] has emitted.
     warned: Arc<Mutex<BTreeSet<String>>>,
+    /// The warnings that were emitted, while a plan collects them.
+    collected: Arc<Mutex<Option<Vec<Diagnostic>>>>,
 }
 
 /// Owns a context. When it is dropped, it saves what the operation has seen of seals and buckets.
@@ -108,6 +110,7 @@ impl Context {
             commit: Arc::default(),
             stored_plan: None,
             warned: Arc::default(),
+            collected: Arc::default(),
         })
     }
 
@@ -245,53 +248,6 @@ impl Context {
                 Ok(CachedConfig::of(self.load_options(), part))
             }
         }
-    }
-
-    /// Emits a warning about the state, which one operation may open more than once.
-    pub(crate) fn warn_once(&self, text: String) {
-        if self
-            .warned
-            .lock()
-            .map_or(true, |mut warned| warned.insert(text.clone()))
-        {
-            self.warn(&text);
-        }
-    }
-
-    /// Passes an event to the listener.
-    pub(crate) fn emit(&self, event: &Event) {
-        if let Some(listener) = &self.options.listener {
-            listener(event);
-        }
-    }
-
-    /// Emits a warning of one line.
-    pub(crate) fn warn(&self, line: &str) {
-        self.report(Diagnostic::warning(line));
-    }
-
-    /// Emits a diagnostic that does not end the operation.
-    pub(crate) fn report(&self, diagnostic: Diagnostic) {
-        let addr = None;
-        self.emit(&Event::Diagnosed { addr, diagnostic });
-    }
-
-    /// Does work that emits nothing, and emits [`Event::Busy`] while it lasts.
-    fn while_busy<T>(&self, doing: &'static str, work: impl FnOnce() -> T) -> T {
-        let Some(interval) = self.options.busy_interval else {
-            return work();
-        };
-        let started = Instant::now();
-        let tick = || {
-            let elapsed = started.elapsed();
-            self.emit(&Event::Busy { doing, elapsed });
-        };
-        platform::with_ticks(interval, tick, work)
-    }
-
-    /// Warns of errors that do not end the command.
-    pub(crate) fn warn_of_errors(&self, summary: &str, reasons: &[Diagnostic]) {
-        self.report(Diagnostic::warning(summary).with_causes(reasons));
     }
 
     /// Loads a part of a specification that does not load as a whole.

@@ -2,26 +2,93 @@
 
 use crate::cancel::CancelToken;
 use crate::context::Context;
+use crate::document::texts;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Options, Writes};
+use pravo_plan::Action;
+use pravo_state::{Address, Event};
 
-pub use pravo_actors::Drift;
+/// The options of [`Project::drift`]. Start from the default and set the fields that you need.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct DriftOptions {
+    /// If set, reads at most this many records that are past their refresh age, and plans nothing.
+    pub due: Option<usize>,
+    /// Cancels the check.
+    pub cancel: CancelToken,
+}
 
-/// Reads every recorded resource, or with `due` at most that many that are due for a refresh.
-///
-/// # Errors
-/// Fails if no drift was found before the failure.
-pub fn drift(project: &Project, due: Option<usize>, cancel: &CancelToken) -> Result<Drift, Error> {
-    let context = Context::begin(project);
-    let options = Options {
-        drift: true,
-        deciding_values: due.map(|_| Default::default()),
-        save: true,
-        must_last: false,
-        writes: Writes::Reads,
-        ..Options::default()
-    };
-    Run::start(&context, options, cancel)?.call(|session| session.drift(due))
+/// The result of a drift check.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Drift {
+    /// The number of recorded resources.
+    pub total: usize,
+    /// The number of them that were read.
+    pub read: usize,
+    /// The number that are past their refresh age, and were left for the next check.
+    pub due: usize,
+    /// The resources that have drifted.
+    pub changed: Vec<Drifted>,
+    /// The error that kept the remaining resources from being checked.
+    pub error: Option<Error>,
+}
+
+/// A resource that changed outside pravo.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Drifted {
+    /// Its address.
+    pub address: Address,
+    /// True if the object is gone, and false if it differs.
+    pub gone: bool,
+    /// The action of the next apply, or `None` if nothing was planned.
+    pub action: Option<Action>,
+    /// The reasons for that action.
+    pub reasons: Vec<String>,
+    /// False if the next apply is known to change neither this resource nor one that depends on it.
+    pub needs_change: bool,
+}
+
+impl Project {
+    /// Reads the recorded resources from their providers, as `pravo drift` does.
+    ///
+    /// # Errors
+    /// Fails if no drift was found before the failure. Otherwise that is in [`Drift::error`].
+    pub fn drift(&self, options: &DriftOptions) -> Result<Drift, Error> {
+        let context = Context::begin(self);
+        let session = Options {
+            drift: true,
+            deciding_values: options.due.map(|_| Default::default()),
+            save: true,
+            must_last: false,
+            writes: Writes::Reads,
+            ..Options::default()
+        };
+        let found = Run::start(&context, session, &options.cancel)?
+            .call(|session| session.drift(options.due))?;
+
+        context.emit(&Event::PlanMade);
+        for warning in &found.warnings {
+            context.warn(warning);
+        }
+
+        let report = found.report;
+        let changed = report.changed.into_iter().map(|it| Drifted {
+            address: it.address,
+            gone: it.gone,
+            action: it.action,
+            reasons: texts(&it.reasons),
+            needs_change: it.needs_change,
+        });
+        Ok(Drift {
+            total: report.total,
+            read: report.read,
+            due: report.due,
+            changed: changed.collect(),
+            error: found.error.map(Error::from),
+        })
+    }
 }

@@ -1,6 +1,6 @@
 //! The error of every operation.
 
-use crate::api::Applied;
+use crate::applied::Applied;
 use pravo_actors::{ErrorKind, RunError};
 use pravo_install::InstallError;
 use pravo_spec::SpecErrors;

@@ -11,35 +11,51 @@ use pravo_store::State;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// Returns the text of each expression, or of the whole package, without sensitive values.
-///
-/// # Errors
-/// Fails if the specification or an expression is wrong, or the state can't be read.
-pub fn eval(
-    project: &Project,
-    expressions: &[String],
-    showing: Showing,
-) -> Result<Vec<String>, Error> {
-    let context = &Context::begin(project);
-    if context.is_terraform {
-        return Err(Error::failed(
-            "eval is for CUE; in a Terraform folder, use \"pravo console\"",
-        ));
-    }
+/// The options of [`Project::eval`]. Start from the default and set the fields that you need.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct EvalOptions {
+    /// If true, definitions, hidden fields and providers are shown too.
+    pub all: bool,
+    /// If true, the values are JSON instead of CUE, and have to be concrete.
+    pub json: bool,
+}
 
-    // An expression can refer to types that the specification does not.
-    let mut specification = if showing.all || !expressions.is_empty() {
-        Specification::load_whole(&context.load_options())?
-    } else {
-        Specification::load(&context.load_options())?
-    };
-    if !expressions.is_empty() {
-        specification.keep_states();
+impl Project {
+    /// Returns the text of each expression, or of the whole package, without sensitive values.
+    ///
+    /// # Errors
+    /// Fails if the specification or an expression is wrong, or the state can't be read.
+    pub fn eval(
+        &self,
+        expressions: &[String],
+        options: &EvalOptions,
+    ) -> Result<Vec<String>, Error> {
+        let context = &Context::begin(self);
+        if context.is_terraform {
+            return Err(Error::failed(
+                "eval is for CUE; in a Terraform folder, use \"pravo console\"",
+            ));
+        }
+
+        // An expression can refer to types that the specification does not.
+        let mut specification = if options.all || !expressions.is_empty() {
+            Specification::load_whole(&context.load_options())?
+        } else {
+            Specification::load(&context.load_options())?
+        };
+        if !expressions.is_empty() {
+            specification.keep_states();
+        }
+        let state = context.open(&specification.settings().state)?;
+        let (mut specification, secrets) = fill(context, specification, &state)?;
+        let showing = Showing {
+            all: options.all,
+            json: options.json,
+        };
+        let texts = specification.show(expressions, showing);
+        Ok(texts.map_err(|errors| secrets.mask_errors(errors))?)
     }
-    let state = context.open(&specification.settings().state)?;
-    let (mut specification, secrets) = fill(context, specification, &state)?;
-    let texts = specification.show(expressions, showing);
-    Ok(texts.map_err(|errors| secrets.mask_errors(errors))?)
 }
 
 /// Fills the recorded values and their schemas into the specification. Returns the recorded

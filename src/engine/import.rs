@@ -1,59 +1,114 @@
 //! Imports an existing object into a declared resource.
 
+mod declaration;
+
 use crate::cancel::CancelToken;
 use crate::context::Context;
+use crate::document::Change;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::{Run, StartMode};
 use pravo_actors::Options;
+use pravo_plan::Action;
+use pravo_render::plan::PlanKind;
 use pravo_spec::{CachedConfig, Specification};
-use pravo_state::{Address, Step};
-use std::path::Path;
+use pravo_state::{Address, Step, TransactionId};
+use std::path::{Path, PathBuf};
 
-pub use pravo_actors::Imported;
+/// The options of [`Project::import`]. Start from the default and set the fields that you need.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ImportOptions {
+    /// A new `.cue` file to write the object's configuration to. A relative path starts from the root.
+    pub generate: Option<PathBuf>,
+    /// Cancels the import.
+    pub cancel: CancelToken,
+}
 
-/// Imports the object with this ID. With a `file` it also returns the object's configuration, which
-/// the caller is going to write there.
-///
-/// # Errors
-/// Fails if nothing was imported.
-pub fn import(
-    project: &Project,
-    address: &Address,
-    id: &str,
-    file: Option<&Path>,
-    cancel: &CancelToken,
-) -> Result<Imported, Error> {
-    let context = &Context::begin(project);
-    if id.trim().is_empty() {
-        return Err(Error::failed("the ID of the object is empty"));
+/// An object that was imported.
+pub struct Imported {
+    /// The transaction that recorded it.
+    pub transaction: TransactionId,
+    next: Result<Option<Box<pravo_plan::Change>>, Error>,
+    kind: PlanKind,
+}
+
+impl Imported {
+    /// Returns the change that the next apply makes to the object, if it makes any.
+    ///
+    /// # Errors
+    /// Returns the error that kept this from being planned. The object is imported all the same.
+    pub fn next_change(&self) -> Result<Option<Change<'_>>, &Error> {
+        let change = self
+            .next
+            .as_ref()?
+            .as_deref()
+            .filter(|it| it.action != Action::NoOp);
+        Ok(change.map(|it| Change::new(it, self.kind)))
     }
-    let run = match file {
-        None => Run::start(context, Options::default(), cancel)?,
-        Some(file) => {
-            if context.is_terraform {
-                return Err(Error::failed(
-                    "-generate writes CUE, so it is not for a Terraform folder",
-                ));
-            }
-            check(context, file, address)?;
-            let mut options = context.load_options();
-            options.unfinished = true;
-            let mut specification = CachedConfig::load(options, None)?;
-            if let Some(cue) = specification.evaluated_cue() {
-                check_unwritten(cue, address)?;
-            }
-            Run::with(
-                context,
-                specification,
-                Options::default(),
-                StartMode::Unfinished,
-                cancel,
-            )?
+}
+
+impl Project {
+    /// Imports the object with this ID into a declared resource, as `pravo import` does.
+    ///
+    /// # Errors
+    /// Fails if nothing was imported, or if the generated file can't be written afterwards.
+    pub fn import(
+        &self,
+        address: &Address,
+        id: &str,
+        options: &ImportOptions,
+    ) -> Result<Imported, Error> {
+        let file = options.generate.as_deref();
+        let cancel = &options.cancel;
+        let context = &Context::begin(self);
+        if id.trim().is_empty() {
+            return Err(Error::failed("the ID of the object is empty"));
         }
-    };
-    run.begin_changes()?;
-    run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))
+        let run = match file {
+            None => Run::start(context, Options::default(), cancel)?,
+            Some(file) => {
+                if context.is_terraform {
+                    return Err(Error::failed(
+                        "-generate writes CUE, so it is not for a Terraform folder",
+                    ));
+                }
+                check(context, file, address)?;
+                let mut options = context.load_options();
+                options.unfinished = true;
+                let mut specification = CachedConfig::load(options, None)?;
+                if let Some(cue) = specification.evaluated_cue() {
+                    check_unwritten(cue, address)?;
+                }
+                Run::with(
+                    context,
+                    specification,
+                    Options::default(),
+                    StartMode::Unfinished,
+                    cancel,
+                )?
+            }
+        };
+        run.begin_changes()?;
+        let imported =
+            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))?;
+
+        if let Some(file) = file {
+            let (schema, config) = imported
+                .written
+                .as_ref()
+                .ok_or_else(|| Error::failed("nothing was generated; this is a bug"))?;
+            declaration::write(context, file, address, schema, config)?;
+        }
+        Ok(Imported {
+            transaction: imported.txn,
+            next: imported.next.map_err(Error::from),
+            kind: PlanKind {
+                is_destroy: false,
+                is_terraform: context.is_terraform,
+            },
+        })
+    }
 }
 
 /// Makes sure that the file can be written before anything is imported.
@@ -103,7 +158,7 @@ fn check_unwritten(specification: &mut Specification, address: &Address) -> Resu
 }
 
 /// Returns the message for a file that must not be overwritten.
-pub fn taken(file: &Path) -> String {
+fn taken(file: &Path) -> String {
     format!(
         "{} exists already and is not overwritten; give another name",
         file.display()

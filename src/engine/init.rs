@@ -3,8 +3,6 @@
 mod dependencies;
 mod packages;
 
-pub use packages::MODULE;
-
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
@@ -36,93 +34,133 @@ pub struct InitOptions {
     pub backend: Option<Vec<crate::Assignment>>,
 }
 
-/// The result of [`init`].
-pub struct Report {
-    /// Each provider, and where it was taken from.
-    pub providers: Vec<(Found, String)>,
+/// A provider that is ready to use.
+#[derive(Clone, Debug, serde::Serialize)]
+#[non_exhaustive]
+pub struct InstalledProvider {
+    /// Its source, with the host.
+    pub source: String,
+    /// Its version, which is empty for a build without one.
+    pub version: String,
+    /// The place that it was taken from, such as `bundled`.
+    pub origin: String,
+}
+
+impl InstalledProvider {
+    pub(crate) fn new((found, origin): (Found, String)) -> Self {
+        Self {
+            source: found.located.source.to_string(),
+            version: found.located.version.to_string(),
+            origin,
+        }
+    }
+}
+
+/// The result of [`Project::init_with_report`]. It serialises as `pravo init --json`.
+#[derive(Clone, Debug, serde::Serialize)]
+#[non_exhaustive]
+pub struct InitReport {
+    /// The providers.
+    pub providers: Vec<InstalledProvider>,
     /// True if the module file is new.
     pub created_module: bool,
     /// The directories of the packages that were written.
     pub wrote: Vec<String>,
     /// True if the specification did not load before the providers were installed.
+    #[serde(skip)]
     pub was_incomplete: bool,
     /// True if it loads now.
     pub loads: bool,
 }
 
-/// Initialises a root. Errors of the specification are only warnings here.
-///
-/// # Errors
-/// Fails if a provider can't be installed or a file can't be written.
-pub fn init(project: &Project, arguments: &InitOptions) -> Result<Report, Error> {
-    let context = &Context::begin(project);
-    if context.is_terraform {
-        return crate::terraform::init::init(context, arguments);
+impl Project {
+    /// Installs the providers and modules and writes their CUE packages, as `pravo init` does. Errors
+    /// of the specification are only warnings here.
+    ///
+    /// # Errors
+    /// Fails if a provider can't be installed or a file can't be written.
+    pub fn init(&self, options: &InitOptions) -> Result<(), Error> {
+        self.init_with_report(options).map(drop)
     }
 
-    look(context)?;
-    warn_of_missing_configuration(context);
+    /// Like [`Project::init`], and says what was done.
+    ///
+    /// # Errors
+    /// Fails if a provider can't be installed or a file can't be written.
+    pub fn init_with_report(&self, arguments: &InitOptions) -> Result<InitReport, Error> {
+        let context = &Context::begin(self);
+        if context.is_terraform {
+            return crate::terraform::init::init(context, arguments);
+        }
 
-    let listener = |event: pravo_install::Event<'_>| emit(context, event);
-    let module = Module::of(&context.root);
-    let made = module.make()?;
-    for file in built_in_files() {
-        module.write(&file)?;
-    }
-    if made {
-        module.ignore_generated()?;
-    }
-    if context.root.join(TERRAFORM_LOCK).exists() && !context.root.join(LOCK_FILE).exists() {
-        context.warn(&format!(
+        look(context)?;
+        warn_of_missing_configuration(context);
+
+        let listener = |event: pravo_install::Event<'_>| emit(context, event);
+        let module = Module::of(&context.root);
+        let made = module.make()?;
+        for file in built_in_files() {
+            module.write(&file)?;
+        }
+        if made {
+            module.ignore_generated()?;
+        }
+        if context.root.join(TERRAFORM_LOCK).exists() && !context.root.join(LOCK_FILE).exists() {
+            context.warn(&format!(
             "{TERRAFORM_LOCK} is not read; to keep its versions, copy it to {LOCK_FILE} and run \
              \"pravo init\" again"
         ));
-    }
-    let mut work = Work {
-        context,
-        installer: Installer::new(options(context, arguments), &listener)?,
-        done: BTreeMap::new(),
-        module,
-        wrote: Vec::new(),
-    };
+        }
+        let mut work = Work {
+            context,
+            installer: Installer::new(options(context, arguments), &listener)?,
+            done: BTreeMap::new(),
+            module,
+            wrote: Vec::new(),
+        };
 
-    dependencies::install(context, &work.installer)?;
+        dependencies::install(context, &work.installer)?;
 
-    let imports = provider_imports(&context.load_options());
-    let early = context.load().is_err() && !imports.is_empty();
-    let versions = provider_versions(&context.load_options())?;
-    for instance in &versions.undecided {
-        context.warn(&format!(
+        let imports = provider_imports(&context.load_options());
+        let early = context.load().is_err() && !imports.is_empty();
+        let versions = provider_versions(&context.load_options())?;
+        for instance in &versions.undecided {
+            context.warn(&format!(
             "{instance}.$version has no value, so it does not limit the version; if it comes from \
              a tag, give that to \"pravo init\" too"
         ));
-    }
-    work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;
-    if made {
-        work.module.lower_language(|| {
-            context
-                .load()
-                .err()
-                .map(|broken| broken.diagnostics().to_vec())
-        })?;
-    }
-    let loads = match context.load() {
-        Ok(specification) => {
-            work.meet(&specification)?;
-            true
         }
-        Err(broken) => {
-            context.warn_of_errors("the specification has errors", broken.diagnostics());
-            false
+        work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;
+        if made {
+            work.module.lower_language(|| {
+                context
+                    .load()
+                    .err()
+                    .map(|broken| broken.diagnostics().to_vec())
+            })?;
         }
-    };
-    Ok(Report {
-        providers: work.done.into_values().collect(),
-        created_module: made,
-        wrote: work.wrote,
-        was_incomplete: early,
-        loads,
-    })
+        let loads = match context.load() {
+            Ok(specification) => {
+                work.meet(&specification)?;
+                true
+            }
+            Err(broken) => {
+                context.warn_of_errors("the specification has errors", broken.diagnostics());
+                false
+            }
+        };
+        Ok(InitReport {
+            providers: work
+                .done
+                .into_values()
+                .map(InstalledProvider::new)
+                .collect(),
+            created_module: made,
+            wrote: work.wrote,
+            was_incomplete: early,
+            loads,
+        })
+    }
 }
 
 pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {

@@ -4,54 +4,69 @@ use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
-use pravo_seal::protect;
+use pravo_seal::protect::{self, Outcome};
 use pravo_seal::{Access, Identity};
 use pravo_state::{Record, StateLocation, Status, Transaction, TransactionId, TransactionKind};
 use pravo_store::State;
 use std::path::PathBuf;
 
-pub use pravo_seal::protect::{Admissions, Outcome, Work};
+pub use pravo_seal::protect::{Admissions, Work};
 pub use pravo_seal::{Member, Overview, READERS_FILE};
+pub use pravo_state::policy::Role;
 
-/// Returns the public part of the caller's identity.
-///
-/// # Errors
-/// Fails if there is none.
-pub fn identity(project: &Project) -> Result<Member, Error> {
-    Ok(Context::begin(project).identity()?.member())
+impl Project {
+    /// Returns the handle for your identity, and for sealing the state.
+    pub fn keys(&self) -> Keys {
+        Keys {
+            project: self.clone(),
+        }
+    }
 }
 
-/// Creates an identity. Returns its public part and the path of its file.
-///
-/// # Errors
-/// Fails if there is one already.
-pub fn new_identity(project: &Project, name: Option<String>) -> Result<(Member, PathBuf), Error> {
-    let identity = Identity::generate(&name.unwrap_or_else(|| project.platform.user()))?;
-    let path = Context::begin(project).save_identity(&identity)?;
-    Ok((identity.member(), path))
+/// Your identity, and the seal of the state. [`crate::State::seal`] shows the present members.
+#[derive(Clone, Debug)]
+pub struct Keys {
+    project: Project,
 }
 
-/// A change of the seal that is prepared, so that the user can be asked.
-pub struct Protection {
-    /// The location of the state.
-    pub location: StateLocation,
-    /// A description of the result, such as `in the clear`.
-    pub description: String,
-    /// The members who gain access.
-    pub admitted: Admissions,
-    work: Work,
-    access: Access,
-    stored: State,
-    context: ContextGuard,
+/// The result of [`Protection::run`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Protected {
+    /// The number of objects that were rewritten.
+    pub rewritten: usize,
+    /// The members who can't read the state any more.
+    pub removed: Vec<Member>,
+    /// The records and outputs whose secrets those members may know.
+    pub exposed: Vec<String>,
 }
 
-impl Protection {
-    /// Prepares the work, without writing anything.
+impl Keys {
+    /// Returns the public part of the caller's identity.
+    ///
+    /// # Errors
+    /// Fails if there is none.
+    pub fn identity(&self) -> Result<Member, Error> {
+        Ok(Context::begin(&self.project).identity()?.member())
+    }
+
+    /// Creates an identity. Returns its public part and the path of its file.
+    ///
+    /// # Errors
+    /// Fails if there is one already.
+    pub fn new_identity(&self, name: Option<String>) -> Result<(Member, PathBuf), Error> {
+        let identity = Identity::generate(&name.unwrap_or_else(|| self.project.platform.user()))?;
+        let path = Context::begin(&self.project).save_identity(&identity)?;
+        Ok((identity.member(), path))
+    }
+
+    /// Prepares a change of the seal, without writing anything. A state in a directory is sealed
+    /// only with `allow_local`.
     ///
     /// # Errors
     /// Fails if the identity or the readers file is missing or wrong.
-    pub fn prepare(project: &Project, work: Work, allow_local: bool) -> Result<Self, Error> {
-        let context = Context::begin(project);
+    pub fn prepare(&self, work: Work, allow_local: bool) -> Result<Protection, Error> {
+        let context = Context::begin(&self.project);
         let location = context.settings()?.state;
         if work == Work::Init && !allow_local && matches!(location, StateLocation::Local(_)) {
             return Err(Error::failed(format!(
@@ -65,9 +80,12 @@ impl Protection {
         );
         let description = match work {
             Work::Off => "in the clear".to_owned(),
-            _ => format!("sealed for {}", listed(&access.readers.0)),
+            _ => format!(
+                "sealed for {}",
+                crate::document::texts(&access.readers.0).join(", ")
+            ),
         };
-        let mut prepared = Self {
+        let mut prepared = Protection {
             location,
             description,
             admitted: Admissions::default(),
@@ -78,6 +96,26 @@ impl Protection {
         };
         prepared.admitted = prepared.admissions()?;
         Ok(prepared)
+    }
+}
+
+/// A change of the seal that is prepared, so that the user can be asked.
+pub struct Protection {
+    location: StateLocation,
+    /// A description of the result, such as `in the clear`.
+    pub description: String,
+    /// The members who gain access.
+    pub admitted: Admissions,
+    work: Work,
+    access: Access,
+    stored: State,
+    context: ContextGuard,
+}
+
+impl Protection {
+    /// Returns the location of the state.
+    pub fn location(&self) -> String {
+        self.location.to_string()
     }
 
     fn admissions(&self) -> Result<Admissions, Error> {
@@ -94,12 +132,11 @@ impl Protection {
         self.work != Work::Off && self.access.readers.admins().count() == 1
     }
 
-    /// Changes the seal and logs that. Also returns the records and outputs whose secrets removed
-    /// members may know.
+    /// Changes the seal and logs that.
     ///
     /// # Errors
     /// Fails if the caller is no admin, or if objects are left to do.
-    pub fn run(&self) -> Result<(Outcome, Vec<String>), Error> {
+    pub fn run(&self) -> Result<Protected, Error> {
         let (context, location, work) = (&self.context, &self.location, self.work);
         if self.admissions()? != self.admitted {
             return Err(Error::failed(
@@ -126,18 +163,12 @@ impl Protection {
         } else {
             with_secrets(context, &state)?
         };
-        Ok((outcome, exposed))
+        Ok(Protected {
+            rewritten: outcome.rewritten,
+            removed: outcome.removed,
+            exposed,
+        })
     }
-}
-
-/// Names members with their roles.
-pub fn listed(members: &[Member]) -> String {
-    Vec::from_iter(
-        members
-            .iter()
-            .map(|member| format!("{} ({})", member.name, member.role)),
-    )
-    .join(", ")
 }
 
 fn refuse_unfinished(

@@ -1,47 +1,68 @@
 //! The operations of pravo, and every rule that they enforce. Nothing here prints or exits.
 //!
-//! Start with [`Project`]. The items at the top of this crate are the public library, which the
-//! `pravo` crate re-exports. The modules hold the wider, internal interface for pravo's own front
-//! ends; the public types in `api` are thin wrappers around it.
+//! Start with [`Project`], whose methods are the commands. Everything that this crate exports is the
+//! public library: the `pravo` crate re-exports all of it, and pravo's own front ends have no other
+//! way in. So whatever is added here has to keep working.
 
-pub mod adopt;
-mod api;
+mod adopt;
+mod applied;
 mod cancel;
-pub mod catalog;
-pub mod console;
+mod catalog;
+mod console;
 mod context;
-pub mod drift;
+mod document;
+mod drift;
 mod error;
-pub mod eval;
-pub mod import;
-pub mod init;
+mod eval;
+mod import;
+mod init;
 pub mod keys;
-pub mod plan;
+mod plan;
 mod plan_file;
-pub mod platform;
+mod platform;
 mod project;
 mod providers;
 mod retry;
 mod run;
-pub mod saved;
+mod saved;
 mod schemas;
 pub mod state;
 pub mod stored;
-pub mod surroundings;
-pub mod terraform;
-pub mod validate;
+mod surroundings;
+mod terraform;
+mod validate;
+mod why;
 
-pub use api::{Applied, Planned, Resource, SavedPlan, State, serve_bundled_provider};
+pub use adopt::{AdoptOptions, Adoption, Remark};
+pub use applied::{Applied, SavedProgress};
 pub use cancel::CancelToken;
+pub use catalog::{Category, SchemaEntry, SchemaLookup};
+pub use console::Console;
+pub use document::{Change, PlanDocument, TextOptions, Verdict};
+pub use drift::{Drift, DriftOptions, Drifted};
 pub use error::Error;
-pub use init::InitOptions;
-pub use plan::PlanOptions;
+pub use eval::EvalOptions;
+pub use import::{ImportOptions, Imported};
+pub use init::{InitOptions, InitReport, InstalledProvider};
+pub use plan::{PlanOptions, Planned, Purpose, SaveOptions};
 pub use pravo_actors::LogMask;
-pub use pravo_plan::Refresh;
+pub use pravo_plan::document::{PlanSummary, PolicyChanges};
 pub use pravo_plan::saved::Selection;
+pub use pravo_plan::{Action, Refresh};
+pub use pravo_render::markdown::Markdown;
+pub use pravo_state::event::{Outline, OutlinedChange, SavedPart};
+pub use pravo_state::policy::Demand;
+pub use pravo_state::time::parse_span as parse_duration;
+pub use pravo_state::transaction::Commit;
 pub use pravo_state::{
-    Address, Diagnostic, Event, Help, Label, Operation, Position, Severity, TransactionId,
+    Address, Diagnostic, Event, Help, Label, Mode, Operation, Position, Severity, Step, Time,
+    TransactionId,
 };
-pub use pravo_terraform::Assignment;
+pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
-pub use saved::ApplyOptions;
+pub use providers::serve_bundled_provider;
+pub use saved::{ApplyOptions, PlanRef, SavedPlan};
+pub use state::{Resource, State};
+pub use terraform::workspace::Workspaces;
+pub use validate::{Declared, ValidateOptions, Validation};
+pub use why::Explanation;

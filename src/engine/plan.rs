@@ -1,395 +1,309 @@
-//! Makes a plan, and saves, stores or applies it.
+//! Makes a plan, checks it against the policies, and applies it.
+//!
+//! Every front end plans through [`Project::plan`]. The [`Planned`] that it returns keeps its [`Run`]
+//! alive, so that an apply can use the same actors.
+//!
+//! No plan is saved, stored or applied before the policies have let it pass. If the caller may have
+//! waited in between, the policies are read again.
+//!
+//! Read next: `run.rs` starts the actors, `plan/keep.rs` saves a plan, and `saved.rs` applies it later.
 
-use crate::cancel::CancelToken;
+mod keep;
+mod options;
+
+pub use keep::SaveOptions;
+pub use options::{PlanOptions, Purpose};
+
+use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
+use crate::document::{PlanDocument, text_of};
 use crate::error::Error;
-use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::retry::while_locked;
 use crate::run::Run;
-use crate::run::policies::{self, Named};
-use crate::stored::{self, PlanStore, Summary};
-use pravo_actors::{ApplyOptions, Options, Writes};
-use pravo_plan::saved::{Saved, Selection};
-use pravo_plan::{Plan, Refresh};
-use pravo_state::Address;
-use pravo_state::policy::{Approved, Demand};
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use crate::run::policies::{self, NamedRules};
+use crate::stored;
+use pravo_actors::ApplyOptions;
+use pravo_plan::saved::Saved;
+use pravo_plan::{Change, Plan};
+use pravo_state::Event;
+use pravo_state::policy::Approved;
+use serde_json::Value;
+use std::time::Instant;
 
-pub use crate::run::Reservation;
-pub use pravo_actors::Applied as Outcome;
+impl Project {
+    /// Makes a plan. The policies are enforced when it is checked, saved, stored or applied.
+    ///
+    /// # Errors
+    /// Fails if the specification is wrong, or if a provider or the state fails.
+    pub fn plan(&self, options: &PlanOptions) -> Result<Planned, Error> {
+        let mut planned = Planned::make(Context::begin(self), options)?;
+        planned.emit_warnings();
+        planned.find_overlaps();
 
-/// The options of a plan. Start from the default and set the fields that you need.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct PlanOptions {
-    /// If true, plans to destroy all managed resources.
-    pub destroy: bool,
-    /// Selects the records that are read from their providers, as `-refresh` does.
-    pub refresh: Refresh,
-    /// If true, asks the providers about every resource, as `-full` does.
-    pub full: bool,
-    /// The resources to destroy and create again.
-    pub replace: Vec<Address>,
-    /// The resources to plan, as `-only` and `-except` select them.
-    pub selection: Selection,
-    /// Files or directories with policies that are enforced beside the recorded ones.
-    pub policies: Vec<PathBuf>,
-    /// The time to wait for locks that others hold.
-    pub lock_timeout: Duration,
-    /// If true, writes nothing to the state. Such a plan has to be saved before it is applied.
-    pub read_only: bool,
-    /// Cancels the plan and its apply.
-    pub cancel: CancelToken,
-}
-
-impl Default for PlanOptions {
-    fn default() -> Self {
-        Self {
-            destroy: false,
-            refresh: Refresh::default(),
-            full: false,
-            replace: Vec::new(),
-            selection: Selection::All,
-            policies: Vec::new(),
-            lock_timeout: Duration::ZERO,
-            read_only: false,
-            cancel: CancelToken::default(),
+        // Nothing says when this caller will come back, or that it will ask for a check.
+        if options.purpose == Purpose::Any {
+            planned.emit_overlaps();
+            planned.pause();
         }
+        Ok(planned)
     }
-}
 
-impl PlanOptions {
-    fn for_session(&self, lock_timeout: Duration) -> Options {
-        Options {
-            destroy: self.destroy,
-            refresh: self.refresh,
-            full: self.full,
-            replace: self.replace.clone(),
-            selection: self.selection.clone(),
-            lock_timeout,
-            ..Options::default()
-        }
-    }
-}
-
-/// The intended use of a plan. This decides what it has to contain, and what it may write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
-    /// The plan is only shown, so the state need not be writable.
-    Show,
-    /// The plan is saved to a file, so the state need not be writable.
-    Save,
-    /// The plan is applied at once.
-    Apply,
-    /// The plan is applied if somebody confirms it. A Terraform folder is not taken over before
-    /// that.
-    Confirm,
-    /// The plan may be saved, stored or applied.
-    Any,
-}
-
-/// The options for keeping a plan for a later apply.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct SaveOptions<'a> {
-    /// The file to save it to.
-    pub file: Option<&'a Path>,
-    /// If true, it is stored in the state, unless it has nothing to apply or approve.
-    pub store: bool,
-    /// The lifetime of a stored plan. The default is seven days.
-    pub ttl: Option<Duration>,
-    /// The time for which to reserve the nodes that it changes.
-    pub reserve: Option<Duration>,
-}
-
-/// A completed step of [`Pending::keep`].
-#[derive(Debug)]
-pub enum SaveStep<'a> {
-    /// The nodes were reserved.
-    Reserved(Reservation),
-    /// The file was written. This command applies it.
-    Saved(&'a Path, &'a str),
-    /// The plan was stored, for this long.
-    Stored(&'a Summary, Duration),
-}
-
-/// Checks that a plan can be saved to a file, before the time is spent on making it.
-///
-/// # Errors
-/// Fails if the path is no regular file in a writable directory, or ends in `.cue`.
-pub fn check_file(project: &Project, path: &Path) -> Result<(), Error> {
-    PlanFile::to_write(&Context::begin(project), path).map(drop)
-}
-
-/// Makes a plan that lists every node with its reasons. It can't be applied.
-///
-/// # Errors
-/// See [`Pending::new`].
-pub fn explain(project: &Project, options: &PlanOptions) -> Result<Plan, Error> {
-    let context = Context::begin(project);
-    while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
-        let session = Options {
-            explain: true,
-            must_last: false,
-            writes: Writes::Reads,
-            ..options.for_session(lock_timeout)
+    /// Plans and applies, as `pravo apply` does. Returns `None` if `approve` declines the plan.
+    ///
+    /// If another apply gets ahead of this one within [`PlanOptions::lock_timeout`], a new plan is
+    /// made, and `approve` is asked again. Set [`Purpose::Apply`] if it answers at once.
+    ///
+    /// # Errors
+    /// Returns the error of the plan, of `approve` or of [`Planned::apply`].
+    pub fn plan_and_apply(
+        &self,
+        options: &PlanOptions,
+        mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
+    ) -> Result<Option<Applied>, Error> {
+        let mut attempt = |options: &PlanOptions| {
+            let mut planned = self.plan(options)?;
+            if !approve(&mut planned)? {
+                return Ok(None);
+            }
+            planned.apply().map(Some)
         };
-        Run::start(&context, session, &options.cancel)?.call(|session| session.plan())
-    })
+
+        let started = Instant::now();
+        let timeout = options.lock_timeout;
+        let mut options = options.clone();
+        loop {
+            let result = attempt(&options);
+
+            let was_allowed_to_wait = !options.lock_timeout.is_zero();
+            options.lock_timeout = timeout.saturating_sub(started.elapsed());
+            match result {
+                Err(Error::Stale(_)) if was_allowed_to_wait => {}
+                Err(Error::Locked(_)) if !options.lock_timeout.is_zero() => {}
+                result => return result,
+            }
+            Context::begin(self).emit(&Event::PlanningAgain);
+        }
+    }
 }
 
-/// A plan that was just made, with the run that can apply it.
-pub struct Pending {
-    saved: Saved,
-    rules: Named,
+/// A plan that was just made. It holds no lock.
+pub struct Planned {
+    document: PlanDocument,
     options: PlanOptions,
-    /// The purpose, or [`Purpose::Save`] for a read-only plan.
-    purpose: Purpose,
-    /// The approvals that the plan needs, once the policies have let it pass.
-    checked: Option<Option<Demand>>,
+    /// The rules of [`PlanOptions::policies`].
+    given_rules: NamedRules,
+    /// True once a check has let the plan pass.
+    has_passed: bool,
     /// The options of the apply, once the policies and approvals allow it.
     admitted: Option<ApplyOptions>,
-    has_waited: bool,
-    // The run has to end before its context does.
+    has_paused: bool,
+    has_emitted_overlaps: bool,
+    // Fields are dropped in their order, and the run has to end before its context does.
     run: Run,
     context: ContextGuard,
 }
 
-impl Pending {
-    /// Makes a plan. With `explain` it also lists the nodes that it skips.
-    ///
-    /// # Errors
-    /// Fails if the specification is wrong, or if a provider or the state fails.
-    pub fn new(
-        project: &Project,
-        options: &PlanOptions,
-        purpose: Purpose,
-        explain: bool,
-    ) -> Result<Self, Error> {
-        Self::in_context(Context::begin(project), options, purpose, explain)
-    }
+impl Planned {
+    /// Makes the plan, without emitting its own warnings.
+    pub(crate) fn make(context: ContextGuard, options: &PlanOptions) -> Result<Self, Error> {
+        context.start_collecting_warnings();
+        let given_rules = policies::load_given(&context, &options.policies)?;
 
-    fn in_context(
-        context: ContextGuard,
-        options: &PlanOptions,
-        purpose: Purpose,
-        explain: bool,
-    ) -> Result<Self, Error> {
-        let rules = policies::given(&context, &options.policies)?;
-        let (purpose, writes) = match purpose {
-            Purpose::Show if options.read_only => (purpose, Writes::Nothing),
-            _ if options.read_only => (Purpose::Save, Writes::Nothing),
-            Purpose::Show | Purpose::Save => (purpose, Writes::AllIfAllowed),
-            Purpose::Apply | Purpose::Confirm | Purpose::Any => (purpose, Writes::All),
-        };
-        let (run, plan) = while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
-            let session = Options {
-                explain,
-                writes,
-                save: matches!(purpose, Purpose::Save | Purpose::Any),
-                apply_follows: matches!(purpose, Purpose::Apply | Purpose::Confirm),
-                must_last: match purpose {
-                    Purpose::Show => false,
-                    Purpose::Confirm => context.wants_seal(),
-                    _ => true,
-                },
-                ..options.for_session(lock_timeout)
-            };
+        let (run, mut plan) = while_locked(options.lock_timeout, &options.cancel, |time_left| {
+            let session = options.for_session(time_left, context.wants_seal());
             let run = Run::start(&context, session, &options.cancel)?;
-            let plan = run.plan_with_policies(&context, &rules)?;
+            let plan = run.plan_with_policies(&given_rules)?;
             Ok((run, plan))
         })?;
-        Ok(Self {
-            saved: Saved::new(plan, run.inputs.clone()),
-            rules,
+        plan.warnings = plan
+            .warnings
+            .into_iter()
+            .map(|it| options.rewritten(it))
+            .collect();
+
+        let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
+        document.lists_skipped = options.include_skipped;
+
+        let mut planned = Self {
+            document,
             options: options.clone(),
-            purpose,
-            checked: None,
+            given_rules,
+            has_passed: false,
             admitted: None,
-            has_waited: false,
+            has_paused: false,
+            has_emitted_overlaps: false,
             run,
             context,
-        })
+        };
+        planned.keep_collected_warnings();
+        Ok(planned)
     }
 
-    /// Returns the plan, with its sensitive values.
-    pub fn plan(&self) -> &Plan {
-        &self.saved.plan
-    }
-
-    /// Ends the run and returns the plan.
-    pub fn into_plan(self) -> Plan {
-        self.saved.plan
-    }
-
-    /// Returns the warnings of the plan, for a front end that adds to them before they are saved.
-    pub fn warnings_mut(&mut self) -> &mut [String] {
-        &mut self.saved.plan.warnings
-    }
-
-    /// Emits the warnings of the plan.
-    pub(crate) fn emit_warnings(&self) {
-        let warnings = self.plan().warnings.iter();
-        warnings.for_each(|warning| self.context.warn(warning));
-    }
-
-    /// Emits a warning for each open stored plan that changes a resource of this one.
-    pub fn warn_of_overlaps(&self) {
-        stored::warn_of_overlaps(
-            &self.context,
-            &self.run.locker,
-            &self.run.baseline,
-            self.plan(),
-        );
-    }
-
-    /// Checks the plan against the policies. Returns the approvals that it needs.
+    /// Checks the plan against the policies. Returns the number of approvals that it needs. Either
+    /// way, the verdict is in [`Planned::as_document`] afterwards.
     ///
     /// # Errors
-    /// Returns [`Error::Refused`] if a policy refuses it.
-    pub fn check(&mut self) -> Result<Option<Demand>, Error> {
-        if self.checked.is_none() {
-            let (_, demand) = self.run.check(&self.context, self.plan(), &self.rules)?;
-            self.checked = Some(demand);
+    /// Returns [`Error::Refused`] if a policy refuses the plan.
+    pub fn check(&mut self) -> Result<usize, Error> {
+        if !self.has_passed {
+            self.judge()?.fail_if_refused()?;
+            self.has_passed = true;
         }
-        Ok(self.checked.clone().flatten())
+
+        let needed = self.document.verdict.approvals_needed.as_ref();
+        Ok(needed.map_or(0, |demand| demand.min))
     }
 
-    /// Checks that the plan may be applied now, without any approval.
+    /// Checks that you may apply the plan now, without any approval. [`Planned::apply`] does this
+    /// too; call it first so that nobody is asked to confirm a plan in vain.
     ///
     /// # Errors
-    /// Returns [`Error::Refused`] or [`Error::MissingApprovals`] if it may not.
-    pub fn enforce(&mut self) -> Result<(), Error> {
+    /// Returns [`Error::Refused`] or [`Error::MissingApprovals`] if you may not.
+    pub fn check_apply(&mut self) -> Result<(), Error> {
         self.admitted = None;
-        let (context, plan) = (&self.context, self.plan());
-        self.admitted = Some(
-            self.run
-                .enforce(context, plan, &self.rules, Approved::Unstored)?,
-        );
+        self.admitted = Some(self.admit()?);
+        self.has_passed = true;
         Ok(())
     }
 
-    /// Reserves the nodes that the plan changes, for its actor.
-    ///
-    /// # Errors
-    /// Returns [`Error::Locked`] if somebody else holds one of them.
-    pub fn reserve(&self, span: Duration) -> Result<Reservation, Error> {
-        self.run.reserve(&self.context, self.plan(), span, None)
-    }
-
-    /// Prepares for a wait of any length. It ends the plugins, whose credentials may expire, and
-    /// makes the apply read the policies again.
+    /// Prepares for a wait of any length. It ends the provider processes, whose credentials may
+    /// expire, and makes the apply read the policies again. A plan for [`Purpose::Any`] starts paused.
     pub fn pause(&mut self) {
-        self.has_waited = true;
+        self.has_paused = true;
         self.run.close_plugins();
     }
 
-    /// Reserves, saves and stores a plan that the policies let pass, and reports each step. Returns
-    /// the ID of a stored plan.
+    /// Applies the plan if the policies allow it.
     ///
     /// # Errors
-    /// Fails if a policy refuses the plan, or if it can't be written.
-    pub fn keep(
-        &mut self,
-        keep: &SaveOptions<'_>,
-        mut report: impl FnMut(SaveStep<'_>),
-    ) -> Result<Option<String>, Error> {
-        match self.purpose {
-            Purpose::Save if keep.store => Err(Error::failed("a read-only plan cannot be stored")),
-            Purpose::Show | Purpose::Apply | Purpose::Confirm
-                if keep.store || keep.file.is_some() =>
-            {
-                Err(Error::failed("the plan was not made to be saved"))
-            }
-            _ => Ok(()),
-        }?;
-        let needs_approval = self.check()?.is_some();
-        let (context, saved) = (&self.context, &self.saved);
-        let file = keep.file.map(|path| PlanFile::to_write(context, path));
-        let file = file.transpose()?;
-        let store = PlanStore {
-            locker: self.run.locker.clone(),
-            seal: self.run.seal.clone(),
-        };
-        // Reads and moves are no changes, but they can only be approved in a stored plan.
-        let is_stored = keep.store && (saved.plan.has_work() || needs_approval);
-        let draft = is_stored.then(|| store.draft(context, saved, keep));
-        let draft = draft.transpose()?;
-        let id = draft.as_ref().map(|draft| draft.summary.id.clone());
-        if let Some(span) = keep.reserve {
-            let span = draft.as_ref().map_or(span, |draft| span.min(draft.ttl));
-            let reservation = self
-                .run
-                .reserve(context, &saved.plan, span, id.as_deref())?;
-            report(SaveStep::Reserved(reservation));
-        }
-        let mut write = || -> Result<(), Error> {
-            if let Some((file, path)) = file.as_ref().zip(keep.file) {
-                file.write(store.state(), saved)?;
-                report(SaveStep::Saved(path, &file.command()));
-            }
-            if let Some(draft) = &draft {
-                store.store(context, draft, &self.run.baseline)?;
-                report(SaveStep::Stored(&draft.summary, draft.ttl));
-            }
-            Ok(())
-        };
-        let written = write();
-        if let (Err(_), Some(draft)) = (&written, &draft) {
-            store.end_reservations(context, &draft.summary);
-        }
-        written.map(|()| id)
-    }
-
-    /// Applies the plan if the policies allow it. `starting` is called once they do.
-    ///
-    /// # Errors
-    /// Fails if nothing was changed. A later failure is returned in [`Outcome::error`].
-    pub fn apply(mut self, starting: impl FnOnce(&Plan)) -> Result<Outcome, Error> {
-        if matches!(self.purpose, Purpose::Show | Purpose::Save) {
+    /// Returns [`Error::Incomplete`] if the apply began and failed. Otherwise nothing was changed.
+    pub fn apply(mut self) -> Result<Applied, Error> {
+        if !self.options.allowed_purpose().can_be_applied() {
             return Err(Error::failed(
                 "a read-only plan cannot be applied directly; save it, and apply the file",
             ));
         }
         if self.run.is_temporary {
-            self = self.with_lasting_state()?;
+            self = self.take_over_and_plan_again()?;
         }
 
-        let has_new_policies = self.has_waited && self.run.have_policies_changed(&self.context)?;
-        let options = match self.admitted.take() {
-            Some(options) if !has_new_policies => options,
-            _ => self
-                .run
-                .enforce(&self.context, self.plan(), &self.rules, Approved::Unstored)?,
+        let has_new_policies = self.has_paused && self.run.reload_policies()?;
+        let admitted = match self.admitted.take() {
+            Some(admitted) if !has_new_policies => admitted,
+            _ => self.admit()?,
         };
-        starting(self.plan());
+
         // The old records need not stay in memory.
         self.run.baseline = Default::default();
-        self.run.apply(options, self.saved.plan)
+
+        let plan = self.document.saved.plan;
+        self.context.emit(&Event::ApplyStarting {
+            is_empty: plan.is_empty(),
+            saved: None,
+        });
+        let applied = Applied::expected(&plan);
+        applied.finish(self.run.apply(admitted, plan)?)
     }
 
-    /// Takes over the state of a Terraform folder, and makes the same plan there.
-    fn with_lasting_state(self) -> Result<Self, Error> {
-        drop(self.run);
-        let again = Self::in_context(self.context, &self.options, Purpose::Apply, false)?;
+    /// Returns true if the plan changes a resource, an output or a policy.
+    pub fn has_changes(&self) -> bool {
+        self.document.has_changes()
+    }
 
-        let effects = |plan: &Plan| {
-            let changes = plan.changes.iter().filter(|it| it.is_change());
-            Vec::from_iter(changes.map(|it| {
-                (
-                    it.address.clone(),
-                    it.action,
-                    it.before.clone(),
-                    it.after.clone(),
-                )
-            }))
+    /// Returns the plan as the JSON of `pravo plan --json --redact`.
+    pub fn document(&self) -> Value {
+        self.document.to_json()
+    }
+
+    /// Returns the same JSON with its sensitive values.
+    pub fn document_with_secrets(&self) -> Value {
+        self.document.to_json_with_secrets()
+    }
+
+    /// Returns the plan with all that has been said about it so far, to inspect or to render.
+    pub fn as_document(&self) -> &PlanDocument {
+        &self.document
+    }
+
+    /// Like [`Planned::as_document`], and ends the provider processes.
+    pub fn into_document(self) -> PlanDocument {
+        self.document
+    }
+
+    /// Runs the policies, and adds their verdict and their warnings to the document.
+    fn judge(&mut self) -> Result<policies::Judgement, Error> {
+        self.emit_overlaps();
+
+        self.context.start_collecting_warnings();
+        let judgement = self.run.judge(self.document.plan(), &self.given_rules)?;
+        self.keep_collected_warnings();
+
+        self.document.verdict = judgement.verdict();
+        self.document.saved.satisfied_policies = self.document.verdict.satisfied;
+        Ok(judgement)
+    }
+
+    fn admit(&mut self) -> Result<ApplyOptions, Error> {
+        let approved = self.run.approvals_of_caller(Approved::Unstored)?;
+        self.judge()?.admit(approved)
+    }
+
+    fn emit_warnings(&self) {
+        self.context.emit(&Event::PlanMade);
+        for warning in &self.document.plan().warnings {
+            self.context.warn(warning);
+        }
+    }
+
+    fn keep_collected_warnings(&mut self) {
+        for warning in self.context.stop_collecting_warnings() {
+            let text = self.options.rewritten(text_of(&warning));
+            self.document.saved.notices.push(text);
+        }
+    }
+
+    fn find_overlaps(&mut self) {
+        self.document.overlaps = stored::overlaps(
+            &self.context,
+            &self.run.locker,
+            &self.run.baseline,
+            &self.document,
+        );
+    }
+
+    /// These warnings wait for the check, so that a terminal shows them below a long plan.
+    fn emit_overlaps(&mut self) {
+        if self.has_emitted_overlaps {
+            return;
+        }
+        self.has_emitted_overlaps = true;
+        for warning in &self.document.overlaps {
+            self.context.report(warning.clone());
+        }
+    }
+
+    /// Takes over the state of a Terraform folder, and makes sure that the plan is the same there.
+    fn take_over_and_plan_again(self) -> Result<Self, Error> {
+        drop(self.run);
+
+        let options = PlanOptions {
+            purpose: Purpose::Apply,
+            ..self.options
         };
-        if effects(again.plan()) != effects(&self.saved.plan) {
+        let again = Self::make(self.context, &options)?;
+
+        if !have_same_effects(again.document.plan(), self.document.plan()) {
             return Err(Error::stale(
                 "the plan has changed since it was shown; run \"pravo apply\" again",
             ));
         }
         Ok(again)
     }
+}
+
+fn have_same_effects<'a>(one: &'a Plan, other: &'a Plan) -> bool {
+    let effect = |it: &'a Change| (&it.address, it.action, &it.before, &it.after);
+    let effects = |plan: &'a Plan| plan.changes.iter().filter(|it| it.is_change()).map(effect);
+    effects(one).eq(effects(other))
 }

@@ -19,14 +19,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 pub(crate) const IDENTITY: &str = "PRAVO_IDENTITY";
 
 /// Environment variables, and the directory that relative paths in them start from.
-pub struct Platform {
+pub(crate) struct Platform {
     variables: BTreeMap<OsString, OsString>,
     pub(crate) start: PathBuf,
 }
 
 impl Platform {
     /// Creates a platform. If a variable is given twice, the last value counts.
-    pub fn new(variables: Vec<(OsString, OsString)>, start: PathBuf) -> Self {
+    pub(crate) fn new(variables: Vec<(OsString, OsString)>, start: PathBuf) -> Self {
         let variables = variables.into_iter().collect();
         Self { variables, start }
     }
@@ -51,13 +51,13 @@ impl Platform {
     }
 
     /// Returns the variables for child processes.
-    pub fn public_variables(&self) -> Vec<(OsString, OsString)> {
+    pub(crate) fn public_variables(&self) -> Vec<(OsString, OsString)> {
         let all = self.variables.clone().into_iter();
         all.filter(|(name, _)| name != IDENTITY).collect()
     }
 
     /// Returns the directory where `cue` keeps modules, or `None` if there is no home.
-    pub fn module_cache_dir(&self) -> Option<PathBuf> {
+    pub(crate) fn module_cache_dir(&self) -> Option<PathBuf> {
         let named = self.path("CUE_CACHE_DIR");
         named.or_else(|| Some(self.cache_home()?.join("cue")))
     }
@@ -92,7 +92,7 @@ impl Platform {
 
     /// CUE's system variables by name: `now`, `os`, `arch`, `cwd`, `username`, `hostname`, `rand`.
     /// Systems and processors have the names that Go gives them, as the language has it.
-    pub fn system_variables(&self, cwd: &Path) -> Vec<(String, String)> {
+    pub(crate) fn system_variables(&self, cwd: &Path) -> Vec<(String, String)> {
         let since = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();

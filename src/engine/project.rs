@@ -127,7 +127,6 @@ impl Project {
     }
 
     /// Returns the same project with other options. The environment can't be changed.
-    #[doc(hidden)]
     pub fn with_options(&self, change: impl FnOnce(&mut ProjectOptions)) -> Self {
         let mut project = self.clone();
         change(Arc::make_mut(&mut project.options));
@@ -147,6 +146,25 @@ impl Project {
         } else {
             Refresh::default()
         }
+    }
+
+    /// Returns the files in the root that look like CUE but are not read, such as `main.cue.txt`.
+    ///
+    /// # Errors
+    /// Fails if the directory can't be read.
+    pub fn misnamed_files(&self) -> Result<Vec<String>, Error> {
+        pravo_spec::misnamed(&self.root)
+            .map_err(|error| Error::failed(format!("cannot read {}: {error}", self.root.display())))
+    }
+
+    /// Returns the variables that [`ProjectOptions::inject_vars`] would set now, such as `os`.
+    pub fn system_variables(&self) -> Vec<(String, String)> {
+        self.platform.system_variables(&self.root)
+    }
+
+    /// Returns the directory of shared CUE modules, or `None` if the environment names no home.
+    pub fn module_cache_dir(&self) -> Option<PathBuf> {
+        self.platform.module_cache_dir()
     }
 
     /// Returns the absolute path of the root.

@@ -6,6 +6,7 @@ use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as 
 use pravo_spec::{CachedConfig, ProviderDecl};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
+use std::process::ExitCode;
 
 /// Returns the sources to look for. Declared ones are required, and those that only records name
 /// are optional.
@@ -131,5 +132,20 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         launch,
         constraints,
         types: None,
+    }
+}
+
+/// Serves a bundled provider if pravo started this process as one, and returns its exit code.
+/// Otherwise returns `None` at once.
+///
+/// Call it first in `main` if [`ProjectOptions::provider_host`](crate::ProjectOptions) names your
+/// own program.
+pub fn serve_bundled_provider() -> Option<ExitCode> {
+    match &Vec::from_iter(std::env::args_os().skip(1))[..] {
+        [plugin, serve, name] if plugin == "plugin" && serve == "serve" => {
+            let environment = pravo_bundled::Environment::new(Vec::from_iter(std::env::vars_os()));
+            Some(pravo_bundled::serve(&name.to_string_lossy(), &environment).into())
+        }
+        _ => None,
     }
 }

@@ -23,7 +23,7 @@ use pravo_seal::Sealed;
 use pravo_spec::CachedConfig;
 use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Event, StateLocation, Time};
+use pravo_state::{Address, Event, StateLocation};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, State, moves};
 use std::cell::RefCell;
@@ -44,15 +44,6 @@ pub(crate) enum StartMode<'a> {
     Unfinished,
     /// The part of a saved plan that has to be current.
     Saved(&'a Plan),
-}
-
-/// The nodes that were reserved for a plan.
-#[derive(Clone, Copy, Debug)]
-pub struct Reservation {
-    /// Their number.
-    pub nodes: usize,
-    /// The end of the reservation.
-    pub until: Time,
 }
 
 /// A running session of the engine.
@@ -296,30 +287,38 @@ impl Run {
         events.for_each(|event| self.context.emit(&event));
     }
 
-    /// Reserves the nodes that a plan changes, all or none. The reservations belong to the stored
-    /// plan `id`, or else to the actor.
+    /// Reserves the nodes that a plan changes, all or none. The reservations belong to the stored plan
+    /// `id`, or else to the actor.
     ///
     /// # Errors
     /// Fails if one of them is locked.
     pub(crate) fn reserve(
         &self,
-        context: &Context,
         plan: &Plan,
         span: Duration,
         id: Option<&str>,
-    ) -> Result<Reservation, Error> {
-        let locker = id.map_or_else(|| self.locker.clone(), |id| self.locker.for_plan(id));
-        let pending = plan
+    ) -> Result<(), Error> {
+        let locker = match id {
+            Some(id) => self.locker.for_plan(id),
+            None => self.locker.clone(),
+        };
+        let nodes: BTreeSet<Address> = plan
             .changes
             .iter()
-            .filter(|c| c.needs_consent() || c.deferred());
-        let nodes: BTreeSet<Address> = pending.map(|change| change.address.clone()).collect();
-        let until = context.wait(async {
+            .filter(|change| change.needs_consent() || change.deferred())
+            .map(|change| change.address.clone())
+            .collect();
+
+        let until = self.context.wait(async {
             let reserved = locker.reserve_all(&nodes, span, self.lock_timeout).await;
             reserved.map_err(|refusal| RunError::rejected("plan", &refusal))
         })?;
-        let nodes = nodes.len();
-        Ok(Reservation { nodes, until })
+
+        self.context.emit(&Event::Reserved {
+            nodes: nodes.len(),
+            until,
+        });
+        Ok(())
     }
 
     /// Moves the records of a saved plan back to where it expects them.

@@ -1,146 +1,111 @@
 //! Applies a plan that was made earlier, or a part of it, from a file or from the state.
+//!
+//! [`Project::apply`] and [`SavedPlan::apply`] come here. `saved/file.rs` or `saved/stored.rs` reads
+//! the plan, and calls [`apply_selection`] with itself as the [`Source`].
+//!
+//! Nothing is changed unless the plan is still current and passes today's policies. Whatever was
+//! applied is then marked in the source, also after a failure, so that no change is applied twice.
+//!
+//! Read next: `run/checkout.rs` decides if a plan is stale.
 
 mod file;
+mod handle;
 mod stored;
 
-use crate::cancel::CancelToken;
+pub use handle::{ApplyOptions, PlanRef, SavedPlan};
+
+use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
+use crate::document::outline;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::retry::while_locked;
-use crate::run::policies::{self, Named};
+use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
-use pravo_actors::{Applied, ErrorKind, Options};
-use pravo_plan::saved::{Part, Saved, Selection, Unselectable};
+use pravo_actors::{Applied as Outcome, ErrorKind, Options, codes};
+use pravo_plan::saved::{Part, Saved, Unselectable};
 use pravo_plan::{Header, Plan};
 use pravo_state::diagnostic::shell_word;
+use pravo_state::event::SavedPart;
 use pravo_state::policy::Approved;
-use pravo_state::{Address, Event};
+use pravo_state::{Address, Diagnostic, Event};
 use pravo_store::State;
-use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-/// The options for applying a saved plan. Start from the default and set the fields that you need.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct ApplyOptions {
-    /// The changes to apply. The others stay in the plan for a later apply.
-    pub selection: Selection,
-    /// Files or directories with policies that are enforced beside the recorded ones.
-    pub policies: Vec<PathBuf>,
-    /// The time to wait for locks that others hold.
-    pub lock_timeout: Duration,
-    /// Cancels the apply.
-    pub cancel: CancelToken,
-}
-
-impl Default for ApplyOptions {
-    fn default() -> Self {
-        Self {
-            selection: Selection::All,
-            policies: Vec::new(),
-            lock_timeout: Duration::ZERO,
-            cancel: CancelToken::default(),
-        }
-    }
-}
-
-/// Names a plan that was made earlier.
-#[derive(Clone, Debug)]
-pub enum PlanRef {
-    /// A file, relative to the root.
-    File(PathBuf),
-    /// The ID of a stored plan, or its first digits.
-    Stored(String),
-}
-
-impl PlanRef {
-    /// Parses an argument as an ID if it looks like one and the root has no such file, and
-    /// otherwise as a file.
-    pub fn parse(project: &Project, word: &Path) -> Self {
-        let is_id = |id: &&str| crate::stored::digits_of(id).is_some();
-        match word.to_str().filter(is_id) {
-            Some(id) if !project.root.join(word).exists() => Self::Stored(id.to_owned()),
-            _ => Self::File(word.to_owned()),
-        }
-    }
-}
-
-/// A stage that the apply of a saved plan has reached.
-pub enum Stage<'a> {
-    /// The plan was read. Its tags are used from here on.
-    Read(&'a Plan),
-    /// The plan is not stale.
-    Current(&'a Plan),
-    /// All of the plan with this name was applied before.
-    NothingLeft(&'a str),
-    /// The policies allow the apply, which starts now.
-    Starting {
-        /// The name of the plan.
-        name: &'a str,
-        /// The whole plan.
-        saved: &'a Saved,
-        /// The part that is applied.
-        part: &'a Part,
-    },
-    /// The apply has ended, with or without success.
-    Finished {
-        /// Its result.
-        outcome: &'a Applied,
-        /// The command that applies the rest.
-        command: &'a str,
-        /// The number of changes that remain, or `None` if the plan can't be used any more.
-        remaining: Option<usize>,
-    },
-}
-
-/// The options that the caller of an apply gave.
-struct Request<'a> {
-    options: ApplyOptions,
-    rules: Named,
-    report: &'a mut dyn FnMut(Stage<'_>),
-}
-
-/// Reads a plan file. This needs no specification, no state and no provider.
-///
-/// # Errors
-/// Fails if the file is no saved plan, or is sealed for somebody else.
-pub fn read_file(project: &Project, path: &Path) -> Result<Plan, Error> {
-    let context = Context::begin(project);
-    Ok(PlanFile::new(&context, path).read(&context)?.plan)
-}
-
-/// Applies a saved plan, if it is not stale and has the approvals that the policies ask for. A
-/// caller that has shown a file passes its header as `expected`, so that no other plan is applied.
-///
-/// # Errors
-/// Fails if nothing was changed. A later failure is returned in the `error` of the outcome.
-pub fn apply(
+/// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown a
+/// file passes its header as `expected`, so that no other plan is applied.
+fn apply(
     project: &Project,
     plan: &PlanRef,
     expected: Option<&Header>,
     options: &ApplyOptions,
-    mut report: impl FnMut(Stage<'_>),
 ) -> Result<Applied, Error> {
-    let context = Context::begin(project);
+    let context = &Context::begin(project);
     let mut request = Request {
         options: options.clone(),
-        rules: policies::given(&context, &options.policies)?,
-        report: &mut report,
+        given_rules: policies::load_given(context, &options.policies)?,
+        is_stored: matches!(plan, PlanRef::Stored(_)),
+        is_closing: false,
     };
-    while_locked(options.lock_timeout, &options.cancel, |lock_timeout| {
-        request.options.lock_timeout = lock_timeout;
+
+    while_locked(options.lock_timeout, &options.cancel, |time_left| {
+        request.options.lock_timeout = time_left;
         match plan {
-            PlanRef::File(path) => file::run(
-                &context,
-                PlanFile::new(&context, path),
-                expected,
-                &mut request,
-            ),
-            PlanRef::Stored(id) => stored::run(&context, id, &mut request),
+            PlanRef::File(path) => {
+                file::run(context, PlanFile::new(context, path), expected, &request)
+            }
+            PlanRef::Stored(id) => stored::run(context, id, &request),
         }
     })
+}
+
+/// Applies the selected part of a plan.
+fn apply_selection(
+    context: &Context,
+    source: &mut dyn Source,
+    saved: &Saved,
+    request: &Request,
+) -> Result<Applied, Error> {
+    let name = source.name();
+    let part = saved
+        .select(&request.options.selection)
+        .map_err(|why| selection_error(&name, &why))?;
+    if saved.finished {
+        return Ok(request.already_applied(context, &name));
+    }
+
+    let context = &context.as_planned(saved);
+    let must_be_current = source.current(saved, &part);
+    let run = start_unless_stale(context, saved, &must_be_current, request)?;
+    request.repeat_warnings(context, &saved.plan);
+
+    // The policies judge all that is left, so that a plan can't slip past them in small parts.
+    let approved = run.approvals_of_caller(source.approved())?;
+    let mut options = run
+        .judge(&saved.rest().plan, &request.given_rules)?
+        .admit(approved)?;
+    source.add_to(&mut options);
+
+    run.move_back(&must_be_current)?;
+    request.announce(context, &name, saved, &part);
+
+    let selected = part.count();
+    let mut applied = expected_of(saved, &part);
+    options.later = Some(part.later);
+    let outcome = run.apply(options, part.plan)?;
+
+    let state = run.locker.state().clone();
+    drop(run);
+
+    applied.saved = Some(SavedProgress {
+        plan: name,
+        command: source.command(),
+        remaining_before: saved.remaining(),
+        selected,
+        done: outcome.done.keys().cloned().collect(),
+        remaining: mark_progress(context, source, &state, saved, &outcome),
+    });
+    applied.finish(outcome)
 }
 
 /// The storage of a saved plan and its progress: a file or the state.
@@ -170,115 +135,155 @@ trait Source {
         context: &Context,
         state: &State,
         saved: &Saved,
-        applied: &Applied,
+        outcome: &Outcome,
     ) -> Result<usize, Error>;
 }
 
-/// Applies the selected part of a plan.
-fn run(
-    context: &Context,
-    source: &mut dyn Source,
-    saved: &Saved,
-    request: &mut Request<'_>,
-) -> Result<Applied, Error> {
-    let name = &source.name();
-    let part = saved
-        .select(&request.options.selection)
-        .map_err(|why| unselectable(name, &why))?;
-    if saved.finished {
-        return Ok(nothing_left(request, name));
+/// The wishes of the caller.
+#[derive(Clone)]
+struct Request {
+    options: ApplyOptions,
+    given_rules: NamedRules,
+    is_stored: bool,
+    /// True for the second run that records the outputs after parts were applied side by side. The
+    /// listener has heard about the plan already.
+    is_closing: bool,
+}
+
+impl Request {
+    fn already_applied(&self, context: &Context, name: &str) -> Applied {
+        self.emit(
+            context,
+            &Event::AlreadyApplied {
+                plan: name.to_owned(),
+            },
+        );
+        Applied::default()
     }
-    (request.report)(Stage::Read(&saved.plan));
-    let context = &context.as_planned(saved);
+
+    fn repeat_warnings(&self, context: &Context, plan: &Plan) {
+        for warning in &plan.warnings {
+            let diagnostic = Diagnostic::warning(warning).with_code(codes::SAVED_WARNING);
+            self.emit(
+                context,
+                &Event::Diagnosed {
+                    addr: None,
+                    diagnostic,
+                },
+            );
+        }
+    }
+
+    fn announce(&self, context: &Context, name: &str, saved: &Saved, part: &Part) {
+        let mut described = SavedPart::default();
+        described.plan = name.to_owned();
+        described.is_whole = part.plan.changes.len() == saved.plan.changes.len();
+        described.selected = part.count();
+        described.remaining = saved.remaining();
+        described.outline = outline(&part.plan);
+
+        let event = Event::ApplyStarting {
+            is_empty: part.plan.is_empty(),
+            saved: Some(Box::new(described)),
+        };
+        self.emit(context, &event);
+    }
+
+    fn emit(&self, context: &Context, event: &Event) {
+        if !self.is_closing {
+            context.emit(event);
+        }
+    }
+}
+
+/// Loads the specification with the inputs of the plan, and starts a run if `current` still fits.
+fn start_unless_stale(
+    context: &Context,
+    saved: &Saved,
+    current: &Plan,
+    request: &Request,
+) -> Result<Run, Error> {
+    context.emit(&Event::SavedPlanRead {
+        tags: context.tags.clone(),
+        inject_vars: context.inject_vars,
+        is_stored: request.is_stored,
+    });
+
     let specification = run::load(context, saved.plan.is_destroy())?;
     for description in saved.inputs.changed_files(specification.files()) {
         context.emit(&Event::FileChanged { description });
     }
-    let session = Options {
+
+    let options = Options {
         selection: request.options.selection.clone(),
         lock_timeout: request.options.lock_timeout,
         ..Options::default()
     };
-    let current = source.current(saved, &part);
-    let mode = StartMode::Saved(&current);
-    let run = Run::with(
+    Run::with(
         context,
         specification,
-        session,
-        mode,
+        options,
+        StartMode::Saved(current),
         &request.options.cancel,
-    )?;
-    (request.report)(Stage::Current(&saved.plan));
-    let rest = &saved.rest().plan;
-    let mut options = run.enforce(context, rest, &request.rules, source.approved())?;
-    source.add_to(&mut options);
-    run.move_back(&current)?;
-    (request.report)(Stage::Starting {
-        name,
-        saved,
-        part: &part,
-    });
-    let state = run.locker.state().clone();
-    options.later = Some(part.later);
-    let outcome = run.apply(options, part.plan)?;
-    drop(run);
-    let remaining = mark(context, source, &state, saved, &outcome);
-    (request.report)(Stage::Finished {
-        outcome: &outcome,
-        command: &source.command(),
-        remaining,
-    });
-    Ok(outcome)
+    )
 }
 
-fn nothing_left(request: &mut Request<'_>, name: &str) -> Applied {
-    (request.report)(Stage::NothingLeft(name));
-    Applied::default()
+/// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
+fn expected_of(saved: &Saved, part: &Part) -> Applied {
+    let is_last = part.later.is_empty();
+    Applied {
+        is_destroy: is_last && saved.plan.is_destroy(),
+        needs_another_apply: is_last && !saved.plan.open.is_empty(),
+        ..Applied::expected(&part.plan)
+    }
 }
 
-/// Returns true if an apply made all remaining changes. Only then has it written all outputs.
-fn is_whole(saved: &Saved, applied: &Applied) -> bool {
-    saved
-        .pending()
-        .all(|change| applied.done.contains_key(&change.address))
-}
-
-/// Marks what was applied. Returns how many changes remain, unless the plan can't be used any more.
-fn mark(
+/// Marks what was applied. Returns the number of changes left, unless the plan can't be used any more.
+fn mark_progress(
     context: &Context,
     source: &mut dyn Source,
     state: &State,
     saved: &Saved,
-    applied: &Applied,
+    outcome: &Outcome,
 ) -> Option<usize> {
     // After a provider changed its mind or a policy refused, the rest needs a new plan and review.
-    if applied
-        .error
-        .as_ref()
-        .is_some_and(|error| matches!(error.error_kind, ErrorKind::Stale | ErrorKind::Refused))
+    if let Some(error) = &outcome.error
+        && matches!(error.error_kind, ErrorKind::Stale | ErrorKind::Refused)
     {
         return None;
     }
-    let text = "the state has what was applied, but the plan does not; any rest needs a new plan";
-    source
-        .mark(context, state, saved, applied)
-        .map_err(|error| context.warn_of_errors(text, error.diagnostics()))
-        .ok()
+
+    match source.mark(context, state, saved, outcome) {
+        Ok(remaining) => Some(remaining),
+        Err(error) => {
+            context.warn_of_errors(
+                "the state has what was applied, but the plan does not; any rest needs a new plan",
+                error.diagnostics(),
+            );
+            None
+        }
+    }
 }
 
-fn unselectable(name: &str, why: &Unselectable) -> Error {
-    let list = |all: &[Address], between| {
-        all.iter()
-            .map(Address::as_str)
-            .collect::<Vec<_>>()
-            .join(between)
+/// Returns true if an apply made all remaining changes. Only then has it written all outputs.
+fn is_whole(saved: &Saved, outcome: &Outcome) -> bool {
+    saved
+        .pending()
+        .all(|change| outcome.done.contains_key(&change.address))
+}
+
+fn selection_error(name: &str, why: &Unselectable) -> Error {
+    let join = |addresses: &[Address], separator| {
+        Vec::from_iter(addresses.iter().map(Address::as_str)).join(separator)
     };
+
     match why {
         Unselectable::NoChange(address) => {
             Error::failed(format!("{address} is not a change in {name}"))
         }
         Unselectable::NotClosed { missing, closed } => {
-            let (missing, closed) = (list(missing, ", "), shell_word(&list(closed, ",")));
+            let missing = join(missing, ", ");
+            let closed = shell_word(&join(closed, ","));
             Error::detailed(
                 format!("the selection is not closed under dependencies; it also needs {missing}"),
                 format!("  (the smallest closed selection is -only {closed})"),

@@ -1,14 +1,29 @@
-//! Reads the state, and changes it by hand.
+//! Reads the state with [`State`], and changes it by hand with [`StateEditor`].
 
 mod attributes;
-pub mod check;
-pub mod copy;
-pub mod edit;
-pub mod lock;
+mod check;
+mod copy;
+mod edit;
+mod graph;
+mod lock;
+mod log;
 mod query;
-pub mod tfstate;
+mod resources;
+pub(crate) mod tfstate;
+mod verify;
 
-pub use pravo_store::{Finding, Listing, LogCursor, Records, Survey, Verified, Versioned};
+pub use crate::terraform::take_over::Prefer;
+pub use check::StoreCheck;
+pub use copy::StateCopy;
+pub(crate) use edit::require_admin;
+pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
+pub use graph::ResourceGraph;
+pub use lock::{Lock, ReleasedLock};
+pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
+pub use pravo_state::transaction::Authorship;
+pub use resources::{Attribute, RecordedResource, Resource};
+pub use tfstate::{TfstateExport, TfstateImport};
+pub use verify::{Problem, Verification};
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
@@ -17,27 +32,44 @@ use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
 use crate::terraform::recorded;
 use crate::terraform::take_over::{Access, Opened};
-use attributes::{Public, plain_attributes};
 use pravo_seal::{Overview, Sealed};
-use pravo_state::policy::Policy;
-use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Lock, Outputs, Record, Standing, Time, Transaction, TransactionId};
-use pravo_store::{Listed, Locker, State};
-use serde_json::{Map, Value};
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use pravo_state::json::canonical;
+use pravo_state::{Address, Outputs, Time, TransactionId};
+use pravo_store::{Listed, Locker, Records};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-/// The placeholder for a sensitive value.
-const REDACTED: &str = "(sensitive)";
-
-/// The age up to which a new transaction is noticed. An apply gets its ID before it waits for
-/// locks.
+/// The age up to which a new transaction is noticed. An apply gets its ID before it waits for locks.
 const RECENT: Duration = Duration::from_secs(3600);
 
-/// The state of a project, opened for reading. Its records hold sensitive values.
-pub struct Reader {
-    state: State,
+impl Project {
+    /// Opens the state for reading, without creating it.
+    ///
+    /// # Errors
+    /// Fails if `$settings` is wrong or the state can't be opened.
+    pub fn state(&self) -> Result<State, Error> {
+        let context = Context::begin(self);
+        let (settings, specification_error) = context.settings_and_error()?;
+        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
+
+        Ok(State {
+            state,
+            seal,
+            recent: TransactionId::bound(context.now(), RECENT),
+            locker: OnceLock::new(),
+            schemas: Mutex::new(Schemas::new(&context.root)),
+            specification_error,
+            context: Arc::new(context),
+        })
+    }
+}
+
+/// The state of a project. Each call reads what it holds at that moment.
+pub struct State {
+    state: pravo_store::State,
     /// The start of the part of the log that a [`Stamp`] covers.
     recent: String,
     seal: Option<Arc<Sealed>>,
@@ -45,6 +77,29 @@ pub struct Reader {
     schemas: Mutex<Schemas>,
     specification_error: Option<Error>,
     context: Arc<ContextGuard>,
+}
+
+/// Objects of the state, of which some may be damaged.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Listing<T> {
+    /// The objects that could be read.
+    pub found: Vec<T>,
+    /// The error of each other one.
+    pub unreadable: Vec<Error>,
+}
+
+impl<T> Listing<T> {
+    fn of<S>(listing: pravo_store::Listing<S>, convert: impl FnMut(S) -> T) -> Self {
+        Self {
+            found: listing.found.into_iter().map(convert).collect(),
+            unreadable: listing
+                .unreadable
+                .into_iter()
+                .map(|(_, error)| error.into())
+                .collect(),
+        }
+    }
 }
 
 /// A cheap summary of a state. It differs after any command has written to the state.
@@ -55,34 +110,52 @@ pub struct Stamp {
     plans: Vec<Listed>,
 }
 
-impl Reader {
-    /// Opens the state, without creating it.
-    ///
-    /// # Errors
-    /// Fails if `$settings` is wrong or the state can't be opened.
-    pub fn open(project: &Project) -> Result<Self, Error> {
-        let context = Context::begin(project);
-        let (settings, specification_error) = context.settings_and_error()?;
-        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
-        Ok(Self {
-            state,
-            seal,
-            recent: TransactionId::bound(context.now(), RECENT),
-            locker: OnceLock::new(),
-            schemas: Mutex::new(Schemas::new(&context.root)),
-            specification_error,
-            context: Arc::new(context),
-        })
+/// A policy that is in force. It serialises as an entry of `pravo policy list --json`.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Policy {
+    /// Its address in the specification.
+    #[serde(rename = "addr")]
+    pub address: Address,
+    /// Its address and version, as messages name it.
+    #[serde(skip)]
+    pub name: String,
+    /// The number of times that it was written.
+    pub version: u64,
+    /// Its description, which may be empty.
+    pub description: String,
+    /// Its rule, as CUE.
+    pub rule: String,
+    /// True if the rule can ask for approvals.
+    pub asks_for_approvals: bool,
+    /// The transaction that wrote it.
+    pub written: Authorship,
+}
+
+impl State {
+    /// Returns true if the state existed when it was opened.
+    pub fn exists(&self) -> bool {
+        self.state.meta().is_some()
+    }
+
+    /// Returns the location of the state, as messages name it.
+    pub fn location(&self) -> &str {
+        self.state.location()
+    }
+
+    /// Returns the time by the clock of the state.
+    pub fn now(&self) -> Time {
+        self.context.now()
+    }
+
+    /// Returns true if the state is sealed.
+    pub fn is_sealed(&self) -> bool {
+        self.seal.is_some()
     }
 
     /// Returns the error of the specification, if it has one outside of `$settings`.
     pub fn specification_error(&self) -> Option<&Error> {
         self.specification_error.as_ref()
-    }
-
-    /// Returns true if the state existed when it was opened.
-    pub fn exists(&self) -> bool {
-        self.state.meta().is_some()
     }
 
     /// Returns the stored plans of the same state.
@@ -104,109 +177,39 @@ impl Reader {
         })
     }
 
-    /// Returns the location of the state, as messages name it.
-    pub fn location(&self) -> &str {
-        self.state.location()
-    }
-
-    /// Returns the time by the clock of the state.
-    pub fn now(&self) -> Time {
-        self.context.now()
-    }
-
-    /// Returns true if the state is sealed.
-    pub fn is_sealed(&self) -> bool {
-        self.seal.is_some()
-    }
-
     /// Returns the keys and members of a sealed state.
-    pub fn overview(&self) -> Option<Overview> {
+    pub fn seal(&self) -> Option<Overview> {
         self.seal.as_ref().map(|seal| seal.overview())
     }
 
-    /// Reads all records.
+    /// Returns the outputs, with `{"$sensitive": true}` for each sensitive one.
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn records(&self) -> Result<Records, Error> {
-        self.context.wait(self.state.records())
+    pub fn outputs(&self) -> Result<BTreeMap<String, Value>, Error> {
+        let outputs = self.public_outputs()?.into_iter();
+        Ok(outputs
+            .map(|(name, value)| (name, value.unwrap_or_else(hidden)))
+            .collect())
     }
 
-    /// Reads the records that can be read, and returns the errors of the others.
-    ///
-    /// # Errors
-    /// Fails if the records can't be listed.
-    pub fn readable_records(&self) -> Result<(Records, Vec<Error>), Error> {
-        let (records, errors) = self.context.wait(self.state.readable_records())?;
-        Ok((records, errors.into_iter().map(Error::from).collect()))
-    }
-
-    /// Reads one record.
+    /// Returns the outputs, with `None` for each sensitive one.
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn record(&self, address: &Address) -> Result<Option<Record>, Error> {
-        Ok(self
-            .context
-            .wait(self.state.record(address))?
-            .map(|stored| stored.value))
+    pub fn public_outputs(&self) -> Result<BTreeMap<String, Option<Value>>, Error> {
+        Ok(public_outputs(self.read_outputs()?))
     }
 
-    /// Returns the attributes of a record, and the names of those that are or may be sensitive.
-    pub fn attributes(&self, record: &Record) -> (Value, BTreeSet<String>) {
-        let mut schemas = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
-        let attributes = plain_attributes(record, &mut schemas);
-        let public = Public::of(record, &mut schemas);
-        let names = attributes.as_object().into_iter().flat_map(Map::keys);
-        let hidden = names.filter(|name| !public.holds(name)).cloned().collect();
-        (attributes, hidden)
-    }
-
-    /// Returns the attributes of a record, with a placeholder for each that may be sensitive.
-    pub fn redacted_attributes(&self, record: &Record) -> Map<String, Value> {
-        let (Value::Object(mut attributes), hidden) = self.attributes(record) else {
-            return Map::new();
-        };
-        for (name, value) in &mut attributes {
-            if hidden.contains(name) && !value.is_null() {
-                *value = REDACTED.into();
-            }
-        }
-        attributes
-    }
-
-    /// Reads the outputs, with a placeholder for each sensitive one.
+    /// Returns the outputs with their sensitive values.
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn redacted_outputs(&self) -> Result<Map<String, Value>, Error> {
-        let outputs = self.outputs()?.0.into_iter().map(|(name, output)| {
-            let value = if output.sensitive {
-                REDACTED.into()
-            } else {
-                output.value
-            };
-            (name, value)
-        });
-        Ok(outputs.collect())
-    }
-
-    /// Returns true if `pravo init` has saved the schema of a record's type. Without it, all of
-    /// the record's attributes count as sensitive.
-    pub fn has_schema(&self, record: &Record) -> bool {
-        let mut schemas = self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
-        let origin = &record.origin;
-        schemas
-            .of(&origin.provider, record.mode, &origin.type_name)
-            .is_some()
-    }
-
-    /// Reads the outputs.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn outputs(&self) -> Result<Outputs, Error> {
-        Ok(self.context.wait(self.state.outputs())?.unwrap_or_default())
+    pub fn outputs_with_secrets(&self) -> Result<BTreeMap<String, Value>, Error> {
+        let outputs = self.read_outputs()?.0.into_iter();
+        Ok(outputs
+            .map(|(name, output)| (name, canonical(output.value)))
+            .collect())
     }
 
     /// Returns the outputs as `terraform output -json` prints them. If the folder can't be
@@ -214,141 +217,46 @@ impl Reader {
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn outputs_as_in_terraform(&self) -> Result<Value, Error> {
-        let outputs = self.outputs()?;
+    pub fn terraform_outputs_with_secrets(&self) -> Result<Value, Error> {
+        let outputs = self.read_outputs()?;
         let folder = recorded::evaluate(&self.context, &self.state);
         let types = folder.map(|mut it| recorded::output_types(it.as_mut(), &outputs));
-        Ok(outputs.in_terraform_form(&types.unwrap_or_default()))
+        Ok(canonical(
+            outputs.in_terraform_form(&types.unwrap_or_default()),
+        ))
     }
 
-    /// Returns the transitive dependents of a record.
-    ///
-    /// # Errors
-    /// Fails if there is no such record.
-    pub fn dependents(&self, start: &Address) -> Result<BTreeSet<Address>, Error> {
-        let records = self.records()?;
-        if !records.contains_key(start) {
-            return Err(no_record(start));
-        }
-        let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
-        for (from, stored) in &records {
-            for to in &stored.value.dependencies {
-                readers.entry(to).or_default().push(from);
-            }
-        }
-        let mut found: BTreeSet<&Address> = BTreeSet::new();
-        let mut open = vec![start];
-        while let Some(address) = open.pop() {
-            for reader in readers.get(address).into_iter().flatten() {
-                if *reader != start && found.insert(reader) {
-                    open.push(reader);
-                }
-            }
-        }
-        Ok(found.into_iter().cloned().collect())
-    }
-
-    /// Returns a cursor before the newest transaction.
-    pub fn log_cursor(&self) -> LogCursor {
-        LogCursor::new(self.now())
-    }
-
-    /// Returns the next IDs of the log, newest first. There are fewer only at its end.
-    ///
-    /// # Errors
-    /// Fails if the log can't be listed.
-    pub fn next_transaction_ids(
-        &self,
-        cursor: &mut LogCursor,
-        count: usize,
-    ) -> Result<Vec<String>, Error> {
-        self.context.wait(cursor.next_ids(&self.state, count))
-    }
-
-    /// Returns the IDs of the transactions from `start` on, newest first.
-    ///
-    /// # Errors
-    /// Fails if the log can't be listed.
-    pub fn transaction_ids_after(&self, start: &str) -> Result<Vec<String>, Error> {
-        self.context.wait(self.state.transaction_ids_after(start))
-    }
-
-    /// Reads the transactions with these IDs.
+    /// Reads the policies that are in force.
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub fn some_transactions(&self, ids: &[String]) -> Result<Listing<Transaction>, Error> {
-        let read = async { Ok::<_, Error>(self.state.some_transactions(ids).await) };
-        let mut log = self.context.wait(read)?;
-        if !self.state.is_sealed() {
-            // Anybody can write a name into a clear log.
-            log.found.iter_mut().for_each(|txn| txn.signer = None);
-        }
-        Ok(log)
-    }
-
-    /// Reads the locks and reservations.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn list_locks(&self) -> Result<Listing<Versioned<Lock>>, Error> {
-        self.context.wait(self.state.list_locks())
-    }
-
-    /// Like [`Reader::list_locks`], but it reads only a few locks of each running apply.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn survey_locks(&self) -> Result<Survey, Error> {
-        self.context.wait(self.locker().survey())
-    }
-
-    /// Returns the status of a lock.
-    pub fn standing(&self, lock: &Lock) -> Standing {
-        self.locker().standing(lock)
-    }
-
-    /// Returns true if a transaction is recorded as running and its process is gone.
-    pub fn is_interrupted(&self, transaction: &Transaction, locks: &[Versioned<Lock>]) -> bool {
-        self.locker().is_interrupted(transaction, locks)
-    }
-
-    /// Reads the policies that are in force, each with its author.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn policies(&self) -> Result<Vec<(Policy, Authorship)>, Error> {
+    pub fn policies(&self) -> Result<Vec<Policy>, Error> {
         let mut policies = self.context.wait(self.state.policies())?;
         policies.retain(|_, policy| !policy.removed);
+
         let transactions = policies.values().map(|policy| policy.txn.clone()).collect();
-        let authors = async { Ok::<_, Error>(self.state.authors(transactions).await) };
-        let authors = self.context.wait(authors)?;
-        let with_author = |policy: Policy| {
-            let author = authors[&policy.txn].clone();
-            (policy, author)
-        };
-        Ok(policies.into_values().map(with_author).collect())
+        let authors = self
+            .context
+            .wait(async { Ok::<_, Error>(self.state.authors(transactions).await) })?;
+
+        let described = policies.into_values().map(|policy| Policy {
+            name: policy.name(),
+            asks_for_approvals: policy.asks_for_approvals(),
+            written: authors[&policy.txn].clone(),
+            address: policy.addr,
+            version: policy.version,
+            description: policy.description,
+            rule: policy.rule,
+        });
+        Ok(described.collect())
     }
 
-    /// Checks the records and policies against the log.
-    ///
-    /// # Errors
-    /// Fails if the state can't be read.
-    pub fn verify(&self) -> Result<Verified, Error> {
-        let state = Context::existing(self.state.clone())?;
-        let mut verified = self.context.wait(state.verify())?;
-        if self
-            .seal
-            .as_ref()
-            .is_some_and(|seal| !seal.requires_policy_list())
-        {
-            verified.warnings.push(
-            "an earlier version sealed this state, so a fresh machine may not notice a removed \
-             policy; let an admin run \"pravo protect rekey\""
-                .to_owned(),
-        );
-        }
-        Ok(verified)
+    fn read_records(&self) -> Result<Records, Error> {
+        self.context.wait(self.state.records())
+    }
+
+    fn read_outputs(&self) -> Result<Outputs, Error> {
+        Ok(self.context.wait(self.state.outputs())?.unwrap_or_default())
     }
 
     fn locker(&self) -> &Locker {
@@ -357,8 +265,20 @@ impl Reader {
     }
 }
 
+pub(crate) fn public_outputs(outputs: Outputs) -> BTreeMap<String, Option<Value>> {
+    outputs
+        .0
+        .into_iter()
+        .map(|(name, output)| (name, (!output.sensitive).then_some(output.value)))
+        .collect()
+}
+
+fn hidden() -> Value {
+    json!({"$sensitive": true})
+}
+
 /// Returns the error for an address without a record.
-pub fn no_record(address: &Address) -> Error {
+fn no_record(address: &Address) -> Error {
     Error::failed(format!(
         "the state has no record of {address}; run \"pravo state list\""
     ))

@@ -3,26 +3,41 @@
 mod authors;
 mod read;
 mod review;
+mod reviewer;
 mod store;
 
-pub use pravo_store::plans::{Counts, PlanStatus, Stored, Summary};
+pub use pravo_store::plans::{Counts, PlanStatus};
 pub(crate) use read::{PlanStore, digits_of};
-pub use review::Review;
-pub(crate) use store::warn_of_overlaps;
+pub use review::{Approver, Review};
+pub(crate) use store::{Draft, overlaps};
 
 use crate::context::{Context, ContextGuard};
+use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::project::Project;
-use pravo_plan::Plan;
 use pravo_seal::Sealed;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::policy::{Involvement, Role};
 use pravo_state::text::one_line;
 use pravo_state::{Address, Time};
 use pravo_store::Locker;
-use pravo_store::plans::{Baseline, ClaimKind, PlanGc, Unclaimed};
+use pravo_store::plans::{Baseline, ClaimKind, PlanGc, Summary, Unclaimed};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+impl Project {
+    /// Opens the plans that are stored in the state.
+    ///
+    /// # Errors
+    /// Fails if `$settings` is wrong or the state can't be opened.
+    pub fn stored_plans(&self) -> Result<StoredPlans, Error> {
+        let context = Context::begin(self);
+        Ok(StoredPlans {
+            store: PlanStore::open(&context)?,
+            context: Arc::new(context),
+        })
+    }
+}
 
 /// The stored plans of a project.
 pub struct StoredPlans {
@@ -31,17 +46,6 @@ pub struct StoredPlans {
 }
 
 impl StoredPlans {
-    /// Opens the state of a project.
-    ///
-    /// # Errors
-    /// Fails if `$settings` is wrong or the state can't be opened.
-    pub fn open(project: &Project) -> Result<Self, Error> {
-        let context = Context::begin(project);
-        let store = PlanStore::open(&context)?;
-        let context = Arc::new(context);
-        Ok(Self { store, context })
-    }
-
     /// Returns the plans of a state that is already open.
     pub(crate) fn new(
         context: &Arc<ContextGuard>,
@@ -63,46 +67,76 @@ impl StoredPlans {
     ///
     /// # Errors
     /// Fails unless there is exactly one.
-    pub fn find(&self, word: &str) -> Result<Summary, Error> {
-        self.store.find(&self.context, word)
+    pub fn find(&self, word: &str) -> Result<StoredPlan<'_>, Error> {
+        Ok(StoredPlan {
+            summary: self.store.find(&self.context, word)?,
+            plans: self,
+        })
     }
 
-    /// Reads a plan, with the changes that were applied marked in it.
+    /// Removes the plans that are no longer of use, and returns their IDs.
+    ///
+    /// # Errors
+    /// Fails if the plans can't be listed.
+    pub fn remove_unusable(&self, dry_run: bool) -> Result<Vec<String>, Error> {
+        let (context, store) = (&self.context, &self.store);
+        let locker = if dry_run || store.state().meta().is_none() {
+            store.locker.clone()
+        } else {
+            store.for_writing(context)?.locker
+        };
+        let collection = PlanGc {
+            dry_run,
+            ..PlanGc::default()
+        };
+        let (removed, troubles) = context.wait(collection.run(&locker, &Baseline::default()))?;
+        for trouble in troubles {
+            context.warn(&format!("a plan is left alone: {trouble}"));
+        }
+        Ok(removed)
+    }
+}
+
+/// One of the [`StoredPlans`].
+pub struct StoredPlan<'a> {
+    plans: &'a StoredPlans,
+    summary: Summary,
+}
+
+impl StoredPlan<'_> {
+    /// Returns its whole ID.
+    pub fn id(&self) -> &str {
+        &self.summary.id
+    }
+
+    /// Reads the plan, with the changes that were applied marked in it.
     ///
     /// # Errors
     /// Fails if the plan was removed or altered.
-    pub fn read(&self, summary: &Summary) -> Result<Plan, Error> {
-        let (context, store) = (&self.context, &self.store);
-        store.author(summary)?;
-        let stored = context.wait(store.locker.plan_status(summary))?;
-        Ok(store.read(context, summary, &stored.progress)?.plan)
+    pub fn read(&self) -> Result<PlanDocument, Error> {
+        Ok(self.read_with_status()?.0)
     }
 
-    /// Withdraws the caller's approval. Returns the caller's name.
-    ///
-    /// # Errors
-    /// Fails if there is none, or if the plan is closed or being applied.
-    pub fn withdraw_approval(&self, summary: &Summary) -> Result<String, Error> {
-        let (context, store) = (&self.context, &self.store);
-        let (id, own) = (&summary.id, seal_of(store)?.acting_as(Role::Writer)?);
-        let locker = store.for_writing(context)?.locker;
-        let withdrawn = context.wait(async {
-            let withdrawn = locker.withdraw_approval(summary, &own.key).await;
-            withdrawn.map_err(|why| unclaimed(id, why))
-        })?;
-        let name = own.name;
-        if !withdrawn {
-            return Err(Error::failed(format!("{id} has no approval by {name}")));
-        }
-        Ok(name)
+    fn read_with_status(&self) -> Result<(PlanDocument, pravo_store::plans::Stored), Error> {
+        let StoredPlans { context, store } = self.plans;
+        store.author(&self.summary)?;
+        let status = context.wait(store.locker.plan_status(&self.summary))?;
+
+        let mut document =
+            PlanDocument::new(store.read(context, &self.summary, &status.progress)?);
+        document.id = Some(self.summary.id.clone());
+        document.apply_command = Some(apply_command(&self.summary));
+        Ok((document, status))
     }
 
     /// Signs a plan as approved. Returns the name of the approver.
     ///
     /// # Errors
     /// Fails if the state is not sealed, if the caller is no writer, or if the plan is closed.
-    pub fn approve(&self, summary: &Summary) -> Result<String, Error> {
-        let (context, store) = (&self.context, &self.store);
+    pub fn approve(&self) -> Result<String, Error> {
+        let StoredPlans { context, store } = self.plans;
+        let summary = &self.summary;
+
         let seal = seal_of(store)?;
         store.author(summary)?;
         context.wait(store.state().plan_bytes(summary))?;
@@ -132,12 +166,35 @@ impl StoredPlans {
         Ok(approval.name)
     }
 
+    /// Withdraws the caller's approval. Returns the caller's name.
+    ///
+    /// # Errors
+    /// Fails if there is none, or if the plan is closed or being applied.
+    pub fn withdraw_approval(&self) -> Result<String, Error> {
+        let StoredPlans { context, store } = self.plans;
+        let summary = &self.summary;
+
+        let (id, own) = (&summary.id, seal_of(store)?.acting_as(Role::Writer)?);
+        let locker = store.for_writing(context)?.locker;
+        let withdrawn = context.wait(async {
+            let withdrawn = locker.withdraw_approval(summary, &own.key).await;
+            withdrawn.map_err(|why| unclaimed(id, why))
+        })?;
+        let name = own.name;
+        if !withdrawn {
+            return Err(Error::failed(format!("{id} has no approval by {name}")));
+        }
+        Ok(name)
+    }
+
     /// Removes a plan.
     ///
     /// # Errors
     /// Fails unless the caller stored it or is an admin.
-    pub fn remove(&self, summary: &Summary) -> Result<(), Error> {
-        let (context, store) = (&self.context, &self.store);
+    pub fn remove(&self) -> Result<(), Error> {
+        let StoredPlans { context, store } = self.plans;
+        let summary = &self.summary;
+
         let (id, locker) = (&summary.id, store.for_writing(context)?.locker);
         let (may, who) = match store
             .seal
@@ -164,28 +221,6 @@ impl StoredPlans {
                 .map_err(|why| unclaimed(id, why))
         })?;
         Ok(())
-    }
-
-    /// Removes the plans that are no longer of use, and returns their IDs.
-    ///
-    /// # Errors
-    /// Fails if the plans can't be listed.
-    pub fn collect(&self, dry_run: bool) -> Result<Vec<String>, Error> {
-        let (context, store) = (&self.context, &self.store);
-        let locker = if dry_run || store.state().meta().is_none() {
-            store.locker.clone()
-        } else {
-            store.for_writing(context)?.locker
-        };
-        let collection = PlanGc {
-            dry_run,
-            ..PlanGc::default()
-        };
-        let (removed, troubles) = context.wait(collection.run(&locker, &Baseline::default()))?;
-        for trouble in troubles {
-            context.warn(&format!("a plan is left alone: {trouble}"));
-        }
-        Ok(removed)
     }
 }
 
@@ -254,7 +289,7 @@ pub(crate) fn refuse_other_tags(
 }
 
 /// Returns a command about a plan, such as `plan approve`, with the tags that it needs.
-pub fn command(summary: &Summary, verb: &str) -> String {
+pub(crate) fn command(summary: &Summary, verb: &str) -> String {
     let flags: String = tag_flags(&summary.tags.values, summary.tags.system)
         .into_iter()
         .map(|flag| flag + " ")
@@ -263,12 +298,12 @@ pub fn command(summary: &Summary, verb: &str) -> String {
 }
 
 /// Returns the command that applies a plan, in its root.
-pub fn apply_command(summary: &Summary) -> String {
+pub(crate) fn apply_command(summary: &Summary) -> String {
     command(summary, "apply")
 }
 
 /// Returns the command that applies some of its changes.
-pub fn only_command(summary: &Summary, addrs: &[Address]) -> String {
+pub(crate) fn only_command(summary: &Summary, addrs: &[Address]) -> String {
     format!(
         "{} --only {}",
         apply_command(summary),

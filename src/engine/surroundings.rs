@@ -10,36 +10,15 @@ use crate::terraform::recorded;
 use crate::terraform::take_over::{Access, Opened};
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;
+use pravo_render::terraform::{Surroundings, Unchanged};
 use pravo_spec::{Language, Specification};
-use pravo_state::{Address, AttributePath, Data, Outputs, Record, json, sensitive};
+use pravo_state::path::Reference;
+use pravo_state::{Address, AttributePath, Record, json, sensitive};
 use pravo_store::State;
 use std::collections::{HashMap, HashSet};
 
-pub use pravo_spec::Reference;
-
-/// A recorded resource or data source that a plan does not change.
-pub struct Unchanged {
-    /// Its record.
-    pub record: Record,
-    /// Its attributes, with the sensitive values.
-    pub value: Data,
-    /// The paths of those values.
-    pub sensitive: Vec<AttributePath>,
-}
-
-/// The surroundings of a plan, as they are now.
-#[derive(Default)]
-pub struct Surroundings {
-    /// The records that the plan has no change for.
-    pub unchanged: Vec<Unchanged>,
-    /// The recorded outputs, with the sensitive values.
-    pub outputs: Outputs,
-    /// The references of each declared resource and data source.
-    pub references: HashMap<Address, Vec<Reference>>,
-}
-
 /// Reads the surroundings of a plan. It warns of each part that can't be read, and leaves it empty.
-pub fn surroundings(project: &Project, plan: &Plan) -> Surroundings {
+pub(crate) fn surroundings(project: &Project, plan: &Plan) -> Surroundings {
     let project = project.with_options(|options| {
         options.tags.clone_from(&plan.header.tags);
         options.inject_vars = plan.header.inject_vars;

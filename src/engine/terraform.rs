@@ -6,9 +6,9 @@ pub(crate) mod init;
 pub(crate) mod installation;
 pub(crate) mod recorded;
 mod remote_state;
-pub mod take_over;
+pub(crate) mod take_over;
 mod tfstate;
-pub mod workspace;
+pub(crate) mod workspace;
 
 use crate::context::Context;
 use crate::error::Error;

@@ -4,57 +4,91 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
-use crate::run::policies::doubts;
+use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
 use crate::terraform::version_warnings;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors};
 use pravo_state::{Address, Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
-/// Evaluates the specification. Returns what it declares, and the warnings, which are also emitted.
-/// Only `ask_providers` starts plugins.
-///
-/// # Errors
-/// Returns [`Error::Specification`] if it is wrong.
-pub fn validate(
-    project: &Project,
-    ask_providers: bool,
-) -> Result<(Counts, Vec<Diagnostic>), Error> {
-    let context = &Context::begin(project);
-    let start = Instant::now();
-    let specification = &mut *context.load_any()?;
-    let declared = specification.declarations();
-    let counts = declared.counts;
-    let mut warnings = check(context, specification)?;
-    warnings.extend(unusable_imports(specification));
-    warnings.extend(specification.warnings());
-    for (address, rule) in &declared.rules {
-        warnings.extend(doubts(address, rule).into_iter().map(Diagnostic::warning));
-    }
-    warnings.extend(specification.check()?);
-    if let Some(folder) = specification.as_terraform() {
-        warnings.extend(version_warnings(folder.evaluation().configuration()));
+pub use pravo_spec::Counts as Declared;
+
+/// The options of [`Project::validate_with_report`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ValidateOptions {
+    /// If true, the providers are started and check each configuration too.
+    pub ask_providers: bool,
+}
+
+/// The findings about a valid specification.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Validation {
+    /// The number of declarations of each kind.
+    pub declared: Declared,
+    /// The warnings, which are also emitted.
+    pub warnings: Vec<Diagnostic>,
+}
+
+impl Project {
+    /// Checks the specification, without reading the state or starting a provider.
+    ///
+    /// # Errors
+    /// Returns [`Error::Specification`] if it is wrong.
+    pub fn validate(&self) -> Result<(), Error> {
+        self.validate_with_report(&ValidateOptions::default())
+            .map(drop)
     }
 
-    let mut errors = Vec::new();
-    if ask_providers {
-        warn_of_missing_configuration(context);
-        let installer = installer_for(context, constraints(&declared.providers));
-        for diagnostic in installer.validate(&context.root, specification)? {
-            match diagnostic.severity {
-                Severity::Error => errors.push(diagnostic),
-                Severity::Warning => warnings.push(diagnostic),
+    /// Like [`Project::validate`], and returns the counts and the warnings.
+    ///
+    /// # Errors
+    /// Returns [`Error::Specification`] if it is wrong.
+    pub fn validate_with_report(&self, options: &ValidateOptions) -> Result<Validation, Error> {
+        let context = &Context::begin(self);
+        let start = Instant::now();
+        let specification = &mut *context.load_any()?;
+        let declared = specification.declarations();
+        let counts = declared.counts;
+        let mut warnings = check(context, specification)?;
+        warnings.extend(unusable_imports(specification));
+        warnings.extend(specification.warnings());
+        for (address, rule) in &declared.rules {
+            warnings.extend(
+                rule_warnings(address, rule)
+                    .into_iter()
+                    .map(Diagnostic::warning),
+            );
+        }
+        warnings.extend(specification.check()?);
+        if let Some(folder) = specification.as_terraform() {
+            warnings.extend(version_warnings(folder.evaluation().configuration()));
+        }
+
+        let mut errors = Vec::new();
+        if options.ask_providers {
+            warn_of_missing_configuration(context);
+            let installer = installer_for(context, constraints(&declared.providers));
+            for diagnostic in installer.validate(&context.root, specification)? {
+                match diagnostic.severity {
+                    Severity::Error => errors.push(diagnostic),
+                    Severity::Warning => warnings.push(diagnostic),
+                }
             }
         }
+        context.emit(&loaded(&counts, start));
+        for warning in &warnings {
+            context.report(warning.clone());
+        }
+        if !errors.is_empty() {
+            return Err(Error::Specification(errors));
+        }
+        Ok(Validation {
+            declared: counts,
+            warnings,
+        })
     }
-    context.emit(&loaded(&counts, start));
-    for warning in &warnings {
-        context.report(warning.clone());
-    }
-    if !errors.is_empty() {
-        return Err(Error::Specification(errors));
-    }
-    Ok((counts, warnings))
 }
 
 /// Warns of each `$import` that a plan would refuse. It is not an error here, because `$import` has

@@ -1,7 +1,6 @@
 //! The answer of a tool, and how it is cut to the size that the agent has asked for.
 
-use pravo_engine::Error;
-use pravo_state::Diagnostic;
+use pravo_engine::{Diagnostic, Error};
 use serde_json::{Map, Value, json};
 
 /// The default size of an answer. With the protocol's envelope it stays under 8,000 bytes.
@@ -142,6 +141,12 @@ pub(crate) fn diagnostics(all: &[Diagnostic]) -> impl Iterator<Item = Value> {
     all.iter()
         .flat_map(Diagnostic::mistakes)
         .map(Diagnostic::to_json)
+}
+
+/// Returns the field that names the objects which a list lacks, if there are any.
+pub(crate) fn unreadable(errors: &[Error]) -> Value {
+    let messages = Vec::from_iter(errors.iter().map(Error::to_string));
+    compact(json!({ "unreadable": messages }))
 }
 
 /// Removes the fields of an object that are null, false or empty.

@@ -1,9 +1,10 @@
 //! A Model Context Protocol server for agents. Start with [`serve`].
 //!
 //! Each of the `tools` is a plain function on the engine, and returns an `answer` that is cut to a
-//! size. Only `server` and `transport` know the protocol.
+//! size. Only `server`, `progress` and `transport` know the protocol.
 
 mod answer;
+mod progress;
 mod server;
 mod tools;
 mod transport;

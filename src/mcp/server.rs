@@ -2,6 +2,7 @@
 
 use crate::Access;
 use crate::answer::{Answer, Window};
+use crate::progress::Progress;
 use crate::tools::{self, Call, Tool};
 use crate::transport::Lines;
 use pravo_engine::{CancelToken, Event, Project};
@@ -31,12 +32,16 @@ struct Server {
     project: Project,
     access: Access,
     stop: CancelToken,
+    /// Cancelled when the client has closed the input.
+    has_left: CancelToken,
     /// Lets one plan or apply run at a time.
     turn: Arc<Mutex<()>>,
 }
 
-/// Serves one agent until its input ends or `stop` is cancelled. A running apply is then cancelled,
-/// and recorded before this returns. `output` gets whole lines.
+/// Serves one agent until its input ends or `stop` is cancelled. `output` gets whole lines.
+///
+/// A client that cancels a call or leaves only keeps further changes from starting. `stop` also asks
+/// the providers to break off. Either way, the apply is recorded before this returns.
 ///
 /// # Errors
 /// Fails if the system gives no thread.
@@ -53,6 +58,7 @@ pub fn serve(
         project,
         access,
         stop,
+        has_left: CancelToken::default(),
         turn,
     };
     let mut builder = tokio::runtime::Builder::new_current_thread();
@@ -66,26 +72,27 @@ pub fn serve(
             }
         };
         tokio::select! {
-            _ = running.waiting() => server.stop.cancel(),
-            () = server.stopped() => {}
+            _ = running.waiting() => server.has_left.cancel(),
+            () = cancelled(&server.stop) => {}
         }
         drop(server.turn.lock().await);
     });
     Ok(())
 }
 
-impl Server {
-    async fn stopped(&self) {
-        while !self.stop.is_cancelled() {
-            tokio::time::sleep(STOP_CHECK).await;
-        }
+async fn cancelled(token: &CancelToken) {
+    while !token.is_cancelled() {
+        tokio::time::sleep(STOP_CHECK).await;
     }
+}
 
+impl Server {
     /// Returns the project for one call, and the warnings that it emits.
     fn project_for(
         &self,
         tool: &Tool,
         client: Option<Implementation>,
+        progress: Progress,
     ) -> (Project, mpsc::Receiver<String>) {
         let (sender, warnings) = mpsc::channel();
         let project = self.project.with_options(|options| {
@@ -95,7 +102,10 @@ impl Server {
                     let text = format!("{}\n{}", diagnostic.summary, diagnostic.detail);
                     sender.send(text.trim_end().to_owned()).ok();
                 }
-                outer.iter().for_each(|outer| outer(event));
+                progress.follow(event);
+                if let Some(outer) = &outer {
+                    outer(event);
+                }
             }));
             let client = client.map_or("unknown".to_owned(), |client| client.name);
             options.actor.get_or_insert(format!(
@@ -112,9 +122,10 @@ impl Server {
         &self,
         tool: Tool,
         mut arguments: Map<String, Value>,
-        context: RequestContext<RoleServer>,
+        context: &RequestContext<RoleServer>,
+        progress: Progress,
     ) -> Result<CallToolResult, tokio::task::JoinError> {
-        let (project, warnings) = self.project_for(&tool, context.client_info());
+        let (project, warnings) = self.project_for(&tool, context.client_info(), progress);
         let cancel = CancelToken::default();
         let call = Call {
             project,
@@ -140,8 +151,17 @@ impl Server {
         tokio::select! {
             biased;
             result = &mut work => return result,
-            () = context.ct.cancelled() => cancel.cancel(),
-            () = self.stopped() => cancel.cancel(),
+            () = context.ct.cancelled() => {}
+            () = cancelled(&self.has_left) => {}
+            () = cancelled(&self.stop) => {}
+        }
+
+        // A client's timeout must not leave an object half made. Only the user breaks off a call.
+        cancel.cancel_after_running_calls();
+        tokio::select! {
+            biased;
+            result = &mut work => return result,
+            () = cancelled(&self.stop) => cancel.cancel(),
         }
         work.await
     }
@@ -159,10 +179,10 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let resource_type = tools::all()
+        let allowed = tools::all()
             .into_iter()
             .filter(|tool| tool.access <= self.access);
-        let described = resource_type.map(|tool| {
+        let described = allowed.map(|tool| {
             let annotations = ToolAnnotations::new()
                 .read_only(tool.access == Access::Read)
                 .destructive(tool.access == Access::Apply)
@@ -193,9 +213,13 @@ impl ServerHandler for Server {
             );
             return Ok(CallToolResult::error(vec![ContentBlock::text(text)]).into());
         }
-        let result = self
-            .call(tool, request.arguments.unwrap_or_default(), context)
-            .await;
+
+        let progress = Progress::default();
+        let arguments = request.arguments.unwrap_or_default();
+        let result = tokio::select! {
+            result = self.call(tool, arguments, &context, progress.clone()) => result,
+            never = progress.report(&context) => match never {},
+        };
         let result = result.map_err(|error| ErrorData::internal_error(error.to_string(), None));
         result.map(CallToolResponse::from)
     }

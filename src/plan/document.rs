@@ -1,13 +1,17 @@
-//! The JSON document of a plan, which `plan --json` prints and policies check. Sensitive values are
-//! masked only if [`redact`] is called first.
+//! The JSON document of a plan, which `plan --json` prints and policies check.
+//!
+//! The structs are the format: their fields, the order of those, and what is null or absent are
+//! promised to users. `docs/reference/plan-document.md` describes it.
 
-use crate::{
-    Action, Change, LeftAlone, Order, OutputChange, PathStep, Plan, Reason, Summary, UsedEphemeral,
-};
+mod entry;
+
+use crate::{Change, LeftAlone, OutputChange, PathStep, Plan, PlanMode, PlanProvider, Summary};
+use entry::Entry;
+use pravo_state::transaction::Commit;
 use pravo_state::{Address, Data};
+use serde::Serialize;
 use serde_json::{Map, Value, json};
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// Selects the entries of a document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,83 +22,253 @@ pub enum Shown {
     WithSkipped,
 }
 
-/// Builds the document.
-pub fn document(plan: &Plan, shown: Shown) -> Value {
-    let header = &plan.header;
-    let mut top = Map::new();
-    top.insert("format".into(), json!(1));
-    top.insert("created".into(), json!(header.created));
-    top.insert("command".into(), json!(header.command));
-    if let Some(actor) = &header.actor {
-        top.insert("actor".into(), json!(actor));
-    }
-    if let Some(reason) = &header.reason {
-        top.insert("reason".into(), json!(reason));
-    }
-    if let Some(commit) = &header.commit {
-        top.insert("commit".into(), json!(commit.hash));
-        flag(&mut top, "dirty", commit.dirty);
-    }
-    top.insert("lineage".into(), json!(header.lineage));
-    top.insert(
-        "tags".into(),
-        json!({"t": header.tags, "T": header.inject_vars}),
-    );
-    top.insert("mode".into(), json!(header.mode.as_str()));
-    top.insert("refresh".into(), json!(header.refresh));
-    flag(&mut top, "partial", plan.summary.left_out > 0);
-    let providers: Vec<Value> = plan
-        .providers
-        .iter()
-        .map(|p| json!({"key": p.key, "source": p.source, "version": p.version}))
-        .collect();
-    top.insert("providers".into(), providers.into());
-    top.insert("changes".into(), entries(plan, shown).into());
-    let outputs: Map<String, Value> = plan
-        .outputs
-        .iter()
-        .map(|(name, change)| (name.clone(), output(change)))
-        .collect();
-    top.insert("outputs".into(), outputs.into());
-    top.insert(
-        "policies".into(),
-        ["added", "changed", "removed"]
-            .into_iter()
-            .map(|action| (action, json!(plan.policies_with(action))))
-            .collect(),
-    );
-    top.insert("summary".into(), summary(&plan.summary));
-    top.insert("warnings".into(), json!(plan.warnings));
-    top.into()
+/// Says what becomes of sensitive values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Secrets {
+    /// They stay as they are.
+    Kept,
+    /// Each becomes `{"$sensitive": true}`.
+    Redacted,
 }
 
-/// Replaces every sensitive value with `{"$sensitive": true}`. Afterwards the plan can only be used
-/// to build its document.
-pub fn redact(plan: &mut Plan) {
-    for change in &mut plan.changes {
-        for object in [&mut change.before, &mut change.after]
-            .into_iter()
-            .flatten()
+/// The top level of the document.
+#[derive(Serialize)]
+pub struct Document<'a> {
+    format: u32,
+    created: &'a str,
+    command: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    actor: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'a str>,
+    #[serde(flatten)]
+    commit: Option<&'a Commit>,
+    lineage: &'a str,
+    tags: Tags<'a>,
+    mode: PlanMode,
+    refresh: &'a str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    partial: bool,
+    providers: &'a [PlanProvider],
+    changes: Vec<Entry<'a>>,
+    outputs: BTreeMap<&'a str, Output>,
+    policies: PolicyChanges,
+    summary: PlanSummary,
+    /// The warnings. The engine adds those that arose around the plan.
+    pub warnings: Vec<&'a str>,
+}
+
+#[derive(Serialize)]
+struct Tags<'a> {
+    #[serde(rename = "t")]
+    values: &'a [String],
+    #[serde(rename = "T")]
+    inject_vars: bool,
+}
+
+#[derive(Serialize)]
+struct Output {
+    action: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<Value>,
+    sensitive: bool,
+}
+
+/// The policies that a plan changes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct PolicyChanges {
+    /// The new policies.
+    pub added: Vec<Address>,
+    /// The policies that get another rule or description.
+    pub changed: Vec<Address>,
+    /// The policies that are no longer enforced afterwards.
+    pub removed: Vec<Address>,
+}
+
+/// The counts of a plan. A replacement counts in `add`, `destroy` and `replace`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct PlanSummary {
+    /// Objects to create.
+    pub add: usize,
+    /// Objects to update in place.
+    pub change: usize,
+    /// Objects to destroy.
+    pub destroy: usize,
+    /// The changed resources and all that depend on them.
+    pub blast_radius: usize,
+    /// Objects to replace.
+    pub replace: usize,
+    /// Data sources that are read during the apply, or differ from their records.
+    pub read: usize,
+    /// Records to remove while their objects stay.
+    pub forget: usize,
+    /// Records that have a new address.
+    pub moved: usize,
+    /// Objects that were imported.
+    pub imported: usize,
+    /// Resources and data sources that the plan reached.
+    pub planned: usize,
+    /// All resources and data sources, declared or recorded.
+    pub total: usize,
+    /// Resources and data sources that no change reached.
+    pub skipped: usize,
+    /// Records that were read from their providers.
+    pub refreshed: usize,
+    /// Records whose objects changed outside pravo.
+    pub drifted: usize,
+    /// Records that were not read, and are younger than their refresh age.
+    pub within_refresh_age: usize,
+    /// Records that were not read, and are older than their refresh age.
+    pub not_read: usize,
+    /// Ephemeral resources that were opened.
+    pub ephemeral: usize,
+    /// Provider functions that were called.
+    pub calls: usize,
+}
+
+/// Returns the document as JSON, with its sensitive values.
+pub fn document(plan: &Plan, shown: Shown) -> Value {
+    json!(Document::new(plan, shown, Secrets::Kept))
+}
+
+impl<'a> Document<'a> {
+    /// Describes a plan.
+    pub fn new(plan: &'a Plan, shown: Shown, secrets: Secrets) -> Self {
+        let header = &plan.header;
+        let outputs = plan
+            .outputs
+            .iter()
+            .map(|(name, change)| (name.as_str(), Output::new(change, secrets)));
+
+        Self {
+            format: 1,
+            created: &header.created,
+            command: &header.command,
+            actor: header.actor.as_deref(),
+            reason: header.reason.as_deref(),
+            commit: header.commit.as_ref(),
+            lineage: &header.lineage,
+            tags: Tags {
+                values: &header.tags,
+                inject_vars: header.inject_vars,
+            },
+            mode: header.mode,
+            refresh: &header.refresh,
+            partial: plan.summary.left_out > 0,
+            providers: &plan.providers,
+            changes: entries(plan, shown, secrets),
+            outputs: outputs.collect(),
+            policies: policy_changes(plan),
+            summary: summary(&plan.summary),
+            warnings: plan.warnings.iter().map(String::as_str).collect(),
+        }
+    }
+}
+
+/// Lists the declared nodes in their order, then the removed ones, then the ephemeral ones.
+fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
+    let changes: HashMap<&Address, &Change> =
+        plan.changes.iter().map(|it| (&it.address, it)).collect();
+    let left_alone: HashMap<&Address, &LeftAlone> =
+        plan.left_alone.iter().map(|it| (&it.address, it)).collect();
+
+    let mut entries = Vec::new();
+    for address in &plan.order {
+        if let Some(change) = changes.get(address) {
+            entries.extend(Entry::with_deposed(change, secrets));
+        } else if let Some(node) = left_alone.get(address)
+            && (shown == Shown::WithSkipped || !node.skipped)
         {
-            let by_schema = pravo_state::sensitive(&change.schema, object);
-            let marked = change
-                .extras
-                .sensitive
-                .iter()
-                .chain(&change.extras.sensitive_before);
-            for path in by_schema.iter().chain(marked) {
-                hide(Arc::make_mut(object), &path.0);
+            entries.push(Entry::left_alone(node));
+        }
+    }
+
+    let declared: HashSet<&Address> = plan.order.iter().collect();
+    for removed in plan
+        .changes
+        .iter()
+        .filter(|it| !declared.contains(&it.address))
+    {
+        entries.extend(Entry::with_deposed(removed, secrets));
+    }
+
+    entries.extend(plan.ephemerals.iter().map(Entry::ephemeral));
+    entries
+}
+
+impl Output {
+    fn new(change: &OutputChange, secrets: Secrets) -> Self {
+        let side = |mut data: Data| {
+            if change.sensitive && secrets == Secrets::Redacted {
+                hide(&mut data, &[]);
             }
+            value(&data)
+        };
+        Self {
+            action: change.action.as_str(),
+            before: change.before.clone().map(side),
+            after: change.after.clone().map(side),
+            sensitive: change.sensitive,
         }
     }
-    for output in plan.outputs.values_mut().filter(|output| output.sensitive) {
-        for value in [&mut output.before, &mut output.after]
-            .into_iter()
-            .flatten()
-        {
-            hide(value, &[]);
-        }
+}
+
+/// Returns the policies that a plan changes.
+pub fn policy_changes(plan: &Plan) -> PolicyChanges {
+    let with = |action| plan.policies_with(action).into_iter().cloned().collect();
+    PolicyChanges {
+        added: with("added"),
+        changed: with("changed"),
+        removed: with("removed"),
     }
+}
+
+/// Returns those counts of a plan that are public.
+pub fn summary(summary: &Summary) -> PlanSummary {
+    PlanSummary {
+        add: summary.add,
+        change: summary.change,
+        destroy: summary.destroy,
+        blast_radius: summary.blast_radius,
+        replace: summary.replace,
+        read: summary.read,
+        forget: summary.forget,
+        moved: summary.moved,
+        imported: summary.imported,
+        planned: summary.planned,
+        total: summary.total,
+        skipped: summary.skipped,
+        refreshed: summary.refreshed,
+        drifted: summary.drifted,
+        within_refresh_age: summary.within_refresh_age,
+        not_read: summary.not_read,
+        ephemeral: summary.ephemeral,
+        calls: summary.calls,
+    }
+}
+
+/// Converts the object before or after a change to JSON.
+pub fn object(change: &Change, object: &Data, secrets: Secrets) -> Value {
+    if secrets == Secrets::Kept {
+        return value(object);
+    }
+
+    let by_schema = pravo_state::sensitive(&change.schema, object);
+    let marked = change
+        .extras
+        .sensitive
+        .iter()
+        .chain(&change.extras.sensitive_before);
+
+    let mut object = object.clone();
+    for path in by_schema.iter().chain(marked) {
+        hide(&mut object, &path.0);
+    }
+    value(&object)
 }
 
 /// Hides the value at a path. A list along the path is hidden entirely, because its elements may
@@ -115,203 +289,6 @@ fn hide(data: &mut Data, path: &[PathStep]) {
 /// Formats a document with two spaces of indentation and a final newline.
 pub fn text(document: &Value) -> String {
     format!("{document:#}\n")
-}
-
-fn entries(plan: &Plan, shown: Shown) -> Vec<Value> {
-    let changes: HashMap<&Address, &Change> =
-        plan.changes.iter().map(|c| (&c.address, c)).collect();
-    let left: HashMap<&Address, &LeftAlone> =
-        plan.left_alone.iter().map(|l| (&l.address, l)).collect();
-    let mut all = Vec::new();
-    for address in &plan.order {
-        if let Some(change) = changes.get(address) {
-            all.extend(with_deposed(change));
-        } else if let Some(node) = left.get(address)
-            && (shown == Shown::WithSkipped || !node.skipped)
-        {
-            all.push(left_alone(node));
-        }
-    }
-    let declared: std::collections::HashSet<&Address> = plan.order.iter().collect();
-    let removed = plan
-        .changes
-        .iter()
-        .filter(|c| !declared.contains(&c.address));
-    all.extend(removed.flat_map(with_deposed));
-    all.extend(plan.ephemerals.iter().map(ephemeral));
-    all
-}
-
-/// Returns the fields that every entry begins with.
-fn head(address: &Address, mode: &str, type_name: &str, action: &str) -> Map<String, Value> {
-    let fields = [
-        ("addr", address.as_str()),
-        ("mode", mode),
-        ("type", type_name),
-        ("name", &address.name()),
-        ("action", action),
-    ];
-    Map::from_iter(fields.map(|(name, text)| (name.into(), text.into())))
-}
-
-fn ephemeral(used: &UsedEphemeral) -> Value {
-    let (mode, action) = if used.is_call {
-        ("call", "call")
-    } else {
-        ("ephemeral", "open")
-    };
-    let mut fields = head(&used.address, mode, &used.type_name, action);
-    fields.insert("provider".into(), json!(used.provider));
-    flag(&mut fields, "deferred", used.deferred);
-    list(&mut fields, "dependencies", &used.dependencies);
-    fields.into()
-}
-
-/// Returns a `delete` for each deposed object of a change, then the entry of the change itself.
-fn with_deposed(change: &Change) -> impl Iterator<Item = Value> {
-    let delete = |id: &Option<String>| {
-        let (mode, action) = (change.mode.as_str(), Action::Delete.as_str());
-        let mut fields = head(&change.address, mode, &change.type_name, action);
-        fields.insert("provider".into(), json!(change.provider));
-        list(&mut fields, "reasons", &[Reason::Deposed]);
-        fields.insert("deposed".into(), json!([id]));
-        fields.into()
-    };
-    let deposed = change.extras.deposed.iter().map(delete);
-    deposed.chain([entry(change)])
-}
-
-fn entry(change: &Change) -> Value {
-    let (mode, action) = (change.mode.as_str(), change.action.as_str());
-    let mut fields = head(&change.address, mode, &change.type_name, action);
-    if !change.provider.is_empty() {
-        fields.insert("provider".into(), json!(change.provider));
-    }
-    list(&mut fields, "reasons", &change.reasons);
-    list(
-        &mut fields,
-        "requires_replace",
-        &change.extras.requires_replace,
-    );
-    if let Some(before) = &change.before {
-        fields.insert("before".into(), value(before));
-    }
-    if let Some(after) = &change.after {
-        fields.insert("after".into(), value(after));
-    }
-    flag(&mut fields, "deferred", change.deferred());
-    flag(&mut fields, "refreshed", change.refreshed);
-    flag(&mut fields, "drifted", change.drifted);
-    if let Some(txn) = &change.extras.applied {
-        fields.insert("applied".into(), json!(txn));
-    }
-    list(&mut fields, "dependencies", &change.dependencies);
-    list(&mut fields, "dependents", &change.dependents);
-    if let Some(from) = change.moved_from() {
-        fields.insert("moved_from".into(), json!(from));
-    }
-    if let Some(id) = &change.extras.imported {
-        fields.insert("imported_id".into(), json!(id));
-    }
-    let order = match change.order {
-        Order::DeleteFirst => None,
-        Order::CreateFirst => Some("create_first"),
-        Order::LeaveOld => Some("leave_old"),
-    };
-    if let Some(order) = order {
-        fields.insert("order".into(), json!(order));
-    }
-    if !change.extras.deposed.is_empty() {
-        fields.insert("deposed".into(), json!(change.extras.deposed));
-    }
-    let lifecycle = lifecycle(change);
-    if !lifecycle.is_empty() {
-        fields.insert("lifecycle".into(), lifecycle.into());
-    }
-    if let Some(author) = &change.extras.created {
-        fields.insert("created".into(), json!(author));
-    }
-    if !change.extras.commands.is_empty() {
-        fields.insert("commands".into(), json!(change.extras.commands));
-    }
-    list(&mut fields, "warnings", &change.extras.warnings);
-    fields.into()
-}
-
-/// Returns the fields of `$lifecycle` that change, with their new values.
-fn lifecycle(change: &Change) -> Map<String, Value> {
-    let mut fields = Map::new();
-    for reason in &change.reasons {
-        if let Reason::LifecycleChanged(was, now) = reason {
-            let changed = was.changed_fields(*now);
-            fields.extend(changed.map(|(name, value)| (name.to_owned(), value.into())));
-        }
-        flag(
-            &mut fields,
-            "replace_triggered_by",
-            *reason == Reason::TriggersDiffer,
-        );
-    }
-    fields
-}
-
-fn left_alone(node: &LeftAlone) -> Value {
-    let mut fields = head(&node.address, node.mode.as_str(), &node.type_name, "no-op");
-    if node.skipped {
-        fields.insert("skipped".into(), json!(true));
-    } else {
-        list(&mut fields, "reasons", &node.reasons);
-    }
-    fields.into()
-}
-
-fn flag(fields: &mut Map<String, Value>, name: &str, set: bool) {
-    if set {
-        fields.insert(name.into(), json!(true));
-    }
-}
-
-fn list<T: ToString>(fields: &mut Map<String, Value>, name: &str, items: &[T]) {
-    if !items.is_empty() {
-        let texts: Vec<Value> = items.iter().map(|i| i.to_string().into()).collect();
-        fields.insert(name.into(), texts.into());
-    }
-}
-
-fn output(change: &OutputChange) -> Value {
-    let mut fields = Map::new();
-    fields.insert("action".into(), json!(change.action.as_str()));
-    if let Some(before) = &change.before {
-        fields.insert("before".into(), value(before));
-    }
-    if let Some(after) = &change.after {
-        fields.insert("after".into(), value(after));
-    }
-    fields.insert("sensitive".into(), json!(change.sensitive));
-    fields.into()
-}
-
-fn summary(summary: &Summary) -> Value {
-    json!({
-        "add": summary.add,
-        "change": summary.change,
-        "destroy": summary.destroy,
-        "blast_radius": summary.blast_radius,
-        "replace": summary.replace,
-        "read": summary.read,
-        "forget": summary.forget,
-        "moved": summary.moved,
-        "imported": summary.imported,
-        "planned": summary.planned,
-        "total": summary.total,
-        "skipped": summary.skipped,
-        "refreshed": summary.refreshed,
-        "drifted": summary.drifted,
-        "within_refresh_age": summary.within_refresh_age,
-        "not_read": summary.not_read,
-        "ephemeral": summary.ephemeral,
-        "calls": summary.calls,
-    })
 }
 
 /// Converts a value to JSON with sorted keys. An unknown value becomes `{"$unknown": true}`.

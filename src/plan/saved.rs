@@ -77,6 +77,12 @@ pub struct Saved {
     pub inputs: Inputs,
     /// True if everything is applied, including the outputs.
     pub finished: bool,
+    /// The warnings that providers, policies and the engine gave while the plan was made.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<String>,
+    /// The number of policies that let the plan pass when it was saved.
+    #[serde(default)]
+    pub satisfied_policies: usize,
 }
 
 /// The fields that all versions of the format share.
@@ -116,6 +122,8 @@ impl Saved {
             plan,
             inputs,
             finished: false,
+            notices: Vec::new(),
+            satisfied_policies: 0,
         }
     }
 

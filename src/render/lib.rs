@@ -1,4 +1,4 @@
-//! Renders plans, values and schemas for every front end. Start with [`plan::plan`].
+//! Renders plans, values and diagnostics, for the engine and the front ends. Start with [`plan::plan`].
 //!
 //! Only [`terraform`] puts sensitive values into its output.
 
@@ -8,7 +8,7 @@ mod lines;
 pub mod markdown;
 pub mod paint;
 pub mod plan;
-pub mod schema;
+pub mod spelling;
 pub mod terraform;
 pub mod text;
 mod written;

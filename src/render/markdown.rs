@@ -6,6 +6,7 @@
 use crate::plan::{self, Style};
 use crate::text::counted;
 use pravo_graph::{Graph, Node};
+use pravo_plan::document::policy_changes;
 use pravo_plan::{Change, Plan};
 use pravo_state::Address;
 use pravo_state::text::{one_line, printable};
@@ -28,11 +29,15 @@ const MOST_NODES: usize = 30;
 pub struct Report {
     /// The policies that refuse it, a message each.
     pub refusals: Vec<String>,
+    /// All warnings about it, including its own.
+    pub warnings: Vec<String>,
     /// Further facts as a label and a value, such as its approvals and the command to apply it.
     pub facts: Vec<(&'static str, String)>,
 }
 
-/// A rendered plan.
+/// A plan as Markdown.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Markdown {
     /// The text.
     pub text: String,
@@ -163,16 +168,18 @@ fn push_review(page: &mut Page, plan: &Plan, report: &Report) {
         "fact",
         facts.map(|(label, value)| format!("- {label}: {}\n", code(&value))),
     );
-    let warnings = plan
-        .warnings
-        .iter()
-        .cloned()
-        .chain(plan.summary.left_line());
+
+    // A provider may warn of every resource, and must not crowd out the changes.
+    let reserved = page.budget() / 2;
+    let warnings = plan.summary.left_line().into_iter();
+    let warnings = report.warnings.iter().cloned().chain(warnings);
+    page.limit -= reserved;
     page.section(
         "#### Warnings\n\n",
         "warning",
         warnings.map(|text| fenced("text", &text)),
     );
+    page.limit += reserved;
 }
 
 fn heading(plan: &Plan, report: &Report) -> String {
@@ -182,7 +189,7 @@ fn heading(plan: &Plan, report: &Report) -> String {
     } else {
         "**A policy refuses this plan.** "
     };
-    let policies = plan::policies_line(plan).replace('\n', " ");
+    let policies = plan::policies_line(&policy_changes(plan)).replace('\n', " ");
     format!(
         "### {line}\n\n{refused}{policies}{}\n\n",
         plan.summary.graph_line()

@@ -4,6 +4,7 @@ use super::diff::{Differ, Glyph, Line, Pair, Shape, Slot};
 use super::paint::Paint;
 use super::text;
 use super::written::with_written;
+use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
 use pravo_state::command::{PlannedCommand, When};
 use pravo_state::policy::{PolicyChange, Rule};
@@ -42,7 +43,7 @@ pub fn plan(plan: &Plan, style: Style) -> String {
     out.push('\n');
     out.push_str(&plan.summary.graph_line());
     out.push('\n');
-    out.push_str(&policies_line(plan));
+    out.push_str(&policies_line(&policy_changes(plan)));
     out.extend(plan.summary.left_line().map(|line| line + "\n"));
     out
 }
@@ -71,9 +72,9 @@ pub fn other_changes(plan: &Plan, style: Style) -> String {
     out
 }
 
-/// Counts the policies that a plan changes; empty if there are none.
-pub fn policies_line(plan: &Plan) -> String {
-    match ["added", "changed", "removed"].map(|action| plan.policies_with(action).len()) {
+/// Counts the policies that a plan changes. The text is empty if there are none.
+pub fn policies_line(policies: &PolicyChanges) -> String {
+    match [&policies.added, &policies.changed, &policies.removed].map(Vec::len) {
         [0, 0, 0] => String::new(),
         [new, changed, removed] => {
             format!("Policies: +{new} new, ~{changed} changed, -{removed} removed.\n")

@@ -4,11 +4,12 @@
 
 mod values;
 
-use pravo_engine::surroundings::{Surroundings, Unchanged};
 use pravo_plan::{Action, Change, Order, Plan, Reason};
+use pravo_state::path::Reference;
 use pravo_state::record::tfstate::{InstanceName, Names};
 use pravo_state::{
-    Address, AttributePath, Data, Mode, PathStep, Step, json::from_plain, sensitive,
+    Address, AttributePath, Data, Mode, Outputs, PathStep, Record, Step, json::from_plain,
+    sensitive,
 };
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
@@ -16,6 +17,27 @@ use values::Side;
 
 /// The release of Terraform whose format this follows. Tools know a plan by this field.
 const TERRAFORM_VERSION: &str = "1.11.0";
+
+/// A recorded resource or data source that a plan does not change.
+pub struct Unchanged {
+    /// Its record.
+    pub record: Record,
+    /// Its attributes, with the sensitive values.
+    pub value: Data,
+    /// The paths of those values.
+    pub sensitive: Vec<AttributePath>,
+}
+
+/// The surroundings of a plan, as they are now.
+#[derive(Default)]
+pub struct Surroundings {
+    /// The records that the plan has no change for.
+    pub unchanged: Vec<Unchanged>,
+    /// The recorded outputs, with the sensitive values.
+    pub outputs: Outputs,
+    /// The references of each declared resource and data source.
+    pub references: HashMap<Address, Vec<Reference>>,
+}
 
 /// A resource or data source, changed or not.
 struct Resource<'a> {

@@ -1,7 +1,14 @@
-//! Values as CUE text: literals, labels and whole values on their own lines.
+//! Pieces of text for people: values and labels as CUE, counts, lists and durations.
 
 use pravo_state::Data;
 use pravo_state::address::push_label;
+
+// The crates below need these for their messages too.
+pub use pravo_plan::some_of;
+pub use pravo_state::diagnostic::{few, shell_word, with_version};
+pub use pravo_state::json::pretty as pretty_json;
+pub use pravo_state::text::{SUGGESTION, one_line};
+pub use pravo_state::time::brief_span;
 
 /// A string as a CUE literal in double quotes, on one line.
 pub fn quote(text: &str) -> String {
@@ -66,6 +73,15 @@ pub fn value(data: &Data) -> String {
     let mut out = String::new();
     push_value(&mut out, data, 0);
     out
+}
+
+/// Like [`value`], for a value of JSON.
+///
+/// # Errors
+/// Fails if it has a number that can't be represented.
+pub fn json_value(json: &serde_json::Value) -> Result<String, String> {
+    let data = pravo_state::json::from_plain(json).map_err(|error| error.to_string())?;
+    Ok(value(&data))
 }
 
 fn push_value(out: &mut String, data: &Data, depth: usize) {

@@ -23,7 +23,7 @@ use pravo_store::{
 /// The number of objects that are rewritten concurrently.
 const AT_ONCE: usize = 16;
 
-/// The work to do.
+/// A change of the seal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
     /// Seals a clear state for the readers file.

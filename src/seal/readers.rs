@@ -14,6 +14,7 @@ const WANT: &str =
 
 /// The public keys of a person or job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Member {
     /// The name.
     pub name: String,
@@ -23,6 +24,13 @@ pub struct Member {
     pub key: String,
     /// The role.
     pub role: Role,
+}
+
+/// Writes the name, with the role in parentheses.
+impl std::fmt::Display for Member {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} ({})", self.name, self.role)
+    }
 }
 
 impl Member {

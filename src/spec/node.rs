@@ -222,6 +222,7 @@ pub struct OutputValue {
 
 /// The number of declarations of each kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Counts {
     /// Resources.
     pub managed: usize,

@@ -1,6 +1,6 @@
 //! The events that the engine emits and front ends show.
 
-use crate::{Address, Diagnostic, TransactionId};
+use crate::{Address, Diagnostic, Time, TransactionId};
 use serde::Serialize;
 use std::time::Duration;
 
@@ -74,6 +74,54 @@ pub enum Event {
     FileChanged {
         /// The file and what happened to it.
         description: String,
+    },
+    /// A plan or a drift check has its result. Its warnings follow.
+    PlanMade,
+    /// The state changed while an apply waited for locks, so a new plan is made.
+    PlanningAgain,
+    /// The resources that a plan changes were reserved.
+    Reserved {
+        /// Their number.
+        nodes: usize,
+        /// The end of the reservation.
+        until: Time,
+    },
+    /// A plan was written to a file.
+    PlanSaved {
+        /// The file, as it was given.
+        file: String,
+        /// The command that applies it.
+        command: String,
+    },
+    /// A plan was stored in the state.
+    PlanStored {
+        /// Its ID.
+        id: String,
+        /// The time after which it expires.
+        ttl: Duration,
+        /// The command that applies it.
+        command: String,
+    },
+    /// A saved plan was read for an apply, which uses its tags from here on.
+    SavedPlanRead {
+        /// The tags that it was made with.
+        tags: Vec<String>,
+        /// True if it was made with system variables.
+        inject_vars: bool,
+        /// True if it is stored in the state, and false if it is in a file.
+        is_stored: bool,
+    },
+    /// All of a saved plan was applied before, so nothing is done.
+    AlreadyApplied {
+        /// The file or ID of the plan.
+        plan: String,
+    },
+    /// The policies allow an apply, which starts now.
+    ApplyStarting {
+        /// True if there is nothing to apply.
+        is_empty: bool,
+        /// The part that is applied, if the plan was saved or stored.
+        saved: Option<Box<SavedPart>>,
     },
     /// A plan was checked against the policies.
     PoliciesChecked {
@@ -188,4 +236,50 @@ pub enum Event {
         /// The id of the transaction.
         txn: TransactionId,
     },
+}
+
+/// The part of a saved plan that an apply has selected.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct SavedPart {
+    /// The file or ID of the plan.
+    pub plan: String,
+    /// True if the part is the whole plan.
+    pub is_whole: bool,
+    /// The number of changes in the part.
+    pub selected: usize,
+    /// The number of changes that the plan has left, including these.
+    pub remaining: usize,
+    /// The changes of the part.
+    pub outline: Outline,
+}
+
+/// The changes of a plan, without any values.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Outline {
+    /// One entry for each object. A deposed object has its own.
+    pub changes: Vec<OutlinedChange>,
+    /// The number of objects to create.
+    pub add: usize,
+    /// The number of objects to update in place.
+    pub change: usize,
+    /// The number of objects to destroy.
+    pub destroy: usize,
+    /// The number of records to remove while their objects stay.
+    pub forget: usize,
+}
+
+/// One entry of an [`Outline`].
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct OutlinedChange {
+    /// The address of the resource.
+    pub addr: String,
+    /// Its type.
+    pub resource_type: String,
+    /// The action, such as `create`.
+    pub action: &'static str,
+    /// The reasons for that action.
+    pub reasons: Vec<String>,
 }

@@ -22,6 +22,17 @@ pub enum PathStep {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AttributePath(pub Vec<PathStep>);
 
+/// A reference from one node's configuration to another node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reference {
+    /// The part of the configuration that reads.
+    pub from: AttributePath,
+    /// The node that is read.
+    pub to: crate::Address,
+    /// The attribute that is read, or `None` for the whole node.
+    pub attribute: Option<String>,
+}
+
 impl AttributePath {
     /// Creates the path of a top-level attribute.
     pub fn attribute(name: impl Into<String>) -> Self {

@@ -5,9 +5,7 @@ use crate::page::{self, FILES};
 use crate::snapshot::{FILE, ShownPlan, Snapshot};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use pravo_engine::Project;
-use pravo_engine::stored::Review;
-use pravo_plan::Plan;
+use pravo_engine::{PlanDocument, Project};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -15,23 +13,18 @@ use std::collections::BTreeSet;
 /// The most groups whose pictures are included. The outermost come first.
 const MOST_PICTURES: usize = 100;
 
-/// Returns the file. `name` is the plan's file or ID, if it has one.
-pub fn export(
-    project: &Project,
-    name: Option<String>,
-    plan: Plan,
-    review: Option<Review>,
-) -> String {
-    let named = plan.changes.iter().flat_map(|change| {
-        let neighbours = change.dependents.iter().chain(&*change.dependencies);
-        neighbours.chain([&change.address]).map(ToString::to_string)
+/// Renders a plan as one HTML file, without its sensitive values.
+pub fn export(project: &Project, plan: PlanDocument) -> String {
+    let named = plan.changes().flat_map(|change| {
+        let neighbours = change.dependents().iter().chain(change.dependencies());
+        neighbours
+            .chain([change.address()])
+            .map(ToString::to_string)
     });
     let addresses = BTreeSet::from_iter(named);
     let mut snapshot = Snapshot::empty(project);
     snapshot.version = 1;
-    snapshot.plans = snapshot
-        .plans
-        .with_file(ShownPlan::given(name, plan, review));
+    snapshot.plans = snapshot.plans.with_file(ShownPlan::given(plan));
     let mut whole = Question::default();
     (whole.plan, whole.limit) = (FILE.to_owned(), Some(usize::MAX));
     let ask = |name, question: &Question| answer(&snapshot, name, question).unwrap_or_default();

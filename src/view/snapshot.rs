@@ -5,14 +5,12 @@ mod loader;
 mod plans;
 mod resources;
 
-pub(crate) use activity::{Activity, Logged, Step};
+pub(crate) use activity::{Activity, Step, is_running};
 pub(crate) use loader::Loader;
 pub(crate) use plans::{Changes, FILE, Plans, ShownPlan};
 pub(crate) use resources::{Resource, Resources, natural_order, public_values};
 
-use pravo_engine::Project;
-use pravo_engine::state::Reader;
-use pravo_state::{Diagnostic, Time};
+use pravo_engine::{Diagnostic, Project, State, Time};
 use std::sync::Arc;
 
 /// A state as it was read. A part that could not be read is that of the snapshot before.
@@ -23,7 +21,7 @@ pub(crate) struct Snapshot {
     /// The name of the root, for the heading.
     pub(crate) title: String,
     /// `None` if the state has never been opened.
-    pub(crate) reader: Option<Arc<Reader>>,
+    pub(crate) state: Option<Arc<State>>,
     /// `None` if the records have never been read.
     pub(crate) read_at: Option<Time>,
     pub(crate) resources: Arc<Resources>,
@@ -44,14 +42,14 @@ impl Snapshot {
 
     /// Returns the time by the clock of the state, if that is open.
     pub(crate) fn now(&self) -> Option<Time> {
-        self.reader.as_deref().map(Reader::now)
+        self.state.as_deref().map(State::now)
     }
 
     /// Computes the search text of each resource, so that the first search does not wait for it.
     pub(crate) fn prepare_search(&self) {
-        if let Some(reader) = &self.reader {
+        if let Some(state) = &self.state {
             for resource in self.resources.all() {
-                resource.search_text(reader);
+                resource.search_text(state);
             }
         }
     }

@@ -2,8 +2,7 @@
 
 use super::{Run, Stopped};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::Declared;
-use crate::graph::Wanted;
+use crate::graph::{Declared, Wanted};
 use crate::lock::NoteRecorded;
 use crate::node::ask::{Asked, Object, Proposal, identity_of};
 use crate::node::instance::instance_of;
@@ -239,7 +238,7 @@ impl Run<'_> {
         let answer = match self.call(asked, &question, operation).await {
             Ok(answer) => answer,
             Err(problem) => {
-                let unknown = problem.is_lost() || self.cancellation().is_interrupted();
+                let unknown = problem.is_lost() || self.cancellation().are_calls_stopped();
                 let stopped = self.problem(problem);
                 return Err(if unknown {
                     self.outcome_unknown(create, replaces, stopped).await
@@ -258,7 +257,7 @@ impl Run<'_> {
         let mut made = self.check_result(asked, &proposal.planned, answer);
         // A provider that was interrupted may have created something without reporting it.
         if made.object.data.is_null()
-            && self.cancellation().is_interrupted()
+            && self.cancellation().are_calls_stopped()
             && let Some(error) = made.error.take()
         {
             let stopped = Stopped::Failed(error);
@@ -601,7 +600,7 @@ impl Run<'_> {
         let answer = match self.call(asked, &question, operation).await {
             Ok(answer) => answer,
             Err(problem) => {
-                let unknown = problem.is_lost() || self.cancellation().is_interrupted();
+                let unknown = problem.is_lost() || self.cancellation().are_calls_stopped();
                 let stopped = self.problem(problem);
                 if unknown {
                     self.mark_uncertain(Done::Delete).await?;
@@ -617,7 +616,7 @@ impl Run<'_> {
         };
         if !made.object.data.is_null() {
             self.keep_rest(asked, made.object).await?;
-        } else if self.cancellation().is_interrupted() {
+        } else if self.cancellation().are_calls_stopped() {
             self.mark_uncertain(Done::Delete).await?;
             return Err(Stopped::Failed(error));
         } else {

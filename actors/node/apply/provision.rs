@@ -70,7 +70,7 @@ impl Run<'_> {
             if planned.known && *planned != command.planned {
                 return Err(self.fail("its local-exec has another command than the plan showed"));
             }
-            if self.cancellation().is_interrupted() {
+            if self.cancellation().are_calls_stopped() {
                 return Err(
                     self.fail("the apply was interrupted before all its provisioners had run")
                 );
@@ -135,7 +135,7 @@ impl Run<'_> {
         ));
         failure.detail = Vec::from_iter(last_lines.into_iter().rev()).join("\n");
         failure.add_position(command.position.clone());
-        if !command.may_fail || self.cancellation().is_interrupted() {
+        if !command.may_fail || self.cancellation().are_calls_stopped() {
             return Err(Stopped::Failed(RunError::of(ErrorKind::Failed, failure)));
         }
         failure.severity = Severity::Warning;

@@ -272,7 +272,10 @@ impl Scope<'_> {
 
 /// Returns the body of a comprehension. An object brings its own braces.
 fn braced(code: &Code, source: &Expr) -> String {
-    let is_object = matches!(*source.kind, Kind::Object(_)) && code.text.starts_with('{');
+    let is_object = matches!(
+        *source.kind,
+        Kind::Object(_) | Kind::For { key: Some(_), .. }
+    ) && code.text.starts_with('{');
     if is_object {
         code.text.clone()
     } else {

@@ -1,12 +1,8 @@
 //! Arguments of the commands that make, show and apply plans.
 
 use clap::{Args, Subcommand};
-use pravo_engine::{PlanOptions, Project};
-use pravo_plan::Refresh;
-use pravo_plan::saved::Selection;
+use pravo_engine::{Address, PlanOptions, Project, Refresh, Selection, parse_duration};
 use pravo_render::markdown::MIN_BYTES;
-use pravo_state::Address;
-use pravo_state::time::parse_span;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -17,7 +13,7 @@ pub(crate) struct Planning {
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
     pub(crate) refresh: Option<Refresh>,
     /// Keep trying for locks that others hold, such as 30s or 5m
-    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     #[arg(default_value = "0s", hide_default_value = true)]
     pub(crate) lock_timeout: Duration,
 }
@@ -92,13 +88,13 @@ pub(crate) struct Plan {
     #[arg(long)]
     pub(crate) store: bool,
     /// With --store: let the plan expire after this time [default: 7d]
-    #[arg(long, value_name = "DURATION", value_parser = parse_span, requires = "store")]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "store")]
     pub(crate) ttl: Option<Duration>,
     /// Also check the policies in this file or directory; may be repeated
     #[arg(long, value_name = "PATH")]
     pub(crate) policy: Vec<PathBuf>,
     /// Keep others from changing what the plan changes for this time, such as 15m
-    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub(crate) reserve: Option<Duration>,
     /// Write nothing to the state: no reads, moves, imports or locks
     #[arg(long, conflicts_with_all = ["store", "reserve"])]
@@ -252,7 +248,7 @@ pub(crate) struct Applying {
     #[arg(long, value_name = "PATH")]
     pub(crate) policy: Vec<PathBuf>,
     /// Keep others from changing what the plan changes for this time, or until it is applied
-    #[arg(long, value_name = "DURATION", value_parser = parse_span)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub(crate) reserve: Option<Duration>,
     /// The flags for refreshing and locking.
     #[command(flatten)]

@@ -3,7 +3,7 @@
 
 use super::hints;
 use clap::{Arg, ArgAction, Command};
-use pravo_state::diagnostic::shell_word;
+use pravo_render::text::shell_word;
 
 /// A command line as the grammar takes it.
 #[derive(Debug, Default)]

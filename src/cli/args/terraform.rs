@@ -6,8 +6,7 @@
 
 use super::plans::between_commas;
 use clap::{Command, Subcommand};
-use pravo_engine::Assignment;
-use pravo_spec::terraform::{is_folder, parse_address};
+use pravo_engine::{Assignment, parse_terraform_address};
 use std::path::Path;
 
 /// The end of each help text in a folder.
@@ -88,7 +87,9 @@ pub(super) fn translate(
 ) -> Result<Option<(Vec<String>, FolderFlags)>, String> {
     let words = split(grammar, arguments);
     let command = command_of(&words);
-    if matches!(command.as_str(), "adopt" | "cue") || !is_folder(root_of(&words)) {
+    if matches!(command.as_str(), "adopt" | "cue")
+        || !crate::system::plain_project(root_of(&words)).is_some_and(|it| it.is_terraform())
+    {
         return Ok(None);
     }
 
@@ -266,5 +267,5 @@ fn own_spellings(list: &str) -> String {
 }
 
 fn own_spelling(address: &str) -> String {
-    parse_address(address).map_or_else(|| address.to_owned(), |it| it.to_string())
+    parse_terraform_address(address).map_or_else(|| address.to_owned(), |it| it.to_string())
 }

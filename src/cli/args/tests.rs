@@ -4,7 +4,7 @@ mod named;
 mod reference;
 
 use super::*;
-use pravo_plan::Refresh;
+use pravo_engine::Refresh;
 
 fn take(line: &str) -> Result<Parsed, String> {
     let arguments: Vec<String> = line.split_whitespace().map(str::to_owned).collect();

@@ -3,23 +3,22 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::text::counted;
-use pravo_engine::adopt::{AdoptOptions, Adoption, adopt};
-use pravo_state::text::one_line;
+use pravo_engine::{AdoptOptions, Adoption};
+use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: args::Adopt) -> Result<Code, Failure> {
-    let options = AdoptOptions {
-        state: arguments.state,
-        plan: arguments.plan,
-        var_files: arguments.var_file,
-        workspace: arguments.workspace,
-        out: arguments.out,
-        dry_run: arguments.dry_run,
-        cancel: context.cancel.clone(),
-    };
-    let adoption = adopt(&context.project, &options);
+    let mut options = AdoptOptions::default();
+    options.state = arguments.state;
+    options.plan = arguments.plan;
+    options.var_files = arguments.var_file;
+    options.workspace = arguments.workspace;
+    options.out = arguments.out;
+    options.dry_run = arguments.dry_run;
+    options.cancel = context.cancel.clone();
+
+    let adoption = context.project.adopt(&options);
     context.end_progress();
     let adoption = adoption?;
     let document = json!({

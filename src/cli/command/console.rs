@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
-use pravo_engine::console::{self, Answer};
+use pravo_engine::Console;
 use std::io;
 
 /// Runs the command.
@@ -13,11 +13,11 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
             "console has no --json; use jsonencode(…), or \"pravo eval --json\" for CUE",
         ));
     }
-    console::open(&context.project, |answer| converse(context, answer))?
+    converse(context, context.project.console()?)
 }
 
 /// Answers to the end of the input. A person can go on after an error, while a script stops there.
-fn converse(context: &Context, answer: &Answer<'_>) -> Result<Code, Failure> {
+fn converse(context: &Context, mut console: Console) -> Result<Code, Failure> {
     let ui = context.ui;
     let is_interactive = system::stdin_is_terminal();
     let mut lines = io::stdin().lines();
@@ -35,7 +35,7 @@ fn converse(context: &Context, answer: &Answer<'_>) -> Result<Code, Failure> {
             Some(expression) => expression,
         };
 
-        match answer(expression) {
+        match console.evaluate(expression) {
             Ok(text) if system::stdout_is_terminal() => ui.result(&text),
             Ok(text) => ui.raw(&text),
             Err(error) if is_interactive => {

@@ -3,40 +3,33 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
-use pravo_engine::drift::{Drift, drift};
-use pravo_plan::drift::{Drifted, Report};
-use pravo_state::json;
+use pravo_engine::{Drift, DriftOptions, Drifted, Error};
+use pravo_render::text::pretty_json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Failure> {
     let limit = arguments.limit.map_or(usize::MAX, usize::from);
-    let found = drift(
-        &context.project,
-        arguments.due.then_some(limit),
-        &context.cancel,
-    );
-    context.end_progress();
-    let Drift {
-        report,
-        warnings,
-        error,
-    } = found?;
-    for warning in &warnings {
-        context.ui.warn(warning);
-    }
+    let mut options = DriftOptions::default();
+    options.due = arguments.due.then_some(limit);
+    options.cancel = context.cancel.clone();
+    let report = context
+        .project
+        .drift(&options)
+        .inspect_err(|_| context.end_progress())?;
+
     let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
     let is_drift = report.changed.iter().any(counts);
     let mut document = document(&report);
     let mut code = if is_drift { Code::Changes } else { Code::Done };
-    let errors = error.as_ref().map_or(&[][..], |error| &error.diagnostics);
-    if let Some(error) = &error {
+    let errors = report.error.as_ref().map_or(&[][..], Error::diagnostics);
+    if let Some(error) = &report.error {
         // One document holds both, with the fields that a failed command has.
-        code = Code::of(error.error_kind.code());
-        document["exit_code"] = error.error_kind.code().into();
+        code = Code::of(error.exit_code());
+        document["exit_code"] = error.exit_code().into();
         document["diagnostics"] = exit::entries(errors).into();
     }
     context.ui.result(&if context.global.json {
-        json::pretty(&document)
+        pretty_json(&document)
     } else {
         text(&report, is_drift)
     });
@@ -44,12 +37,13 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
     Ok(code)
 }
 
-fn text(report: &Report, is_drift: bool) -> String {
-    let Report {
+fn text(report: &Drift, is_drift: bool) -> String {
+    let Drift {
         total,
         read,
         due,
         changed,
+        ..
     } = report;
     let sweep = match due {
         0 => format!("{read} of {total} records read.\n"),
@@ -98,15 +92,14 @@ fn action(node: &Drifted) -> &'static str {
     }
 }
 
-fn document(report: &Report) -> serde_json::Value {
+fn document(report: &Drift) -> serde_json::Value {
     let changed = report.changed.iter().map(|node| {
-        let reasons = node.reasons.iter().map(ToString::to_string);
         serde_json::json!({
             "addr": node.address.as_str(),
             "gone": node.gone,
             "action": action(node),
             "needs_change": node.needs_change,
-            "reasons": reasons.collect::<Vec<_>>(),
+            "reasons": node.reasons,
         })
     });
     serde_json::json!({

@@ -3,18 +3,17 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::eval::eval;
-use pravo_spec::Showing;
-use pravo_state::json;
+use pravo_engine::EvalOptions;
+use pravo_render::text::pretty_json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Eval) -> Result<Code, Failure> {
-    let showing = Showing {
-        all: arguments.all,
-        json: context.global.json,
-    };
-    let texts = eval(&context.project, &arguments.expressions, showing)?;
-    context.ui.result(&if showing.json && texts.len() > 1 {
+    let mut options = EvalOptions::default();
+    options.all = arguments.all;
+    options.json = context.global.json;
+
+    let texts = context.project.eval(&arguments.expressions, &options)?;
+    context.ui.result(&if options.json && texts.len() > 1 {
         one_document(&texts)?
     } else {
         texts.concat()
@@ -29,5 +28,5 @@ fn one_document(texts: &[String]) -> Result<String, Failure> {
         .map(|text| serde_json::from_str(text))
         .collect();
     let values = values.map_err(|error| format!("the values are no JSON: {error}"))?;
-    Ok(json::pretty(&values))
+    Ok(pretty_json(&values))
 }

@@ -3,19 +3,20 @@
 use crate::args::Init;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::init::{InitOptions, MODULE, Report, init};
+use pravo_engine::{InitOptions, InitReport};
+use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> {
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
     options.backend = context.global.folder.backend.clone();
-    let report = init(&context.project, &options)?;
-    context.report(&text(&report), &document(&report));
+    let report = context.project.init_with_report(&options)?;
+    context.report(&text(&report), &json!(report));
     Ok(Code::Done)
 }
 
-fn text(report: &Report) -> String {
+fn text(report: &InitReport) -> String {
     let mut out = String::new();
     if report.was_incomplete {
         out.push_str(
@@ -24,16 +25,16 @@ fn text(report: &Report) -> String {
         );
     }
     out.push_str("Providers:\n");
-    for (found, origin) in &report.providers {
-        let located = &found.located;
-        let version = match located.version.as_str() {
+    for provider in &report.providers {
+        let origin = &provider.origin;
+        let version = match provider.version.as_str() {
             "" => String::new(),
             version => format!(" v{version}"),
         };
-        out.push_str(&format!("  {}{version} ({origin})\n", located.source));
+        out.push_str(&format!("  {}{version} ({origin})\n", provider.source));
     }
     if report.created_module {
-        out.push_str(&format!("Created {MODULE}\n"));
+        out.push_str("Created cue.mod/module.cue\n");
     }
     for directory in &report.wrote {
         out.push_str(&format!("Wrote {directory}\n"));
@@ -45,21 +46,4 @@ fn text(report: &Report) -> String {
              plan\".\n"
     });
     out
-}
-
-fn document(report: &Report) -> serde_json::Value {
-    let providers = report.providers.iter().map(|(found, origin)| {
-        let located = &found.located;
-        serde_json::json!({
-                        "source": located.source.to_string(),
-                        "version": located.version,
-                        "origin": origin,
-        })
-    });
-    serde_json::json!({
-        "providers": providers.collect::<Vec<_>>(),
-        "created_module": report.created_module,
-        "wrote": report.wrote,
-        "loads": report.loads,
-    })
 }

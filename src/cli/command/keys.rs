@@ -5,19 +5,21 @@ mod show;
 use crate::args::{Id, Protect};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::text::counted;
 use crate::{system, ui};
-use pravo_engine::keys::{
-    self, Admissions, Member, Outcome, Protection, READERS_FILE, Work, listed,
-};
+use pravo_engine::keys::{Admissions, Member, Protected, Protection, READERS_FILE, Work};
+use pravo_render::text::counted;
 use serde_json::json;
 
 /// Runs a command below `id`.
 pub(super) fn id(context: &Context, command: Id) -> Result<Code, Failure> {
     let (identity, heading) = match command {
-        Id::Show => keys::identity(&context.project).map(|own| (own.clone(), own.name))?,
+        Id::Show => context
+            .project
+            .keys()
+            .identity()
+            .map(|own| (own.clone(), own.name))?,
         Id::New { name } => {
-            let (member, path) = keys::new_identity(&context.project, name)?;
+            let (member, path) = context.project.keys().new_identity(name)?;
             (
                 member,
                 format!(
@@ -46,31 +48,32 @@ pub(super) fn protect(context: &Context, command: &Protect) -> Result<Code, Fail
         Protect::Rekey { yes } => (Work::Rekey, yes, false),
         Protect::Off { yes } => (Work::Off, yes, false),
     };
-    let protection = Protection::prepare(&context.project, work, allow_local)?;
+    let protection = context.project.keys().prepare(work, allow_local)?;
     context.ui.say(&gains(&protection.admitted));
     if !yes {
-        let Protection {
-            location,
-            description,
-            ..
-        } = &protection;
+        let location = protection.location();
+        let description = &protection.description;
         confirm(
             context,
             &format!("The state at {location} will be {description}."),
         )?;
     }
-    let (outcome, exposed) = protection.run()?;
+    let outcome = protection.run()?;
     if protection.has_one_admin() {
         context.ui.say(
             "There is one admin, and nobody can replace that key if it is lost. Add a second, \
              or one that is kept offline.\n",
         );
     }
-    report(context, &protection, &outcome, &exposed)
+    report(context, &protection, &outcome)
 }
 
 /// Names those who gain access, a line for each kind.
-fn gains(Admissions { added, promoted }: &Admissions) -> String {
+fn gains(
+    Admissions {
+        added, promoted, ..
+    }: &Admissions,
+) -> String {
     let mut text = String::new();
     if !added.is_empty() {
         text.push_str(&format!(
@@ -85,15 +88,19 @@ fn gains(Admissions { added, promoted }: &Admissions) -> String {
     text
 }
 
+fn listed(members: &[Member]) -> String {
+    Vec::from_iter(members.iter().map(Member::to_string)).join(", ")
+}
+
 /// Prints the outcome, and the secrets that a removed reader knows.
 fn report(
     context: &Context,
     protection: &Protection,
-    outcome: &Outcome,
-    exposed: &[String],
+    outcome: &Protected,
 ) -> Result<Code, Failure> {
+    let location = protection.location();
+    let exposed = &outcome.exposed;
     let Protection {
-        location,
         description: what,
         admitted,
         ..

@@ -11,10 +11,7 @@ pub(crate) fn called_as(program: &str) -> Option<&'static str> {
 
 /// Serves a bundled plugin until its host exits. Returns the exit code.
 pub(crate) fn serve(name: &str) -> u8 {
-    pravo_bundled::serve(
-        name,
-        &Environment::new(system::platform().public_variables()),
-    )
+    pravo_bundled::serve(name, &Environment::new(system::variables()))
 }
 
 /// Recognises the arguments with which pravo starts a bundled plugin. Building the whole grammar

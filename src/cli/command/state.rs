@@ -16,9 +16,8 @@ mod verify;
 use crate::args::{GraphFormat, State};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::copy::{pull, push};
-use pravo_engine::state::{Listing, Reader, no_record};
-use pravo_state::Address;
+use pravo_engine::Address;
+use pravo_engine::state::Listing;
 
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
@@ -43,7 +42,7 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         ),
         State::Dependents { address } => graph::dependents(context, &address),
         State::Query { expression } => {
-            let state = Reader::open(&context.project)?;
+            let state = context.project.state()?;
             context
                 .ui
                 .result(&state.query(&expression, context.global.json)?);
@@ -76,8 +75,12 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
                 file.ok_or_else(|| Failure::new("\"pravo state import-tfstate\" needs <FILE>"))?;
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }
-        State::Pull { dir, force } => copy::print(context, &pull(&context.project, dir, force)?),
-        State::Push { dir, force } => copy::print(context, &push(&context.project, dir, force)?),
+        State::Pull { dir, force } => {
+            copy::print(context, &context.project.edit_state().pull(dir, force)?)
+        }
+        State::Push { dir, force } => {
+            copy::print(context, &context.project.edit_state().push(dir, force)?)
+        }
         State::Verify => verify::run(context),
         State::CheckStore => check::run(context),
         State::Locks => lock::list(context),
@@ -96,7 +99,7 @@ fn address(text: &str) -> Result<Address, Failure> {
 
 /// Names what could not be read; the rest of the list is shown.
 fn warn<T>(context: &Context, listing: &Listing<T>) {
-    for (_, error) in &listing.unreadable {
+    for error in &listing.unreadable {
         context.ui.warn(&error.to_string());
     }
 }

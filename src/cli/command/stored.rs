@@ -1,39 +1,33 @@
 //! The commands below `pravo plan`, on plans that are stored in the state.
 
-pub(super) mod list;
-mod review;
+mod list;
 
-use super::apply::warn;
-use super::export::{self, Subject};
-use super::plan::as_document;
+use super::export;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::{self, text::counted};
-use pravo_engine::stored::{StoredPlans, Summary};
-use pravo_plan::{Plan, Shown, document};
-use pravo_state::text::one_line;
+use pravo_engine::Time;
+use pravo_engine::stored::{Review, StoredPlans};
+use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Failure> {
-    let plans = &StoredPlans::open(&context.project)?;
+    let plans = &context.project.stored_plans()?;
     match command {
         args::Stored::List { all } => list::run(context, plans, all)?,
-        args::Stored::Show { id, formatting } => {
-            show(context, plans, plans.find(&id)?, &formatting)?
-        }
+        args::Stored::Show { id, formatting } => show(context, plans, &id, &formatting)?,
         args::Stored::Approve { id, withdraw } => {
-            let summary = &plans.find(&id)?;
-            let id = &summary.id;
+            let plan = plans.find(&id)?;
+            let id = plan.id();
             if withdraw {
-                let name = plans.withdraw_approval(summary)?;
+                let name = plan.withdraw_approval()?;
                 context.report(
                     &format!("Withdrew the approval of {id} by {name}.\n"),
                     &json!({"id": id, "withdrawn_by": name}),
                 );
             } else {
-                let name = plans.approve(summary)?;
+                let name = plan.approve()?;
                 context.report(
                     &format!("Approved {id} as {name}.\n"),
                     &json!({"id": id, "approved_by": name}),
@@ -41,9 +35,9 @@ pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Fail
             }
         }
         args::Stored::Drop { id } => {
-            let summary = &plans.find(&id)?;
-            plans.remove(summary)?;
-            let id = &summary.id;
+            let plan = plans.find(&id)?;
+            plan.remove()?;
+            let id = plan.id();
             context.report(&format!("Removed {id}.\n"), &json!({"removed": [id]}));
         }
         args::Stored::Gc { dry_run } => collect(context, plans, dry_run)?,
@@ -54,44 +48,45 @@ pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Fail
 fn show(
     context: &Context,
     plans: &StoredPlans,
-    summary: Summary,
+    id: &str,
     formatting: &args::Formatting,
 ) -> Result<(), Failure> {
-    let (review, plan) = plans.review(summary)?;
-    if let Some(format) = formatting.format {
-        warn(context, &plan);
-        export::print(context, format, formatting, Subject::stored(plan, review));
-        return Ok(());
+    let plan = plans.find(id)?.review()?;
+
+    if formatting.format.is_none()
+        && let Some(review) = plan.review()
+    {
+        context.ui.say(&heading(review, plans.now()));
     }
-    let id = &review.summary.id;
-    let mut head = format!(
-        "Stored plan {id} by {}, {} ({})\n",
-        one_line(&review.author),
-        list::ago(plans.now(), review.summary.created),
-        review.stored.status
-    );
-    head.push_str(&review::lines(&review));
-    for reason in review.differences.iter().flatten() {
-        head.push_str(&format!("  stale here: {}\n", one_line(reason)));
+    for warning in plan.warnings() {
+        context.ui.quote_warning(&warning);
     }
-    if review.fits() == Some(true) {
-        head.push_str("  this checkout can apply it\n");
-    }
-    context.ui.say(&(head + "\n"));
-    quote_warnings(context, &plan);
-    if context.global.json {
-        let mut whole = as_document(plan, Shown::Planned, formatting.redact, Some(id));
-        whole["review"] = review::fields(&review);
-        context.ui.result(&document::text(&whole));
-    } else {
-        let text = render::plan::plan(&plan, context.ui.style());
-        context.ui.result(&text);
-    }
+
+    export::print(context, formatting, plan);
     Ok(())
 }
 
+fn heading(review: &Review, now: Time) -> String {
+    let mut text = format!(
+        "Stored plan {} by {}, {} ({})\n",
+        review.id,
+        one_line(&review.author),
+        list::ago(now, review.created),
+        review.status
+    );
+    text += &list::details(review);
+
+    for reason in review.differences.iter().flatten() {
+        text += &format!("  stale here: {}\n", one_line(reason));
+    }
+    if review.fits() == Some(true) {
+        text += "  this checkout can apply it\n";
+    }
+    text + "\n"
+}
+
 fn collect(context: &Context, plans: &StoredPlans, dry_run: bool) -> Result<(), Failure> {
-    let removed = plans.collect(dry_run)?;
+    let removed = plans.remove_unusable(dry_run)?;
     let mut text = format!(
         "{} {}.\n",
         if dry_run { "Would remove" } else { "Removed" },
@@ -105,18 +100,4 @@ fn collect(context: &Context, plans: &StoredPlans, dry_run: bool) -> Result<(), 
     );
     context.report(&text, &json!({"removed": removed, "dry_run": dry_run}));
     Ok(())
-}
-
-/// Prints the warnings of a stored plan with its text, so that they reach whoever reviews that.
-pub(super) fn quote_warnings(context: &Context, plan: &Plan) {
-    if context.global.json {
-        return warn(context, plan);
-    }
-    for warning in &plan.warnings {
-        context.ui.result(&format!(
-            "{} {}\n",
-            context.ui.paint.yellow("Warning:"),
-            warning.replace('\n', "\n  ")
-        ));
-    }
 }

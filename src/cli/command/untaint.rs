@@ -2,13 +2,12 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::edit::untaint;
-use pravo_state::Address;
+use pravo_engine::Address;
 use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, address: &Address) -> Result<Code, Failure> {
-    untaint(&context.project, address)?;
+    context.project.edit_state().untaint(address)?;
     context.report(
         &format!("{address} is no longer tainted. The next plan reads its object.\n"),
         &json!({"untainted": address}),

@@ -3,24 +3,26 @@
 use crate::args::Validate;
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
-use pravo_engine::validate::validate;
-use pravo_spec::Counts;
-use pravo_state::{Diagnostic, json};
+use pravo_engine::{Declared, Diagnostic, ValidateOptions};
+use pravo_render::text::pretty_json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failure> {
-    let (counts, warnings) = validate(&context.project, arguments.providers)?;
+    let mut options = ValidateOptions::default();
+    options.ask_providers = arguments.providers;
+    let found = context.project.validate_with_report(&options)?;
+
     let shown = if context.global.json {
-        json::pretty(&document(&counts, &warnings))
+        pretty_json(&document(&found.declared, &found.warnings))
     } else {
-        success(&counts)
+        success(&found.declared)
     };
     context.ui.result(&shown);
     Ok(Code::Done)
 }
 
 /// Returns the counts and warnings as a JSON document.
-fn document(counts: &Counts, warnings: &[Diagnostic]) -> serde_json::Value {
+fn document(counts: &Declared, warnings: &[Diagnostic]) -> serde_json::Value {
     let warnings = exit::entries(warnings);
     serde_json::json!({
         "exit_code": Code::Done as u8,
@@ -35,7 +37,7 @@ fn document(counts: &Counts, warnings: &[Diagnostic]) -> serde_json::Value {
     })
 }
 
-fn success(counts: &Counts) -> String {
+fn success(counts: &Declared) -> String {
     let policies = match counts.policies {
         0 => String::new(),
         n => format!(", {}", number(n, "policy", "policies")),

@@ -4,8 +4,7 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
-use pravo_engine::saved::{PlanRef, read_file};
-use pravo_engine::stored::StoredPlans;
+use pravo_engine::PlanRef;
 use pravo_view::Viewer;
 use serde_json::json;
 use std::io::{self, Write};
@@ -31,10 +30,13 @@ pub(super) fn run(context: &Context, arguments: &args::View) -> Result<Code, Fai
         .map(|word| PlanRef::parse(project, word));
     let (file, id) = match named {
         Some(PlanRef::File(path)) => {
-            read_file(project, &path)?;
+            project.saved_plan(&path)?;
             (Some(path), Some("file".to_owned()))
         }
-        Some(PlanRef::Stored(word)) => (None, Some(StoredPlans::open(project)?.find(&word)?.id)),
+        Some(PlanRef::Stored(word)) => (
+            None,
+            Some(project.stored_plans()?.find(&word)?.id().to_owned()),
+        ),
         None => (None, None),
     };
     let listen = &arguments.listen;

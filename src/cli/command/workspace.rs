@@ -3,16 +3,15 @@
 use crate::args::Workspace;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::terraform::workspace::{create, current, delete, exists, list, select};
 use serde_json::json;
 
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: Workspace) -> Result<Code, Failure> {
-    let project = &context.project;
+    let workspaces = context.project.workspaces();
     let text = match command {
         Workspace::List => {
-            let names = list(project)?;
-            let current = current(project)?;
+            let names = workspaces.list()?;
+            let current = workspaces.current()?;
             let lines = names
                 .iter()
                 .map(|name| format!("{} {name}\n", if *name == current { '*' } else { ' ' }));
@@ -22,25 +21,28 @@ pub(super) fn run(context: &Context, command: Workspace) -> Result<Code, Failure
             );
             return Ok(Code::Done);
         }
-        Workspace::Show => current(project)?,
+        Workspace::Show => workspaces.current()?,
         Workspace::New { name } => {
-            create(project, &name)?;
-            select(project, &name)?;
+            workspaces.create(&name)?;
+            workspaces.select(&name)?;
             format!("Created the workspace {name}, and switched to it.")
         }
         Workspace::Select { name, or_create } => {
-            if or_create && !exists(project, &name)? {
-                create(project, &name)?;
+            if or_create && !workspaces.exists(&name)? {
+                workspaces.create(&name)?;
             }
-            select(project, &name)?;
+            workspaces.select(&name)?;
             format!("Switched to the workspace {name}.")
         }
         Workspace::Delete { name } => {
-            delete(project, &name)?;
+            workspaces.delete(&name)?;
             format!("Deleted the workspace {name}.")
         }
     };
 
-    context.report(&format!("{text}\n"), &json!({"current": current(project)?}));
+    context.report(
+        &format!("{text}\n"),
+        &json!({"current": workspaces.current()?}),
+    );
     Ok(Code::Done)
 }

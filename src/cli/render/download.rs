@@ -3,7 +3,7 @@
 
 use crate::system;
 use crate::ui::Ui;
-use pravo_state::Event;
+use pravo_engine::Event;
 use std::cell::Cell;
 use std::io::{self, Write};
 

@@ -1,9 +1,7 @@
 //! The events of `apply --json`: one object a line, none with a sensitive value.
 
 use crate::exit::Code;
-use pravo_engine::plan::Outcome;
-use pravo_plan::{Action, Plan, Reason, Summary};
-use pravo_state::{Diagnostic, Event, Operation};
+use pravo_engine::{Applied, Diagnostic, Event, Operation, Outline};
 use serde_json::{Map, Value, json};
 
 /// Returns the first event.
@@ -26,40 +24,32 @@ pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
 }
 
 /// Builds the events for a plan: each change, then the counts.
-pub(crate) fn of_plan(plan: &Plan) -> impl Iterator<Item = Value> {
-    let mut summary = Summary::default();
-    plan.changes.iter().for_each(|change| summary.count(change));
-    let changes = plan.changes.iter().flat_map(|change| {
-        let event = |action: Action, reasons: &[Reason]| {
-            json!({
-                "type": "planned_change",
-                "addr": change.address,
-                "resource_type": change.type_name,
-                "action": action.as_str(),
-                "reasons": reasons.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            })
-        };
-        let deposed = change.extras.deposed.iter();
-        let deposed = deposed.map(move |_| event(Action::Delete, &[Reason::Deposed]));
-        deposed.chain([event(change.action, &change.reasons)])
+pub(crate) fn of_plan(plan: &Outline) -> impl Iterator<Item = Value> {
+    let changes = plan.changes.iter().map(|change| {
+        json!({
+            "type": "planned_change",
+            "addr": change.addr,
+            "resource_type": change.resource_type,
+            "action": change.action,
+            "reasons": change.reasons,
+        })
     });
     changes.chain([json!({
         "type": "change_summary",
         "operation": "plan",
-        "add": summary.add,
-        "change": summary.change,
-        "destroy": summary.destroy,
-        "forget": summary.forget,
+        "add": plan.add,
+        "change": plan.change,
+        "destroy": plan.destroy,
+        "forget": plan.forget,
     })])
 }
 
 /// Builds the events for a finished apply: the counts, then the outputs.
-pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
-    let outputs = applied.outputs.0.iter().map(|(name, output)| {
-        let shown = if output.sensitive {
-            json!({"sensitive": true})
-        } else {
-            json!({"sensitive": false, "value": output.value})
+pub(crate) fn of_applied(applied: &Applied) -> [Value; 2] {
+    let outputs = applied.outputs.iter().map(|(name, output)| {
+        let shown = match output {
+            None => json!({"sensitive": true}),
+            Some(value) => json!({"sensitive": false, "value": value}),
         };
         (name.clone(), shown)
     });
@@ -72,7 +62,7 @@ pub(crate) fn of_applied(applied: &Outcome) -> [Value; 2] {
         "forget": applied.forgotten,
         "failed": applied.failed,
         "not_started": applied.not_started,
-        "txn": applied.txn,
+        "txn": applied.transaction,
     });
     [
         summary,

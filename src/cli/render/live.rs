@@ -4,8 +4,8 @@
 //! and a window that changes its width can't make pravo erase lines that it printed for good.
 
 use super::progress;
-use super::spelling::Spelling;
-use pravo_state::{Address, Event, Operation};
+use pravo_engine::{Address, Event, Operation};
+use pravo_render::spelling::Spelling;
 use std::time::{Duration, Instant};
 
 /// Erases everything behind the cursor.

@@ -2,16 +2,15 @@
 //! them, a suggested command would reach another state.
 
 use crate::args::Global;
-use pravo_engine::Assignment;
-use pravo_state::Diagnostic;
-use pravo_state::diagnostic::shell_word;
-use pravo_state::text::SUGGESTION;
+use pravo_engine::{Assignment, Diagnostic};
+use pravo_render::text::{SUGGESTION, shell_word};
 use std::sync::{Mutex, PoisonError};
 
 /// The flags of this command line. A process has one command line, so there is one of these.
 static FLAGS: Mutex<Flags> = Mutex::new(Flags {
     root: String::new(),
     tags: String::new(),
+    workspace: String::new(),
     variables: String::new(),
 });
 
@@ -20,8 +19,10 @@ static FLAGS: Mutex<Flags> = Mutex::new(Flags {
 struct Flags {
     /// The flag that selects the root.
     root: String,
-    /// The flags that set tags.
+    /// The flags that set tags, and the workspace.
     tags: String,
+    /// The flag for the workspace alone.
+    workspace: String,
     /// The flags for variables and provisioners, which only the commands that plan need.
     variables: String,
 }
@@ -33,13 +34,8 @@ impl Flags {
         if root != "." {
             flags.root = format!("-C {} ", shell_word(&root));
         }
-        for tag in &global.tags {
-            flags.tags.push_str(&format!("-t {} ", shell_word(tag)));
-        }
         if let Some(name) = &global.folder.workspace {
-            flags
-                .tags
-                .push_str(&format!("-workspace {} ", shell_word(name)));
+            flags.workspace = format!("-workspace {} ", shell_word(name));
         }
         for given in &global.folder.variables {
             flags.variables.push_str(&match given {
@@ -50,16 +46,33 @@ impl Flags {
         if global.allow_local_exec {
             flags.variables.push_str("-allow-local-exec ");
         }
-        if global.inject_vars {
-            flags.tags.push_str("-T ");
-        }
+        flags.set_tags(&global.tags, global.inject_vars);
         flags
+    }
+
+    fn set_tags(&mut self, tags: &[String], inject_vars: bool) {
+        self.tags = tags
+            .iter()
+            .map(|tag| format!("-t {} ", shell_word(tag)))
+            .collect();
+        self.tags += &self.workspace;
+        if inject_vars {
+            self.tags += "-T ";
+        }
     }
 }
 
 /// Remembers the flags of the command line for all messages.
 pub(crate) fn remember(global: &Global) {
     *FLAGS.lock().unwrap_or_else(PoisonError::into_inner) = Flags::of(global);
+}
+
+/// Replaces the tags by those of the saved plan that is applied.
+pub(crate) fn remember_tags(tags: &[String], inject_vars: bool) {
+    FLAGS
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .set_tags(tags, inject_vars);
 }
 
 /// Adds the flags to the commands that a message suggests.
@@ -117,6 +130,7 @@ mod tests {
         let flags = Flags {
             root: "-C dev ".to_owned(),
             tags: "-t env=prod ".to_owned(),
+            workspace: String::new(),
             variables: String::new(),
         };
         for (message, want) in [

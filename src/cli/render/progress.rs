@@ -1,8 +1,8 @@
 //! Formats events as progress lines.
 
-use super::spelling::Spelling;
-use pravo_state::text::one_line;
-use pravo_state::{Event, Operation};
+use pravo_engine::{Event, Operation};
+use pravo_render::spelling::Spelling;
+use pravo_render::text::one_line;
 
 /// The words for an operation while it runs and when it is done.
 struct Words {

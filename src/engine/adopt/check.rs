@@ -3,7 +3,7 @@
 use super::{AdoptOptions, Adoption, Recorded};
 use crate::context::Context;
 use crate::error::Error;
-use crate::plan::{Pending, PlanOptions, Purpose};
+use crate::plan::{PlanOptions, Planned, Purpose};
 use crate::project::Project;
 use crate::state::tfstate::read;
 use pravo_plan::{Action, Change, Reason, Refresh};
@@ -43,26 +43,29 @@ pub(super) fn check(
     adoption: &mut Adoption,
 ) -> Result<(), Error> {
     let plan = |refresh, purpose| {
-        let (cancel, read_only) = (options.cancel.clone(), purpose == Purpose::Show);
-        Pending::new(
-            project,
-            &PlanOptions {
-                refresh,
-                full: true,
-                read_only,
-                cancel,
-                ..PlanOptions::default()
-            },
+        let options = PlanOptions {
+            refresh,
             purpose,
-            false,
-        )
+            full: true,
+            read_only: purpose == Purpose::Show,
+            cancel: options.cancel.clone(),
+            ..PlanOptions::default()
+        };
+        Planned::make(Context::begin(project), &options)
     };
-    let unread = plan(Refresh::Nothing, Purpose::Show)?.into_plan();
-    let unread = unread.changes.iter().filter(|it| it.is_change());
+    let unread = plan(Refresh::Nothing, Purpose::Show)?.into_document();
+    let unread = unread.plan().changes.iter().filter(|it| it.is_change());
     let unread = HashSet::<&Address>::from_iter(unread.map(|it| &it.address));
-    let pending = plan(Refresh::All, Purpose::Apply)?;
+    let planned = plan(Refresh::All, Purpose::Apply)?;
     let mut remark = |code, text| adoption.remarks.push(recorded.remark(code, text));
-    let changes = Vec::from_iter(pending.plan().changes.iter().filter(|it| it.is_change()));
+    let changes = Vec::from_iter(
+        planned
+            .as_document()
+            .plan()
+            .changes
+            .iter()
+            .filter(|it| it.is_change()),
+    );
     let mut unexplained = Vec::new();
     for change in &changes {
         let name = InstanceName::parse(&change.address, change.mode, &change.type_name);
@@ -87,7 +90,7 @@ pub(super) fn check(
     if !unexplained.is_empty() {
         return Err(unexplained_changes(unexplained));
     }
-    for (name, output) in &pending.plan().outputs {
+    for (name, output) in &planned.as_document().plan().outputs {
         if let (Some(before), Some(after)) = (&output.before, &output.after)
             && before != after
             && after.is_wholly_known()
@@ -97,10 +100,8 @@ pub(super) fn check(
         }
     }
     adoption.changes = changes.len();
-    if changes.is_empty()
-        && let Some(error) = pending.apply(|_| {})?.error
-    {
-        return Err(error.into());
+    if changes.is_empty() {
+        planned.apply()?;
     }
     Ok(())
 }

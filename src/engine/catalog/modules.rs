@@ -1,15 +1,15 @@
 //! Describes the Terraform modules of a root like types: inputs can be set, and outputs are
 //! read-only.
 
-use super::{Category, Entry};
+use super::{Category, SchemaEntry};
 use crate::context::Context;
 use crate::error::Error;
 use pravo_spec::modules::Source;
 use pravo_state::{Attribute, AttributeKind, Block};
 use pravo_terraform::Parameter;
 
-pub(super) fn entry(source: &Source) -> Entry {
-    Entry {
+pub(super) fn entry(source: &Source) -> SchemaEntry {
+    SchemaEntry {
         name: source.module.key.clone(),
         category: Category::Module,
         provider: source.module.source.clone(),

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The module file, from the directory of the module.
-pub const MODULE: &str = "cue.mod/module.cue";
+const MODULE: &str = "cue.mod/module.cue";
 
 /// The newest version of the language that pravo knows.
 const NEWEST_LANGUAGE: &str = "v0.17.0";

@@ -1,9 +1,16 @@
 //! Plans changes to the policies, checks a plan against them, and enforces their approvals.
+//!
+//! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
+//! those in the state, never those in the specification, so a plan can't weaken the rules that judge
+//! it. An apply needs [`ApplyOptions`], and gets them only from [`Judgement::admit`].
+//!
+//! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
 
 use super::Run;
 use crate::context::Context;
+use crate::document::{Verdict, text_of};
 use crate::error::Error;
-use pravo_actors::{ApplyOptions, PolicyChecker, Session};
+use pravo_actors::{ApplyOptions, PolicyChecker, Session, codes};
 use pravo_plan::Plan;
 use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
 use pravo_state::{Address, Diagnostic, Event};
@@ -11,195 +18,266 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Rules, each with its name for messages.
-pub(crate) type Named = Vec<(String, Rule)>;
+pub(crate) type NamedRules = Vec<(String, Rule)>;
 
-/// Returns a warning for each part of a declared rule that looks odd.
-pub(crate) fn doubts(address: &Address, rule: &Rule) -> Vec<String> {
-    let mistakes = pravo_spec::rule_mistakes(&rule.source).into_iter();
-    mistakes
-        .map(|mistake| format!("{address}.rule: {mistake}"))
-        .collect()
-}
-
-/// Loads the rules of `--policy`.
-pub(crate) fn given(context: &Context, paths: &[PathBuf]) -> Result<Named, Error> {
-    let mut all = Named::new();
-    for path in paths {
-        let shown = path.display();
-        let whole = context
-            .root
-            .join(path)
-            .canonicalize()
-            .map_err(|error| format!("--policy {shown}: {error}"))?;
-        let rules = pravo_spec::load_rules(&whole, path, context.load_options()).map_err(
-            |mut errors| {
-                errors
-                    .0
-                    .iter_mut()
-                    .for_each(|error| error.add_subject(&format!("--policy {shown}")));
-                errors
-            },
-        )?;
-        all.extend(
-            rules
-                .into_iter()
-                .map(|(address, rule)| (format!("{address} of {shown}"), rule)),
-        );
-    }
-    Ok(all)
+/// The findings of the policies about one plan.
+#[derive(Default)]
+pub(crate) struct Judgement {
+    /// Checks the rules again during the apply, as unknown values become known.
+    checker: Option<PolicyChecker>,
+    satisfied: usize,
+    refusals: Vec<Diagnostic>,
+    demand: Option<Demand>,
 }
 
 impl Run {
-    /// Returns the recorded policies. They are read once, after the plan is made.
-    fn policies(&self, context: &Context) -> Result<Policies, Error> {
+    /// Checks a plan against the recorded and the given rules, and emits their warnings and counts.
+    ///
+    /// # Errors
+    /// Fails only if the policies can't be read. A refusal is a part of the judgement.
+    pub(crate) fn judge(&self, plan: &Plan, given: &NamedRules) -> Result<Judgement, Error> {
+        if !plan.has_rules_to_check() && plan.policies.is_empty() {
+            return Ok(Judgement::default());
+        }
+        let recorded = self.recorded_policies()?;
+
+        // Changing a policy may need an admin. Without keys there is none, and it could never change.
+        let for_policy_changes = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
+
+        let rules = rules_for(plan, &recorded, given);
+        if rules.is_empty() {
+            return Ok(Judgement {
+                demand: for_policy_changes,
+                ..Judgement::default()
+            });
+        }
+
+        let checker = self.session().policy_checker(plan, rules);
+        let result = checker.verdict();
+        for warning in &result.warnings {
+            self.context.warn(warning);
+        }
+        self.context.emit(&Event::PoliciesChecked {
+            satisfied: result.satisfied,
+            refused: result.refusals.len(),
+        });
+
+        let mut demands = Vec::from_iter(for_policy_changes);
+        if !plan.writes_nothing() {
+            demands.extend(result.demands);
+        }
+        Ok(Judgement {
+            checker: Some(checker),
+            satisfied: result.satisfied,
+            refusals: result.refusals,
+            demand: Demand::strongest(demands),
+        })
+    }
+
+    /// Returns the approvals that count when this caller applies a plan that has `of_plan`.
+    ///
+    /// # Errors
+    /// Fails if the caller may only read.
+    pub(crate) fn approvals_of_caller(&self, of_plan: Approved) -> Result<Approved, Error> {
+        let Some(seal) = &self.seal else {
+            return Ok(Approved::Unsealed);
+        };
+        if seal.acting_as(Role::Writer)?.role == Role::Admin {
+            return Ok(Approved::Admin);
+        }
+        Ok(of_plan)
+    }
+
+    /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy and a
+    /// partial plan leave them as they are.
+    pub(crate) fn plan_with_policies(&self, given: &NamedRules) -> Result<Plan, Error> {
+        let mut plan = self.plan_resources(given)?;
+
+        let mut recorded = Policies::new();
+        if !plan.is_destroy() && plan.left_out.is_empty() {
+            recorded = self.recorded_policies()?;
+            self.add_policy_changes(&mut plan, &recorded);
+        }
+
+        self.name_authors_of_removed_work(&mut plan, &recorded)?;
+        Ok(plan)
+    }
+
+    /// Makes the plan of the resources. Planning writes moves and imports, so if a rule could refuse
+    /// those, a trial that writes nothing comes first.
+    fn plan_resources(&self, given: &NamedRules) -> Result<Plan, Error> {
+        if !self.session().may_move_or_import() {
+            return self.call(Session::plan);
+        }
+
+        // These are not kept, since a plan is judged by the policies as they are after it is made.
+        let recorded = self.read_policies()?;
+        if recorded.is_empty() && given.is_empty() {
+            return self.call(Session::plan);
+        }
+
+        let plan = self.call(Session::trial_plan)?;
+        if !plan.is_trial {
+            // Nothing was moved or imported after all.
+            return Ok(plan);
+        }
+
+        let checker = self
+            .session()
+            .policy_checker(&plan, rules_for(&plan, &recorded, given));
+        if checker.verdict().refusals.is_empty() {
+            return self.call(Session::plan);
+        }
+
+        // The caller shows the trial, and has to find it refused by the same rules.
+        self.policies.replace(Some(recorded));
+        Ok(plan)
+    }
+
+    fn add_policy_changes(&self, plan: &mut Plan, recorded: &Policies) {
+        // A policy that seems removed may be in a part of the specification that is not decided yet.
+        let is_undecided = |address: &Address| {
+            plan.undecided
+                .iter()
+                .any(|path| path.is_empty() || address.is_in(path))
+        };
+
+        plan.policies = PolicyChange::between(recorded, self.session().rules());
+        plan.policies
+            .retain(|change| change.after.is_some() || !is_undecided(&change.addr));
+
+        for change in &plan.policies {
+            if let Some(rule) = &change.after {
+                plan.warnings.extend(rule_warnings(&change.addr, rule));
+            }
+        }
+    }
+
+    /// Looks up who made the resources and policies that the plan removes.
+    fn name_authors_of_removed_work(
+        &self,
+        plan: &mut Plan,
+        recorded: &Policies,
+    ) -> Result<(), Error> {
+        let transactions = plan.removed_work(recorded);
+        if transactions.is_empty() {
+            return Ok(());
+        }
+
+        let state = self.locker.state();
+        let authors = self
+            .context
+            .wait(async { Ok::<_, Error>(state.authors(transactions).await) })?;
+
+        let member = self
+            .seal
+            .as_ref()
+            .and_then(|seal| seal.acting_as(Role::Reader).ok());
+        let key_name = member.as_ref().map(|it| it.name.as_str());
+        let caller = self.locker.holder().author(key_name);
+
+        plan.note_authors(recorded, &authors, caller, self.context.now());
+        Ok(())
+    }
+
+    /// Returns the recorded policies, which are read at the first call.
+    fn recorded_policies(&self) -> Result<Policies, Error> {
         if self.policies.borrow().is_none() {
-            self.have_policies_changed(context)?;
+            self.reload_policies()?;
         }
         Ok(self.policies.borrow().clone().unwrap_or_default())
     }
 
     /// Reads the recorded policies again. Returns true if they differ from those read before.
-    pub(crate) fn have_policies_changed(&self, context: &Context) -> Result<bool, Error> {
-        let now = Some(context.wait(self.locker.state().policies())?);
-        Ok(self.policies.replace(now.clone()) != now)
+    pub(crate) fn reload_policies(&self) -> Result<bool, Error> {
+        let now = self.read_policies()?;
+        let before = self.policies.replace(Some(now.clone()));
+        Ok(before != Some(now))
     }
 
-    /// Makes a plan that writes its moves and imports only if no rule refuses it.
-    fn plan_unless_refused(&self, context: &Context, given: &Named) -> Result<Plan, Error> {
-        let session = self.session();
-        if !session.may_move_or_import() {
-            return self.call(Session::plan);
-        }
-        let recorded = self.policies(context)?;
-        self.policies.take();
-        if recorded.is_empty() && given.is_empty() {
-            return self.call(Session::plan);
-        }
-        let plan = self.call(Session::trial_plan)?;
-        if !plan.is_trial {
-            return Ok(plan);
-        }
-        let mut rules = plan.rules_to_check(&recorded);
-        rules.extend(given.iter().filter(|_| plan.has_rules_to_check()).cloned());
-        if session
-            .policy_checker(&plan, rules)
-            .verdict()
-            .refusals
-            .is_empty()
-        {
-            return self.call(Session::plan);
-        }
-        // The caller checks it again, against the same rules.
-        self.policies.replace(Some(recorded));
-        Ok(plan)
+    fn read_policies(&self) -> Result<Policies, Error> {
+        self.context.wait(self.locker.state().policies())
     }
+}
 
-    /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy
-    /// and a partial plan leave them as they are.
-    pub(crate) fn plan_with_policies(
-        &self,
-        context: &Context,
-        given: &Named,
-    ) -> Result<Plan, Error> {
-        let mut plan = self.plan_unless_refused(context, given)?;
-        let mut recorded = Policies::new();
-        if !plan.is_destroy() && plan.left_out.is_empty() {
-            recorded = self.policies(context)?;
-            plan.policies = PolicyChange::between(&recorded, self.session().rules());
-            // A policy may be in an open container.
-            let may_return = |address: &Address| {
-                let mut places = plan.undecided.iter();
-                places.any(|path| path.is_empty() || address.is_in(path))
-            };
-            plan.policies
-                .retain(|change| change.after.is_some() || !may_return(&change.addr));
-            for change in &plan.policies {
-                let doubts = change
-                    .after
-                    .iter()
-                    .flat_map(|new| doubts(&change.addr, new));
-                plan.warnings.extend(doubts);
-            }
-        }
-        let removed = plan.removed_work(&recorded);
-        if !removed.is_empty() {
-            let seal = self.seal.as_ref();
-            let member = seal.and_then(|seal| seal.acting_as(Role::Reader).ok());
-            let key_name = member.as_ref().map(|member| member.name.as_str());
-            let (state, actor) = (self.locker.state(), self.locker.holder().author(key_name));
-            let authors = context.wait(async { Ok::<_, Error>(state.authors(removed).await) })?;
-            plan.note_authors(&recorded, &authors, actor, context.now());
-        }
-        Ok(plan)
-    }
-
-    /// Checks a plan against the recorded and the given rules, and emits the counts. Returns the
-    /// approvals that it needs.
-    ///
-    /// # Errors
-    /// Returns the refusals.
-    pub(crate) fn check(
-        &self,
-        context: &Context,
-        plan: &Plan,
-        given: &Named,
-    ) -> Result<(Option<PolicyChecker>, Option<Demand>), Error> {
-        if !plan.has_rules_to_check() && plan.policies.is_empty() {
-            return Ok((None, None));
-        }
-        let recorded = self.policies(context)?;
-        // Without keys there is no admin, and a policy could never be changed.
-        let own = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
-        let mut demands = Vec::from_iter(own);
-        let mut rules = plan.rules_to_check(&recorded);
-        if plan.has_rules_to_check() {
-            rules.extend_from_slice(given);
-        }
-        let checker = (!rules.is_empty()).then(|| self.session().policy_checker(plan, rules));
-        if let Some(verdict) = checker.as_ref().map(PolicyChecker::verdict) {
-            verdict
-                .warnings
-                .iter()
-                .for_each(|warning| context.warn(warning));
-            let (satisfied, refused) = (verdict.satisfied, verdict.refusals.len());
-            context.emit(&Event::PoliciesChecked { satisfied, refused });
-            if refused > 0 {
-                return Err(Error::Refused(verdict.refusals));
-            }
-            if !plan.writes_nothing() {
-                demands.extend(verdict.demands);
-            }
-        }
-        Ok((checker, Demand::strongest(demands)))
-    }
-
-    /// Enforces the policies before an apply that has these approvals.
+impl Judgement {
+    /// Returns the options of an apply that has these approvals.
     ///
     /// # Errors
     /// Returns the refusals, or an error about missing approvals.
-    pub(crate) fn enforce(
-        &self,
-        context: &Context,
-        plan: &Plan,
-        given: &Named,
-        approved: Approved,
-    ) -> Result<ApplyOptions, Error> {
-        let approved = match &self.seal {
-            None => Approved::Unsealed,
-            Some(seal) if seal.acting_as(Role::Writer)?.role == Role::Admin => Approved::Admin,
-            Some(_) => approved,
-        };
-        let (mut checker, demand) = self.check(context, plan, given)?;
-        if let Some(lack) = demand.and_then(|demand| approved.lack(&demand)) {
-            let error = Diagnostic::error(lack).with_code(pravo_actors::codes::MISSING_APPROVALS);
+    pub(crate) fn admit(self, approved: Approved) -> Result<ApplyOptions, Error> {
+        self.fail_if_refused()?;
+
+        if let Some(lack) = self.demand.and_then(|demand| approved.lack(&demand)) {
+            let error = Diagnostic::error(lack).with_code(codes::MISSING_APPROVALS);
             return Err(Error::MissingApprovals(vec![error]));
         }
-        if let Some(checker) = &mut checker {
+
+        let mut options = ApplyOptions::default();
+        if let Some(mut checker) = self.checker {
             checker.approved = approved;
+            options.checker = Some(Arc::new(checker));
         }
-        Ok(ApplyOptions {
-            checker: checker.map(Arc::new),
-            ..ApplyOptions::default()
-        })
+        Ok(options)
     }
+
+    pub(crate) fn fail_if_refused(&self) -> Result<(), Error> {
+        if self.refusals.is_empty() {
+            Ok(())
+        } else {
+            Err(Error::Refused(self.refusals.clone()))
+        }
+    }
+
+    pub(crate) fn verdict(&self) -> Verdict {
+        Verdict {
+            satisfied: self.satisfied,
+            refusals: self.refusals.iter().map(text_of).collect(),
+            approvals_needed: self.demand.clone(),
+        }
+    }
+}
+
+fn rules_for(plan: &Plan, recorded: &Policies, given: &NamedRules) -> NamedRules {
+    let mut rules = plan.rules_to_check(recorded);
+    if plan.has_rules_to_check() {
+        rules.extend_from_slice(given);
+    }
+    rules
+}
+
+/// Loads the rules of `--policy`.
+pub(crate) fn load_given(context: &Context, paths: &[PathBuf]) -> Result<NamedRules, Error> {
+    let mut all = NamedRules::new();
+    for path in paths {
+        let flag = format!("--policy {}", path.display());
+        let absolute = context
+            .root
+            .join(path)
+            .canonicalize()
+            .map_err(|error| format!("{flag}: {error}"))?;
+
+        let rules = match pravo_spec::load_rules(&absolute, path, context.load_options()) {
+            Ok(rules) => rules,
+            Err(mut errors) => {
+                for error in &mut errors.0 {
+                    error.add_subject(&flag);
+                }
+                return Err(errors.into());
+            }
+        };
+
+        for (address, rule) in rules {
+            all.push((format!("{address} of {}", path.display()), rule));
+        }
+    }
+    Ok(all)
+}
+
+/// Returns a warning for each part of a declared rule that looks like a mistake.
+pub(crate) fn rule_warnings(address: &Address, rule: &Rule) -> Vec<String> {
+    pravo_spec::rule_mistakes(&rule.source)
+        .into_iter()
+        .map(|mistake| format!("{address}.rule: {mistake}"))
+        .collect()
 }

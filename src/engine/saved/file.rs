@@ -1,11 +1,11 @@
 //! Applies a plan from a file, and marks in the file what is done.
 
-use super::{Request, Source, is_whole};
+use super::{Outcome, Request, Source, is_whole};
+use crate::applied::Applied;
 use crate::context::Context;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::stored::{listed_tags, tag_flags};
-use pravo_actors::Applied;
 use pravo_plan::Header;
 use pravo_plan::saved::Saved;
 use pravo_store::State;
@@ -15,7 +15,7 @@ pub(super) fn run(
     context: &Context,
     mut file: PlanFile,
     expected: Option<&Header>,
-    request: &mut Request<'_>,
+    request: &Request,
 ) -> Result<Applied, Error> {
     let saved = file.read(context)?;
     if expected.is_some_and(|header| *header != saved.plan.header) {
@@ -30,7 +30,7 @@ pub(super) fn run(
             listed_tags(&planned)
         )));
     }
-    super::run(context, &mut file, &saved, request)
+    super::apply_selection(context, &mut file, &saved, request)
 }
 
 impl Source for PlanFile {
@@ -47,15 +47,15 @@ impl Source for PlanFile {
         context: &Context,
         state: &State,
         saved: &Saved,
-        applied: &Applied,
+        outcome: &Outcome,
     ) -> Result<usize, Error> {
-        let Some(txn) = &applied.txn else {
+        let Some(txn) = &outcome.txn else {
             return Ok(saved.remaining());
         };
-        let is_whole = is_whole(saved, applied);
+        let is_whole = is_whole(saved, outcome);
         let saved = self.update(context, state, saved, |saved| {
-            saved.mark(txn, &applied.done);
-            saved.finished |= is_whole && applied.error.is_none();
+            saved.mark(txn, &outcome.done);
+            saved.finished |= is_whole && outcome.error.is_none();
         })?;
         if saved.remaining() == 0 && !is_whole {
             let what = match (saved.plan.outputs.len(), saved.plan.policies.len()) {

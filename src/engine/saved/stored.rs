@@ -1,11 +1,12 @@
 //! Applies a stored plan under a claim, and marks in its progress what is done.
 
-use super::{Request, Source, is_whole, nothing_left};
+use super::{Outcome, Request, Source, is_whole};
+use crate::applied::Applied;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform;
 use crate::stored::{PlanStore, apply_command, only_command, refuse_other_tags, unclaimed};
-use pravo_actors::{Applied, ApplyOptions};
+use pravo_actors::ApplyOptions;
 use pravo_plan::Plan;
 use pravo_plan::saved::{Part, Saved, Selection};
 use pravo_state::Diagnostic;
@@ -26,11 +27,7 @@ struct Claimed<'a> {
 }
 
 /// Applies the stored plan whose ID begins with `word`.
-pub(super) fn run(
-    context: &Context,
-    word: &str,
-    request: &mut Request<'_>,
-) -> Result<Applied, Error> {
+pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Applied, Error> {
     let store = &PlanStore::open(context)?;
     let summary = &store.find(context, word)?;
     refuse_other_tags(context, summary, "apply")?;
@@ -49,7 +46,7 @@ pub(super) fn run(
         .wait(async { Ok::<_, Error>(store.locker.claim_plan(summary, addrs).await) })?
     {
         Err(Unclaimed::Closed(PlanStatus::Applied(_))) => {
-            return Ok(nothing_left(request, id));
+            return Ok(request.already_applied(context, id));
         }
         claimed => claimed.map_err(|why| unclaimed(id, why))?,
     };
@@ -71,7 +68,7 @@ pub(super) fn run(
         }
     };
     let result = platform::with_ticks(RENEW_EVERY, renew, || {
-        super::run(
+        super::apply_selection(
             context,
             &mut claimed,
             &store.read(context, summary, &progress)?,
@@ -88,16 +85,31 @@ pub(super) fn run(
         );
     }
     match result {
-        Ok(part) if part.error.is_none() && claimed.needs_closing => {
-            request.options.selection = Selection::All;
-            let closing = run(context, id, request)?;
-            Ok(Applied {
-                error: closing.error,
-                ..part
-            })
-        }
+        Ok(part) if claimed.needs_closing => close(context, id, request, part),
         Err(Error::Stale(errors)) => claimed.explain_stale(context, request, errors),
         result => result,
+    }
+}
+
+/// Records the outputs and policies that no part has recorded, and adds them to the last part.
+fn close(context: &Context, id: &str, request: &Request, part: Applied) -> Result<Applied, Error> {
+    let mut request = request.clone();
+    request.options.selection = Selection::All;
+    request.is_closing = true;
+
+    match run(context, id, &request) {
+        // Another command has closed the plan.
+        Ok(Applied { saved: None, .. }) => Ok(part),
+        Ok(closing) => Ok(Applied {
+            outputs: closing.outputs,
+            policies: closing.policies,
+            is_destroy: closing.is_destroy,
+            needs_another_apply: closing.needs_another_apply,
+            left: closing.left,
+            ..part
+        }),
+        Err(Error::Incomplete { cause, .. }) => Err(part.incomplete(*cause)),
+        Err(cause) => Err(part.incomplete(cause)),
     }
 }
 
@@ -106,7 +118,7 @@ impl Claimed<'_> {
     fn explain_stale(
         &self,
         context: &Context,
-        request: &mut Request<'_>,
+        request: &Request,
         mut errors: Vec<Diagnostic>,
     ) -> Result<Applied, Error> {
         let (id, now) = (
@@ -114,7 +126,7 @@ impl Claimed<'_> {
             context.wait(self.store.locker.plan_status(self.summary))?,
         );
         if let PlanStatus::Applied(_) = now.status {
-            return Ok(nothing_left(request, id));
+            return Ok(request.already_applied(context, id));
         }
         let own = BTreeSet::from_iter(&self.claim.addrs);
         if let Some(other) = now
@@ -168,15 +180,15 @@ impl Source for Claimed<'_> {
         context: &Context,
         _: &State,
         saved: &Saved,
-        applied: &Applied,
+        outcome: &Outcome,
     ) -> Result<usize, Error> {
         // If this fails the claim has to stay: it names the transaction that made the changes.
         self.has_ended = true;
-        let is_finished = is_whole(saved, applied) && applied.error.is_none();
+        let is_finished = is_whole(saved, outcome) && outcome.error.is_none();
         let progress = context.wait(self.store.locker.end_claim(
             &self.summary.id,
             &self.claim,
-            &applied.done,
+            &outcome.done,
             is_finished,
         ))?;
         let left = self

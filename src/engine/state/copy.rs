@@ -1,8 +1,8 @@
 //! Copies the state to a directory and back.
 
+use super::StateEditor;
 use crate::context::Context;
 use crate::error::Error;
-use crate::project::Project;
 use crate::terraform::take_over::link;
 use pravo_state::meta::TakeOver;
 use pravo_state::policy::Role;
@@ -22,98 +22,103 @@ const NAMES: [&str; 8] = [
     "access",
 ];
 
-/// The result of a copy.
-pub struct Report {
+/// The result of a copy. It serialises as `pravo state pull --json`.
+#[derive(Clone, Debug, serde::Serialize)]
+#[non_exhaustive]
+pub struct StateCopy {
     /// The source, as messages name it.
     pub from: String,
     /// The target.
-    pub to: StateLocation,
+    pub to: String,
     /// The number of records that were written.
     pub written: usize,
     /// The objects that were removed from the target.
     pub removed: Vec<String>,
 }
 
-/// Copies the state into a directory.
-///
-/// # Errors
-/// Fails if the copy would overwrite newer objects, unless `force` is set.
-pub fn pull(project: &Project, dir: PathBuf, force: bool) -> Result<Report, Error> {
-    let context = &Context::begin(project);
-    refuse_other_files(context, &dir)?;
-    let (source, target) = (
-        as_stored(context, &context.settings()?.state)?,
-        StateLocation::Local(dir),
-    );
-    let copied =
-        context.wait(source.copy_to(context.objects(&target)?.as_ref(), overwrite(force)))?;
-    report(context, &source, &target, copied)
-}
-
-/// Copies a directory into the state.
-///
-/// # Errors
-/// Fails if the copy would overwrite newer objects, unless `force` is set.
-pub fn push(project: &Project, dir: PathBuf, force: bool) -> Result<Report, Error> {
-    let context = &Context::begin(project);
-    let (dir, target) = (StateLocation::Local(dir), context.settings()?.state);
-    let ((source, source_seal), objects) = (context.open_copy(&dir)?, context.objects(&target)?);
-    // A file that was broken by hand must not reach the state.
-    context.wait(source.records())?;
-    context.wait(source.outputs())?;
-    match (context.wait(source.policies()), source_seal) {
-        // Without a backup, this is how an admin accepts that a policy is lost.
-        (Err(error), Some(seal)) if force => {
-            context.warn_of_errors("the copy may lack policies", error.diagnostics());
-            seal.ignore_policy_list();
-            context.wait(source.policies())?;
-        }
-        (read, _) => drop(read?),
+impl StateEditor {
+    /// Copies the state into a directory.
+    ///
+    /// # Errors
+    /// Fails if the copy would overwrite newer objects, unless `force` is set.
+    pub fn pull(&self, dir: PathBuf, force: bool) -> Result<StateCopy, Error> {
+        let context = &Context::begin(&self.project);
+        refuse_other_files(context, &dir)?;
+        let (source, target) = (
+            as_stored(context, &context.settings()?.state)?,
+            StateLocation::Local(dir),
+        );
+        let copied =
+            context.wait(source.copy_to(context.objects(&target)?.as_ref(), overwrite(force)))?;
+        report(context, &source, &target, copied)
     }
-    let overwrite = overwrite(force);
-    let copied = if context.wait(State::exists(objects.as_ref()))? {
-        let (state, seal) = context.open_with_seal(&target)?;
-        match seal {
-            // A push writes policies without a plan, and so without approvals.
-            Some(seal) => drop(seal.acting_as(Role::Admin)?),
-            None if source.is_sealed() => {
-                return Err(state
+
+    /// Copies a directory into the state.
+    ///
+    /// # Errors
+    /// Fails if the copy would overwrite newer objects, unless `force` is set.
+    pub fn push(&self, dir: PathBuf, force: bool) -> Result<StateCopy, Error> {
+        let context = &Context::begin(&self.project);
+        let (dir, target) = (StateLocation::Local(dir), context.settings()?.state);
+        let ((source, source_seal), objects) =
+            (context.open_copy(&dir)?, context.objects(&target)?);
+        // A file that was broken by hand must not reach the state.
+        context.wait(source.records())?;
+        context.wait(source.outputs())?;
+        match (context.wait(source.policies()), source_seal) {
+            // Without a backup, this is how an admin accepts that a policy is lost.
+            (Err(error), Some(seal)) if force => {
+                context.warn_of_errors("the copy may lack policies", error.diagnostics());
+                seal.ignore_policy_list();
+                context.wait(source.policies())?;
+            }
+            (read, _) => drop(read?),
+        }
+        let overwrite = overwrite(force);
+        let copied = if context.wait(State::exists(objects.as_ref()))? {
+            let (state, seal) = context.open_with_seal(&target)?;
+            match seal {
+                // A push writes policies without a plan, and so without approvals.
+                Some(seal) => drop(seal.acting_as(Role::Admin)?),
+                None if source.is_sealed() => {
+                    return Err(state
                     .unfit(format!(
                         "is not sealed, and {dir} is; seal it first, or push to an empty location"
                     ))
                     .into());
+                }
+                None => {}
             }
-            None => {}
-        }
-        let locker = context.writer(state)?;
-        let copied = context.wait(locker.push(&source, overwrite))?;
-        if let Some(theirs) = link(&source) {
-            // The records now stand in the same relation to Terraform's state as those of the copy.
-            context.wait(locker.state().change_link(|own| {
-                *own = TakeOver {
-                    has_changes: true,
-                    exported: None,
-                    ..theirs.clone()
-                };
-                true
-            }))?;
-        }
-        copied
-    } else {
-        if !source.is_sealed() {
-            context.refuse_clear(objects.location())?;
-        }
-        let copied =
-            context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?;
-        if source.is_sealed() {
-            context.warn(
-                "the state now has the key of the copy, which members who have left since can \
+            let locker = context.writer(state)?;
+            let copied = context.wait(locker.push(&source, overwrite))?;
+            if let Some(theirs) = link(&source) {
+                // The records now stand in the same relation to Terraform's state as those of the copy.
+                context.wait(locker.state().change_link(|own| {
+                    *own = TakeOver {
+                        has_changes: true,
+                        exported: None,
+                        ..theirs.clone()
+                    };
+                    true
+                }))?;
+            }
+            copied
+        } else {
+            if !source.is_sealed() {
+                context.refuse_clear(objects.location())?;
+            }
+            let copied =
+                context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?;
+            if source.is_sealed() {
+                context.warn(
+                    "the state now has the key of the copy, which members who have left since can \
                  read; run \"pravo protect rekey\"",
-            );
-        }
-        copied
-    };
-    report(context, &source, &target, copied)
+                );
+            }
+            copied
+        };
+        report(context, &source, &target, copied)
+    }
 }
 
 fn overwrite(force: bool) -> Overwrite {
@@ -153,7 +158,7 @@ fn report(
     source: &State,
     target: &StateLocation,
     copied: Copied,
-) -> Result<Report, Error> {
+) -> Result<StateCopy, Error> {
     let locker = context.locker(source.clone());
     for lock in context
         .wait(source.list_locks())?
@@ -172,9 +177,9 @@ fn report(
         ));
     }
     let Copied { written, removed } = copied;
-    Ok(Report {
+    Ok(StateCopy {
         from: source.location().to_owned(),
-        to: target.clone(),
+        to: target.to_string(),
         written,
         removed,
     })

@@ -1,6 +1,6 @@
 //! Edits records by hand. Policies do not see these edits, so they may restrict them to admins.
 
-use super::no_record;
+use super::{RecordedResource, no_record};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
@@ -10,59 +10,67 @@ use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
 use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Record};
-use pravo_store::recovery::Recovery;
+use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Locker, State, Versioned, moves};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
-pub use pravo_store::recovery::PutBack;
-
 /// The maximum number of addresses in a message.
 const MAX_NAMED: usize = 10;
 
-/// The removal of records, in steps between which the user can be asked.
-pub struct Removal(ContextGuard);
+impl Project {
+    /// Returns the handle for changing, copying and repairing the state by hand.
+    pub fn edit_state(&self) -> StateEditor {
+        StateEditor {
+            project: self.clone(),
+        }
+    }
+}
+
+/// Changes, copies and repairs the state without a plan. It never touches an object.
+#[derive(Clone, Debug)]
+pub struct StateEditor {
+    pub(crate) project: Project,
+}
+
+/// A removal of records that is prepared, so that the user can be asked.
+pub struct Removal {
+    records: Vec<Versioned<Record>>,
+    context: ContextGuard,
+}
+
+/// The outcome for one record of a recovery file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Recovered {
+    /// The record was written.
+    Written,
+    /// The state had the record already.
+    AlreadyThere,
+    /// The record has changed since, so it was left alone.
+    Superseded {
+        /// The revision that it has now.
+        revision: u64,
+    },
+}
+
+/// The result of [`StateEditor::replace_provider`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ProviderReplacement {
+    /// The old source, with its host.
+    pub from: String,
+    /// The new source, with its host.
+    pub to: String,
+    /// The records that were changed.
+    pub records: Vec<Address>,
+}
 
 impl Removal {
-    /// Checks that the caller may remove records.
-    ///
-    /// # Errors
-    /// Returns [`Error::Refused`] if only an admin may.
-    pub fn begin(project: &Project) -> Result<Self, Error> {
-        let context = Context::begin(project);
-        prepare(&context, "state rm")?;
-        Ok(Self(context))
-    }
-
-    /// Reads the records to remove.
-    ///
-    /// # Errors
-    /// Fails if an address has no record.
-    pub fn find(&self, addresses: &BTreeSet<Address>) -> Result<Vec<Versioned<Record>>, Error> {
-        let state = self.0.read_state()?;
-
-        // In Terraform, the address of a block or a module stands for all its instances.
-        let mut addresses = addresses.clone();
-        if self.0.is_terraform
-            && let Ok(records) = self.0.wait(state.records())
-        {
-            for address in std::mem::take(&mut addresses) {
-                let inside = Vec::from_iter(
-                    records
-                        .keys()
-                        .filter(|it| it.is_in(address.as_str()))
-                        .cloned(),
-                );
-                addresses.extend(if inside.is_empty() {
-                    vec![address]
-                } else {
-                    inside
-                });
-            }
-        }
-        addresses
+    /// Returns the records that will be removed.
+    pub fn records(&self) -> Vec<RecordedResource> {
+        self.records
             .iter()
-            .map(|address| record(&self.0, &state, address))
+            .map(|it| RecordedResource(it.clone().into()))
             .collect()
     }
 
@@ -70,9 +78,183 @@ impl Removal {
     ///
     /// # Errors
     /// Fails if one of them is locked or has changed.
-    pub fn remove(self, records: &[Versioned<Record>]) -> Result<(), Error> {
-        self.0.wait(editor(&self.0)?.remove_records(records))?;
+    pub fn run(self) -> Result<(), Error> {
+        let locker = editor(&self.context)?;
+        self.context.wait(locker.remove_records(&self.records))?;
         Ok(())
+    }
+}
+
+impl StateEditor {
+    /// Finds the records to remove, as `pravo state rm` does before it asks.
+    ///
+    /// # Errors
+    /// Fails if an address has no record, or if only an admin may remove records.
+    pub fn prepare_removal(&self, addresses: &[Address]) -> Result<Removal, Error> {
+        let context = Context::begin(&self.project);
+        prepare(&context, "state rm")?;
+        let state = context.read_state()?;
+
+        // In Terraform, the address of a block or a module stands for all its instances.
+        let instances = if context.is_terraform {
+            context.wait(state.records()).unwrap_or_default()
+        } else {
+            Default::default()
+        };
+        let mut wanted = BTreeSet::new();
+        for address in addresses {
+            let inside = Vec::from_iter(instances.keys().filter(|it| it.is_in(address.as_str())));
+            if inside.is_empty() {
+                wanted.insert(address);
+            }
+            wanted.extend(inside);
+        }
+
+        let records = wanted
+            .into_iter()
+            .map(|address| record(&context, &state, address))
+            .collect::<Result<_, _>>()?;
+        Ok(Removal { records, context })
+    }
+
+    /// Moves a record, or all records below a path. Returns each old address with its new one.
+    ///
+    /// # Errors
+    /// Fails if a new address is taken, or is declared with another type.
+    pub fn move_records(
+        &self,
+        from: &Address,
+        to: &Address,
+    ) -> Result<Vec<(Address, Address)>, Error> {
+        let context = &Context::begin(&self.project);
+        prepare(context, "state mv")?;
+        let state = context.read_state()?;
+        let records = context.wait(state.records())?;
+        let (old, new) = (from.steps(), to.steps());
+        let mut moves: Vec<(Versioned<Record>, Address)> = Vec::new();
+        for stored in records.values() {
+            if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
+                let steps = [&new[..], below].concat();
+                let mut address = Address::from_steps(&steps);
+                if context.is_terraform {
+                    address = in_folder(stored, from, &address)?;
+                }
+                moves.push((stored.as_ref().clone(), address));
+            }
+        }
+        if moves.is_empty() {
+            return Err(no_record(from));
+        }
+        if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
+            return Err(Error::failed(format!(
+                "the state has a record of {taken} already; choose another address, or forget that \
+             record first with \"pravo state rm {}\"",
+                shell_word(taken.as_str())
+            )));
+        }
+        check_declared(context, &moves)?;
+        let locker = editor(context)?;
+        context.wait(locker.move_records(&moves))?;
+        Ok(moves
+            .into_iter()
+            .map(|(record, to)| (record.value.addr, to))
+            .collect())
+    }
+
+    /// Writes the records of a recovery file to the state. Returns the result for each.
+    ///
+    /// # Errors
+    /// Fails if the file belongs to another state.
+    pub fn recover(&self, file: &Path) -> Result<Vec<(Address, Recovered)>, Error> {
+        let context = &Context::begin(&self.project);
+        let shown = file.display();
+        let bytes = std::fs::read(context.root.join(file))
+            .map_err(|error| format!("cannot read {shown}: {error}"))?;
+        let recovery = context
+            .unsealed(bytes)
+            .and_then(|bytes| Recovery::parse(&bytes))
+            .map_err(|problem| format!("{shown} {problem}"))?;
+        let locker = context.writing_locker()?;
+        if locker.state().lineage() != Some(recovery.lineage.as_str()) {
+            return Err(Error::failed(format!(
+                "{shown} was written for another state (lineage {}); run the command in the root whose \
+             apply wrote it",
+                recovery.lineage
+            )));
+        }
+
+        let outcome = |result| match result {
+            PutBack::Done => Recovered::Written,
+            PutBack::Already => Recovered::AlreadyThere,
+            PutBack::Moved { found } => Recovered::Superseded {
+                revision: found.count,
+            },
+        };
+        let results = context.wait(locker.recover(&recovery))?;
+        Ok(results
+            .into_iter()
+            .map(|(address, it)| (address, outcome(it)))
+            .collect())
+    }
+
+    /// Takes the tainted mark off a record, so that its object is no longer replaced.
+    ///
+    /// # Errors
+    /// Fails if the record is missing, locked or not tainted.
+    pub fn untaint(&self, address: &Address) -> Result<(), Error> {
+        let context = &Context::begin(&self.project);
+        prepare(context, "untaint")?;
+
+        let stored = record(context, &context.read_state()?, address)?;
+        if !stored.tainted {
+            return Err(Error::failed(format!(
+                "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
+                shell_word(address.as_str())
+            )));
+        }
+        context.wait(editor(context)?.untaint(stored))
+    }
+
+    /// Gives all records of one provider source another one.
+    ///
+    /// # Errors
+    /// Fails if no record has that provider.
+    pub fn replace_provider(&self, from: &str, to: &str) -> Result<ProviderReplacement, Error> {
+        let context = &Context::begin(&self.project);
+        prepare(context, "state replace-provider")?;
+        let (from, to) = (
+            Source::parse(from)?.to_string(),
+            Source::parse(to)?.to_string(),
+        );
+        if from == to {
+            return Err(Error::failed(format!(
+                "both sources are {to}; name the old one and the new one"
+            )));
+        }
+        let records = context.wait(context.read_state()?.records())?;
+        let chosen = records
+            .values()
+            .filter(|stored| stored.origin.provider == from);
+        let chosen: Vec<Versioned<Record>> = chosen.map(|stored| stored.as_ref().clone()).collect();
+        if chosen.is_empty() {
+            let sources = records
+                .values()
+                .map(|stored| stored.origin.provider.as_str());
+            let mut text = format!("the state has no record of the provider {from}");
+            if !records.is_empty() {
+                let known = Vec::from_iter(BTreeSet::from_iter(sources)).join(", ");
+                text.push_str(&format!("; it has records of {known}"));
+            }
+            return Err(Error::failed(text));
+        }
+        warn_of_other_declarations(context, &chosen, &to);
+        let locker = editor(context)?;
+        context.wait(locker.replace_provider(&chosen, &to))?;
+        Ok(ProviderReplacement {
+            from,
+            to,
+            records: chosen.into_iter().map(|it| it.value.addr).collect(),
+        })
     }
 }
 
@@ -101,47 +283,6 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Version
         "{address} has no record of its own; these records are inside it: {}; name each",
         few(below, MAX_NAMED)
     )))
-}
-
-/// Moves a record, or all records below a path. Returns each with its new address.
-///
-/// # Errors
-/// Fails if a new address is taken, or is declared with another type.
-pub fn relocate(
-    project: &Project,
-    from: &Address,
-    to: &Address,
-) -> Result<Vec<(Versioned<Record>, Address)>, Error> {
-    let context = &Context::begin(project);
-    prepare(context, "state mv")?;
-    let state = context.read_state()?;
-    let records = context.wait(state.records())?;
-    let (old, new) = (from.steps(), to.steps());
-    let mut moves: Vec<(Versioned<Record>, Address)> = Vec::new();
-    for stored in records.values() {
-        if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
-            let steps = [&new[..], below].concat();
-            let mut address = Address::from_steps(&steps);
-            if context.is_terraform {
-                address = in_folder(stored, from, &address)?;
-            }
-            moves.push((stored.as_ref().clone(), address));
-        }
-    }
-    if moves.is_empty() {
-        return Err(no_record(from));
-    }
-    if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
-        return Err(Error::failed(format!(
-            "the state has a record of {taken} already; choose another address, or forget that \
-             record first with \"pravo state rm {}\"",
-            shell_word(taken.as_str())
-        )));
-    }
-    check_declared(context, &moves)?;
-    let locker = editor(context)?;
-    context.wait(locker.move_records(&moves))?;
-    Ok(moves)
 }
 
 /// Returns the new address of a record in a Terraform folder. A resource that is moved to a module
@@ -210,100 +351,6 @@ fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> 
         ));
     }
     Ok(())
-}
-
-/// Writes the records of a recovery file to the state. Returns the result for each.
-///
-/// # Errors
-/// Fails if the file belongs to another state.
-pub fn recover(project: &Project, file: &Path) -> Result<Vec<(Address, PutBack)>, Error> {
-    let context = &Context::begin(project);
-    let shown = file.display();
-    let bytes = std::fs::read(context.root.join(file))
-        .map_err(|error| format!("cannot read {shown}: {error}"))?;
-    let recovery = context
-        .unsealed(bytes)
-        .and_then(|bytes| Recovery::parse(&bytes))
-        .map_err(|problem| format!("{shown} {problem}"))?;
-    let locker = context.writing_locker()?;
-    if locker.state().lineage() != Some(recovery.lineage.as_str()) {
-        return Err(Error::failed(format!(
-            "{shown} was written for another state (lineage {}); run the command in the root whose \
-             apply wrote it",
-            recovery.lineage
-        )));
-    }
-    context.wait(locker.recover(&recovery))
-}
-
-/// Takes the tainted mark off a record, so that its object is no longer replaced.
-///
-/// # Errors
-/// Fails if the record is missing, locked or not tainted.
-pub fn untaint(project: &Project, address: &Address) -> Result<(), Error> {
-    let context = &Context::begin(project);
-    prepare(context, "untaint")?;
-
-    let stored = record(context, &context.read_state()?, address)?;
-    if !stored.tainted {
-        return Err(Error::failed(format!(
-            "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
-            shell_word(address.as_str())
-        )));
-    }
-    context.wait(editor(context)?.untaint(stored))
-}
-
-/// The result of [`replace_provider`].
-pub struct Replaced {
-    /// The old source, with its host.
-    pub from: String,
-    /// The new source, with its host.
-    pub to: String,
-    /// The records as they were.
-    pub records: Vec<Versioned<Record>>,
-}
-
-/// Gives all records of one provider source another one.
-///
-/// # Errors
-/// Fails if no record has that provider.
-pub fn replace_provider(project: &Project, from: &str, to: &str) -> Result<Replaced, Error> {
-    let context = &Context::begin(project);
-    prepare(context, "state replace-provider")?;
-    let (from, to) = (
-        Source::parse(from)?.to_string(),
-        Source::parse(to)?.to_string(),
-    );
-    if from == to {
-        return Err(Error::failed(format!(
-            "both sources are {to}; name the old one and the new one"
-        )));
-    }
-    let records = context.wait(context.read_state()?.records())?;
-    let chosen = records
-        .values()
-        .filter(|stored| stored.origin.provider == from);
-    let chosen: Vec<Versioned<Record>> = chosen.map(|stored| stored.as_ref().clone()).collect();
-    if chosen.is_empty() {
-        let sources = records
-            .values()
-            .map(|stored| stored.origin.provider.as_str());
-        let mut text = format!("the state has no record of the provider {from}");
-        if !records.is_empty() {
-            let known = Vec::from_iter(BTreeSet::from_iter(sources)).join(", ");
-            text.push_str(&format!("; it has records of {known}"));
-        }
-        return Err(Error::failed(text));
-    }
-    warn_of_other_declarations(context, &chosen, &to);
-    let locker = editor(context)?;
-    context.wait(locker.replace_provider(&chosen, &to))?;
-    Ok(Replaced {
-        from,
-        to,
-        records: chosen,
-    })
 }
 
 /// Warns of resources that the specification declares with yet another provider.

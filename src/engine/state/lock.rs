@@ -1,40 +1,140 @@
-//! Releases locks by hand.
+//! Lists the locks, and releases them by hand.
 
+use super::{Caller, Listing, State, StateEditor};
 use crate::context::Context;
 use crate::error::Error;
-use crate::project::Project;
 use pravo_state::{
-    Action, Address, Liveness, Status, Touched, Transaction, TransactionId, TransactionKind,
+    Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
+    TransactionId, TransactionKind,
 };
-use pravo_store::{Locker, Released, Unlocked};
+use pravo_store::{Locker, Released, Unlocked, Versioned};
 
-/// Releases one lock, or without an address every stale one, and logs that.
-///
-/// # Errors
-/// Returns [`Error::Locked`] if the lock is live, unless `force` is set.
-pub fn unlock(
-    project: &Project,
-    address: Option<&Address>,
-    force: bool,
-) -> Result<Vec<Released>, Error> {
-    let context = &Context::begin(project);
-    let locker = context.writing_locker()?;
-    let released = match address {
-        Some(address) => vec![one(context, &locker, address, force)?],
-        None => context.wait(locker.unlock_stale())?,
-    };
-    if released.is_empty() {
-        return Ok(released);
+/// A lock or a reservation on one resource.
+#[derive(Clone)]
+pub struct Lock {
+    lock: pravo_state::Lock,
+    standing: Standing,
+}
+
+/// A lock that [`StateEditor::unlock`] has released.
+#[non_exhaustive]
+pub struct ReleasedLock {
+    /// The resource.
+    pub address: Address,
+    /// The lock, or `None` if it was unreadable.
+    pub lock: Option<Lock>,
+}
+
+impl Lock {
+    pub(super) fn new(lock: pravo_state::Lock, standing: Standing) -> Self {
+        Self { lock, standing }
     }
-    let cut_off = released.iter().filter(|one| one.is_create_in_doubt);
-    for lock in cut_off.filter_map(|one| one.lock.as_ref()) {
-        let warning = lock.cut_off_create();
-        context.warn(&format!(
-            "{warning}, and import or delete it: plans will not warn of it again"
-        ));
+
+    /// Returns the address of the resource.
+    pub fn address(&self) -> &Address {
+        &self.lock.addr
     }
-    record(context, &locker, &released)?;
-    Ok(released)
+
+    /// Returns the command that took it.
+    pub fn holder(&self) -> Caller<'_> {
+        Caller::of(&self.lock.holder)
+    }
+
+    /// Returns the transaction that writes the resource under it.
+    pub fn transaction(&self) -> Option<&TransactionId> {
+        self.lock.txn.as_ref()
+    }
+
+    /// Returns the time at which it was taken.
+    pub fn since(&self) -> Time {
+        self.lock.since
+    }
+
+    /// Returns the time at which a reservation ends.
+    pub fn expires(&self) -> Option<Time> {
+        self.lock.expires
+    }
+
+    /// Returns true if it outlives its command, until it expires.
+    pub fn is_reservation(&self) -> bool {
+        self.lock.kind == LockKind::Reservation
+    }
+
+    /// Returns true if its command is gone or it has expired, so that anybody may take it over.
+    pub fn is_stale(&self) -> bool {
+        self.standing == Standing::Stale
+    }
+
+    /// Returns true if it was renewed at a time in the future, so that it won't become stale.
+    pub fn is_clock_ahead(&self) -> bool {
+        self.standing == Standing::ClockAhead
+    }
+
+    /// Returns true if its content was lost in a power cut, so that its holder is not known.
+    pub fn is_lost(&self) -> bool {
+        self.lock.is_lost()
+    }
+
+    /// Returns its entry in `pravo state locks --json`.
+    pub fn to_json(&self) -> serde_json::Value {
+        serde_json::from_str(&self.lock.to_text()).expect("a lock is written as JSON")
+    }
+}
+
+impl State {
+    /// Reads the locks and reservations.
+    ///
+    /// # Errors
+    /// Fails if they can't be listed.
+    pub fn locks(&self) -> Result<Listing<Lock>, Error> {
+        Ok(self.with_standing(self.context.wait(self.state.list_locks())?))
+    }
+
+    pub(super) fn with_standing(
+        &self,
+        locks: pravo_store::Listing<Versioned<pravo_state::Lock>>,
+    ) -> Listing<Lock> {
+        Listing::of(locks, |stored| {
+            let standing = self.locker().standing(&stored);
+            Lock::new(stored.value, standing)
+        })
+    }
+}
+
+impl StateEditor {
+    /// Releases one lock, or without an address every stale one, and logs that.
+    ///
+    /// # Errors
+    /// Returns [`Error::Locked`] if the lock is live, unless `force` is set.
+    pub fn unlock(
+        &self,
+        address: Option<&Address>,
+        force: bool,
+    ) -> Result<Vec<ReleasedLock>, Error> {
+        let context = &Context::begin(&self.project);
+        let locker = context.writing_locker()?;
+        let released = match address {
+            Some(address) => vec![one(context, &locker, address, force)?],
+            None => context.wait(locker.unlock_stale())?,
+        };
+        if released.is_empty() {
+            return Ok(Vec::new());
+        }
+        let cut_off = released.iter().filter(|one| one.is_create_in_doubt);
+        for lock in cut_off.filter_map(|one| one.lock.as_ref()) {
+            let warning = lock.cut_off_create();
+            context.warn(&format!(
+                "{warning}, and import or delete it: plans will not warn of it again"
+            ));
+        }
+        record(context, &locker, &released)?;
+
+        let described = released.into_iter().map(|it| ReleasedLock {
+            address: it.addr,
+            lock: it.lock.map(|lock| Lock::new(*lock, Standing::Live)),
+        });
+        Ok(described.collect())
+    }
 }
 
 fn one(

@@ -1,7 +1,7 @@
 //! Evaluates a CUE expression over `resources`, `edges` and `outputs`.
 
-use super::Reader;
 use super::attributes::{Public, plain_attributes};
+use super::{RecordedResource, State};
 use crate::error::Error;
 use crate::schemas::Schemas;
 use pravo_spec::{Given, Showing};
@@ -9,8 +9,10 @@ use pravo_state::{Outputs, Record};
 use pravo_store::Records;
 use serde_json::{Map, Value, json};
 
-impl Reader {
+impl State {
     /// Evaluates an expression, and returns its value as CUE or JSON without sensitive values.
+    /// The expression can still compute with them, so pass one from somebody else to
+    /// [`State::query_redacted`] instead.
     ///
     /// # Errors
     /// Fails if the expression is wrong or the state can't be read.
@@ -39,20 +41,25 @@ impl Reader {
         Ok(given.query(expression, showing)?)
     }
 
-    /// Like [`Reader::query`], but the sensitive values are replaced before the expression is
+    /// Like [`State::query`], but the sensitive values are replaced before the expression is
     /// evaluated, so that no expression can select or test them. The value is returned as CUE.
     ///
     /// # Errors
     /// Fails if the expression is wrong or the state can't be read.
     pub fn query_redacted(&self, expression: &str) -> Result<String, Error> {
-        let records = self.records()?;
+        let records = self.read_records()?;
+        let placeholder = Value::from("(sensitive)");
+        let outputs = self
+            .public_outputs()?
+            .into_iter()
+            .map(|(name, value)| (name, value.unwrap_or_else(|| placeholder.clone())));
         let resources = records.values().map(|record| {
             let fields = json!({
                 "addr": record.addr,
                 "mode": record.mode.as_str(),
                 "type": record.origin.type_name,
                 "dependencies": record.dependencies,
-                "attributes": self.redacted_attributes(record),
+                "attributes": self.redacted(&RecordedResource(record.clone()), &placeholder),
             });
             (record.addr.as_str(), fields)
         });
@@ -60,7 +67,7 @@ impl Reader {
             fields: vec![
                 ("resources", resources.collect()),
                 ("edges", edges(&records)),
-                ("outputs", self.redacted_outputs()?.into()),
+                ("outputs", outputs.collect()),
             ],
             sensitive: Vec::new(),
         };

@@ -3,13 +3,13 @@
 mod export;
 mod loops;
 
-pub use export::export;
+pub use export::TfstateExport;
 pub(crate) use export::refuse_during_apply;
 
+use super::StateEditor;
 use super::edit::require_admin;
 use crate::context::Context;
 use crate::error::Error;
-use crate::project::Project;
 use pravo_spec::{CachedConfig, NodeDecl};
 use pravo_state::record::tfstate::{self, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
@@ -17,73 +17,103 @@ use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
-/// The records and outputs to import. Instances are named by their address in the file.
-#[derive(Default)]
-pub struct Import {
-    /// The imported instances.
-    pub records: Vec<(String, Record)>,
+/// The result of [`StateEditor::import_tfstate`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct TfstateImport {
+    /// The imported instances, each with its address in the file and in the state.
+    pub imported: Vec<(String, Address)>,
     /// The other instances, each with the reason.
-    pub left_out: Vec<(String, LeftOut)>,
-    /// Providers that have another source in the file, and the source in the specification.
-    pub renamed: BTreeSet<(String, String)>,
-    /// The imported outputs.
-    pub outputs: OutputChanges,
+    pub left_out: Vec<(String, String)>,
+    /// The providers whose source in the file differs from that in the specification, with both.
+    pub renamed_providers: Vec<(String, String)>,
+    /// The names of the imported outputs.
+    pub outputs: Vec<String>,
     /// The number of data sources in the file, which are not imported.
     pub data_sources: usize,
 }
 
-/// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.
-///
-/// # Errors
-/// Fails if the file or the map is wrong.
-pub fn import(
-    project: &Project,
-    path: &Path,
-    map: Option<&Path>,
-    dry_run: bool,
-) -> Result<Import, Error> {
-    let context = &Context::begin(project);
-    if !dry_run {
-        require_admin(context, "state import-tfstate")?;
-    }
-    let file = Tfstate::parse(&read(context, path)?)
-        .map_err(|problem| format!("{} {problem}", path.display()))?;
-    let mut specification = context
-        .cached_config()
-        .inspect_err(|_| warn_of_map_in_root(context, map))?;
-    let map = map
-        .map(|path| read_map(context, path))
-        .transpose()?
-        .unwrap_or_default();
-    let state = context.open(&specification.settings().state)?;
-    let recorded = context.wait(state.records())?;
-    loops::decide(context, &mut specification, &file, &map, &recorded)?;
-    let mut import = Import::of(&file, &map, &specification, &recorded)?;
-    let outputs = context.wait(state.outputs())?.unwrap_or_default();
-    for (name, output) in file.outputs.0 {
-        match outputs.0.get(&name) {
-            None => import.outputs.set.extend([(name, output)]),
-            Some(kept) if *kept == output => {}
-            Some(_) => context.warn(&format!(
-                "the output {name} is left out: it has another recorded value"
-            )),
+/// The records and outputs to import. Instances are named by their address in the file.
+#[derive(Default)]
+struct Import {
+    /// The imported instances.
+    records: Vec<(String, Record)>,
+    /// The other instances, each with the reason.
+    left_out: Vec<(String, LeftOut)>,
+    /// Providers that have another source in the file, and the source in the specification.
+    renamed: BTreeSet<(String, String)>,
+    /// The imported outputs.
+    outputs: OutputChanges,
+}
+
+impl StateEditor {
+    /// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.
+    ///
+    /// # Errors
+    /// Fails if the file or the map is wrong.
+    pub fn import_tfstate(
+        &self,
+        path: &Path,
+        map: Option<&Path>,
+        dry_run: bool,
+    ) -> Result<TfstateImport, Error> {
+        let context = &Context::begin(&self.project);
+        if !dry_run {
+            require_admin(context, "state import-tfstate")?;
         }
+        let file = Tfstate::parse(&read(context, path)?)
+            .map_err(|problem| format!("{} {problem}", path.display()))?;
+        let mut specification = context
+            .cached_config()
+            .inspect_err(|_| warn_of_map_in_root(context, map))?;
+        let map = map
+            .map(|path| read_map(context, path))
+            .transpose()?
+            .unwrap_or_default();
+        let state = context.open(&specification.settings().state)?;
+        let recorded = context.wait(state.records())?;
+        loops::decide(context, &mut specification, &file, &map, &recorded)?;
+        let mut import = Import::of(&file, &map, &specification, &recorded)?;
+        let outputs = context.wait(state.outputs())?.unwrap_or_default();
+        for (name, output) in file.outputs.0 {
+            match outputs.0.get(&name) {
+                None => import.outputs.set.extend([(name, output)]),
+                Some(kept) if *kept == output => {}
+                Some(_) => context.warn(&format!(
+                    "the output {name} is left out: it has another recorded value"
+                )),
+            }
+        }
+        let is_empty = import.records.is_empty() && import.outputs.set.is_empty();
+        if !dry_run && !is_empty {
+            let records: Vec<&Record> = import.records.iter().map(|(_, record)| record).collect();
+            context.wait(
+                context
+                    .writer(state)?
+                    .import_records(&records, &import.outputs),
+            )?;
+        }
+        import.warn(context);
+        if !import.left_out.is_empty() {
+            warn_of_open_containers(context, &specification);
+        }
+
+        Ok(TfstateImport {
+            imported: import
+                .records
+                .into_iter()
+                .map(|(name, record)| (name, record.addr))
+                .collect(),
+            left_out: import
+                .left_out
+                .into_iter()
+                .map(|(name, why)| (name, why.to_string()))
+                .collect(),
+            renamed_providers: import.renamed.into_iter().collect(),
+            outputs: import.outputs.set.into_keys().collect(),
+            data_sources: file.data_sources.len(),
+        })
     }
-    let is_empty = import.records.is_empty() && import.outputs.set.is_empty();
-    if !dry_run && !is_empty {
-        let records: Vec<&Record> = import.records.iter().map(|(_, record)| record).collect();
-        context.wait(
-            context
-                .writer(state)?
-                .import_records(&records, &import.outputs),
-        )?;
-    }
-    import.warn(context);
-    if !import.left_out.is_empty() {
-        warn_of_open_containers(context, &specification);
-    }
-    import.data_sources = file.data_sources.len();
-    Ok(import)
 }
 
 pub(crate) fn read(context: &Context, path: &Path) -> Result<String, String> {

@@ -1,209 +1,159 @@
-//! Finds what stands between a stored plan and its apply: policies, approvals and the checkout.
+//! The findings about one stored plan, and their JSON.
 
-use super::{PlanStore, StoredPlans, refuse_other_tags};
-use crate::context::Context;
-use crate::error::Error;
-use crate::run::Checkout;
-use pravo_actors::{PolicyChecker, PolicyResult};
-use pravo_plan::Plan;
-use pravo_state::policy::{Approval, Demand, Policies, Role};
-use pravo_store::Records;
-use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
+use super::{apply_command, command, only_command};
+use crate::document::Verdict;
+use pravo_state::policy::{Approved, Demand, Role};
+use pravo_state::transaction::Commit;
+use pravo_state::{Address, Time};
+use pravo_store::plans::{Counts, PlanStatus, Progress, Summary};
+use serde::Serialize;
+use serde_json::{Value, json};
 
 /// The findings about one stored plan.
+#[derive(Clone)]
 pub struct Review {
-    /// The plan, as its author stored it.
-    pub summary: Summary,
-    /// Its status and progress.
-    pub stored: Stored,
+    /// The ID of the plan.
+    pub id: String,
     /// Its author. In a sealed state this is the key that signed it.
     pub author: String,
-    /// The approvals that count.
-    pub approvals: Vec<(Approval, Role)>,
-    /// The approvals that the policies ask for.
-    pub demand: Option<Demand>,
+    /// The reason that the author gave.
+    pub reason: Option<String>,
+    /// The git commit that it was made from.
+    pub commit: Option<Commit>,
+    /// The time at which it was stored.
+    pub created: Time,
+    /// The time after which it can't be applied.
+    pub expires: Time,
+    /// The numbers of objects that it adds, changes and destroys.
+    pub counts: Counts,
+    /// Its status, judged by the state.
+    pub status: PlanStatus,
+    /// The changes that can't be applied any more.
+    pub conflicts: Vec<Address>,
+    /// The changes that still can.
+    pub live: Vec<Address>,
+    /// The members whose approvals are valid.
+    pub approvals: Vec<Approver>,
+    /// The verdict of today's policies on the changes that are left. Each refusal has one line.
+    pub verdict: Verdict,
     /// The number of missing approvals.
     pub missing: usize,
-    /// The first line of each refusal by a policy.
-    pub refusals: Vec<String>,
-    /// The differences between the plan and the current checkout and state, or `None` if they are
-    /// not known.
+    /// The differences between the plan and this checkout and state, or `None` if they are not known.
     pub differences: Option<Vec<String>>,
+    pub(super) approved: Approved,
+    pub(super) summary: Summary,
+    pub(super) progress: Progress,
+}
+
+/// A member who has approved a plan.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Approver {
+    /// The name of the member's key.
+    pub name: String,
+    /// The role that the member has now.
+    pub role: Role,
+}
+
+/// An entry of `plan list --json`.
+#[derive(Serialize)]
+struct Entry<'a> {
+    id: &'a str,
+    status: String,
+    author: &'a str,
+    created: Time,
+    expires: Time,
+    mode: &'a str,
+    summary: Counts,
+    applied: Vec<&'a Address>,
+    conflicts: &'a [Address],
+    live: &'a [Address],
+    #[serde(flatten)]
+    findings: Findings<'a>,
+}
+
+/// The field `review` of `plan show --json`.
+#[derive(Serialize)]
+struct Findings<'a> {
+    reason: Option<&'a str>,
+    commit: Option<&'a str>,
+    dirty: bool,
+    approved_by: Vec<&'a str>,
+    approvals_needed: Option<&'a Demand>,
+    approvals_missing: usize,
+    refusals: &'a [String],
+    differences: Option<&'a [String]>,
+    can_apply_here: Option<bool>,
 }
 
 impl Review {
     /// Returns true if the plan fits this checkout and the state, or `None` if that is not known.
     pub fn fits(&self) -> Option<bool> {
-        if !matches!(
-            self.stored.status,
-            PlanStatus::Pending | PlanStatus::Partial
-        ) {
+        if !matches!(self.status, PlanStatus::Pending | PlanStatus::Partial) {
             return Some(false);
         }
-        Some(self.differences.as_ref()?.is_empty() && self.refusals.is_empty())
-    }
-}
-
-impl StoredPlans {
-    /// Reviews the plans, newest first. Applied ones are left out unless `all` is set. Also returns
-    /// the errors of the plans that can't be read.
-    ///
-    /// # Errors
-    /// Fails if the plans can't be listed.
-    pub fn list(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
-        let baseline = Baseline::default();
-        let (mut reviews, errors) = self.compare_all(all, &baseline)?;
-
-        let mut reviewer = None;
-        for review in reviews.iter_mut().filter(|it| it.stored.status.is_open()) {
-            if let Err(error) = self.complete_listed(review, &baseline, &mut reviewer) {
-                let text = format!("{} was not reviewed", review.summary.id);
-                self.context.warn_of_errors(&text, error.diagnostics());
-            }
-        }
-        Ok((reviews, errors))
+        Some(self.differences.as_ref()?.is_empty() && self.verdict.refusals.is_empty())
     }
 
-    /// Like [`StoredPlans::list`], but it compares the plans only with the state. It checks no
-    /// policy, and does not compare the checkout.
-    ///
-    /// # Errors
-    /// Fails if the plans can't be listed.
-    pub fn list_by_state(&self, all: bool) -> Result<(Vec<Review>, Vec<Error>), Error> {
-        self.compare_all(all, &Baseline::default())
+    /// Returns the resources that the plan changes.
+    pub fn changes(&self) -> impl Iterator<Item = &Address> {
+        self.summary.counted()
     }
 
-    fn compare_all(
-        &self,
-        all: bool,
-        baseline: &Baseline,
-    ) -> Result<(Vec<Review>, Vec<Error>), Error> {
-        let Self { context, store } = self;
-        let catalog = context.wait(store.state().plan_catalog())?;
-        let mut errors = Vec::from_iter(catalog.unreadable.into_iter().map(Error::from));
-
-        let mut reviews = Vec::new();
-        for plan in catalog.plans {
-            let review = match context.wait(store.locker.listed_status(&plan, baseline)) {
-                Ok(stored) if !all && matches!(stored.status, PlanStatus::Applied(_)) => continue,
-                stored => stored.and_then(|stored| self.begin_review(plan.summary, stored)),
-            };
-            match review {
-                Ok(review) => reviews.push(review),
-                Err(error) => errors.push(error),
-            }
-        }
-        Ok((reviews, errors))
+    /// Returns those of them that have not been applied.
+    pub fn unapplied_changes(&self) -> impl Iterator<Item = &Address> {
+        self.changes()
+            .filter(|it| !self.progress.applied.contains_key(*it))
     }
 
-    /// Reviews one plan with the variables that it was made with, and returns the plan too.
-    ///
-    /// # Errors
-    /// Fails if the plan can't be read, or was made with other tags.
-    pub fn review(&self, summary: Summary) -> Result<(Review, Plan), Error> {
-        let (context, store) = (&self.context, &self.store);
-        refuse_other_tags(context, &summary, "plan show")?;
-        store.author(&summary)?;
-        let stored = context.wait(store.locker.plan_status(&summary))?;
-        let saved = store.read(context, &summary, &stored.progress)?;
-        let mut review = self.begin_review(summary, stored)?;
-        if !matches!(review.stored.status, PlanStatus::Applied(_)) {
-            Reviewer::new(
-                &context.as_planned(&saved),
-                store,
-                &Baseline::default(),
-                saved.plan.is_destroy(),
-            )?
-            .complete(&mut review, &saved.rest().plan);
-        }
-        Ok((review, saved.plan))
+    /// Returns the command that approves the plan, with the tags that it needs.
+    pub fn approve_command(&self) -> String {
+        command(&self.summary, "plan approve")
     }
 
-    /// Returns a review that has only the author and the approvals so far.
-    fn begin_review(&self, summary: Summary, stored: Stored) -> Result<Review, Error> {
-        Ok(Review {
-            author: self.store.author(&summary)?,
-            approvals: self
-                .store
-                .approvals(&self.context, &summary, &stored.progress),
-            summary,
-            stored,
-            demand: None,
-            missing: 0,
-            refusals: Vec::new(),
-            differences: None,
-        })
+    /// Returns the command that applies the plan.
+    pub fn apply_command(&self) -> String {
+        apply_command(&self.summary)
     }
 
-    /// Completes a review of the list. The reviewer is made for the first one.
-    fn complete_listed<'a>(
-        &'a self,
-        review: &mut Review,
-        baseline: &'a Baseline,
-        reviewer: &mut Option<Reviewer<'a>>,
-    ) -> Result<(), Error> {
-        let (context, store) = (&self.context, &self.store);
-        let reviewer = match reviewer {
-            Some(reviewer) => reviewer,
-            none => none.insert(Reviewer::new(context, store, baseline, false)?),
+    /// Returns the command that applies only the changes without a conflict.
+    pub fn apply_live_command(&self) -> String {
+        only_command(&self.summary, &self.live)
+    }
+
+    /// Returns the plan's entry in `pravo plan list --json`.
+    pub fn to_json(&self) -> Value {
+        let entry = Entry {
+            id: &self.id,
+            status: self.status.to_string(),
+            author: &self.author,
+            created: self.created,
+            expires: self.expires,
+            mode: &self.summary.mode,
+            summary: self.counts,
+            applied: self.progress.applied.keys().collect(),
+            conflicts: &self.conflicts,
+            live: &self.live,
+            findings: self.findings(),
         };
-        let saved = store.read(context, &review.summary, &review.stored.progress)?;
-        reviewer.complete(review, &saved.rest().plan);
-        if let Err(reason) = refuse_other_tags(context, &review.summary, "plan show") {
-            review.differences = Some(vec![reason]);
+        json!(entry)
+    }
+
+    pub(crate) fn findings_json(&self) -> Value {
+        json!(self.findings())
+    }
+
+    fn findings(&self) -> Findings<'_> {
+        Findings {
+            reason: self.reason.as_deref(),
+            commit: self.commit.as_ref().map(|it| it.hash.as_str()),
+            dirty: self.commit.as_ref().is_some_and(|it| it.dirty),
+            approved_by: self.approvals.iter().map(|it| it.name.as_str()).collect(),
+            approvals_needed: self.verdict.approvals_needed.as_ref(),
+            approvals_missing: self.missing,
+            refusals: &self.verdict.refusals,
+            differences: self.differences.as_deref(),
+            can_apply_here: self.fits(),
         }
-        Ok(())
-    }
-}
-
-/// Reviews plans by the state and the checkout as they are now.
-struct Reviewer<'a> {
-    store: &'a PlanStore,
-    policies: &'a Policies,
-    records: &'a Records,
-    /// `None` if it can't be loaded.
-    checkout: Option<Checkout>,
-}
-
-impl<'a> Reviewer<'a> {
-    /// Reads the state and loads the checkout; `destroy` if its providers are enough.
-    fn new(
-        context: &Context,
-        store: &'a PlanStore,
-        baseline: &'a Baseline,
-        destroy: bool,
-    ) -> Result<Self, Error> {
-        let records = context.wait(baseline.records(store.state()))?;
-        let checkout = Checkout::load(context, records, destroy).map_err(|error| {
-            context.warn_of_errors(
-                "no plan was compared with this checkout",
-                error.diagnostics(),
-            );
-        });
-        Ok(Self {
-            store,
-            policies: context.wait(baseline.policies(store.state()))?,
-            checkout: checkout.ok(),
-            records,
-        })
-    }
-
-    /// Adds the findings about the changes that are left of a plan.
-    fn complete(&self, review: &mut Review, rest: &Plan) {
-        let rules = rest.rules_to_check(self.policies);
-        let verdict = if rules.is_empty() {
-            PolicyResult::default()
-        } else {
-            PolicyChecker::of_records(self.records, rest, rules).verdict()
-        };
-        let own = rest.own_demand(self.policies);
-        let own = own.filter(|_| self.store.seal.is_some());
-        review.demand = Demand::strongest(own.into_iter().chain(verdict.demands));
-        let approved = review.summary.approved(&review.approvals);
-        let missing = |demand: &Demand| demand.min.saturating_sub(approved.count(demand));
-        review.missing = review.demand.as_ref().map_or(0, missing);
-        review.refusals = Vec::from_iter(verdict.refusals.into_iter().map(|error| error.summary));
-        let (checkout, state) = (self.checkout.as_ref(), self.store.state());
-        review.differences = checkout.map(|here| here.differences(rest, state, self.records));
     }
 }

@@ -2,13 +2,14 @@
 
 use super::{PlanStore, authors};
 use crate::context::Context;
+use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::plan::SaveOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan};
 use pravo_state::diagnostic::few;
 use pravo_state::text::one_line;
-use pravo_state::{Address, Holder, Time, hash};
+use pravo_state::{Address, Diagnostic, Holder, Time, hash};
 use pravo_store::Locker;
 use pravo_store::plans::{self, Baseline, Counts, Entry, PlanGc, Summary, Tags};
 use std::collections::BTreeSet;
@@ -32,7 +33,7 @@ impl PlanStore {
         &self,
         context: &Context,
         saved: &Saved,
-        keep: &SaveOptions<'_>,
+        keep: &SaveOptions,
     ) -> Result<Draft, Error> {
         let bytes = saved
             .to_bytes()
@@ -139,28 +140,33 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
     }
 }
 
-/// Warns of the open stored plans that change a resource of this plan.
-pub(crate) fn warn_of_overlaps(
+/// Returns a warning for each other open stored plan that changes a resource of this plan.
+pub(crate) fn overlaps(
     context: &Context,
     locker: &Locker,
     baseline: &Baseline,
-    plan: &Plan,
-) {
-    let own: BTreeSet<&Address> = plan
+    document: &PlanDocument,
+) -> Vec<Diagnostic> {
+    let own: BTreeSet<&Address> = document
+        .plan()
         .changes
         .iter()
-        .filter(|change| change.needs_consent())
+        .filter(|change| change.needs_consent() && change.extras.applied.is_none())
         .map(|change| &change.address)
         .collect();
     if own.is_empty() {
-        return;
+        return Vec::new();
     }
+
+    let mut warnings = Vec::new();
     let look = async {
         let catalog = locker.state().plan_catalog().await?;
         let mut troubles = catalog.unreadable;
         for other in &catalog.plans {
             let summary = &other.summary;
-            if !summary.counted().any(|addr| own.contains(addr)) {
+            if document.id.as_ref() == Some(&summary.id)
+                || !summary.counted().any(|addr| own.contains(addr))
+            {
                 continue;
             }
             let Ok(stored) = locker
@@ -175,20 +181,19 @@ pub(crate) fn warn_of_overlaps(
             };
             let shared: BTreeSet<&Address> = summary.counted().filter(is_shared).collect();
             if stored.status.is_open() && !shared.is_empty() {
-                context.warn(&format!(
+                warnings.push(Diagnostic::warning(format!(
                     "{} by {} also changes {}",
                     summary.id,
                     one_line(&summary.author),
                     few(shared, 20)
-                ));
+                )));
             }
         }
         troubles.pop().map_or(Ok(()), Err)
     };
     if let Err(error) = context.wait(look) {
-        context.warn_of_errors(
-            "not all stored plans were compared with this one",
-            error.diagnostics(),
-        );
+        let warning = Diagnostic::warning("not all stored plans were compared with this one");
+        warnings.push(warning.with_causes(error.diagnostics()));
     }
+    warnings
 }

@@ -6,7 +6,9 @@ use super::installation::wanted;
 use super::take_over::Access;
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::{InitOptions, Report, TERRAFORM_LOCK, emit, options, origin};
+use crate::init::{
+    InitOptions, InitReport, InstalledProvider, TERRAFORM_LOCK, emit, options, origin,
+};
 use crate::providers::{installer_for, warn_of_missing_configuration};
 use pravo_actors::Found;
 use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
@@ -40,7 +42,7 @@ struct SavedBackend {
     config: serde_json::Value,
 }
 
-pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<Report, Error> {
+pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
     warn_of_missing_configuration(context);
     let root = Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
         .map_err(Error::Specification)?;
@@ -91,8 +93,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<Report,
             ));
         }
     }
-    Ok(Report {
-        providers,
+    Ok(InitReport {
+        providers: providers.into_iter().map(InstalledProvider::new).collect(),
         created_module: false,
         wrote: Vec::new(),
         was_incomplete: false,

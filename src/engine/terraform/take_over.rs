@@ -8,8 +8,7 @@
 use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
-use crate::project::Project;
-use crate::state::edit::require_admin;
+use crate::state::{StateEditor, require_admin};
 use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
@@ -254,55 +253,57 @@ impl Context {
     }
 }
 
-/// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number of
-/// records.
-///
-/// # Errors
-/// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.
-pub fn import(
-    project: &Project,
-    path: Option<&Path>,
-    prefer: Option<Prefer>,
-    dry_run: bool,
-) -> Result<usize, Error> {
-    let context = &Context::begin(project);
-    let settings = context.settings()?;
-    let backend = settings
-        .backend
-        .as_ref()
-        .ok_or_else(|| Error::failed("-prefer is for a Terraform folder"))?;
-    let state = context.open(&settings.state)?;
-    let link = context.checked_link(backend, &state)?;
+impl StateEditor {
+    /// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number of
+    /// records.
+    ///
+    /// # Errors
+    /// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.
+    pub fn take_over(
+        &self,
+        path: Option<&Path>,
+        prefer: Option<Prefer>,
+        dry_run: bool,
+    ) -> Result<usize, Error> {
+        let context = &Context::begin(&self.project);
+        let settings = context.settings()?;
+        let backend = settings
+            .backend
+            .as_ref()
+            .ok_or_else(|| Error::failed("-prefer is for a Terraform folder"))?;
+        let state = context.open(&settings.state)?;
+        let link = context.checked_link(backend, &state)?;
 
-    let mut file = super::tfstate::read_named(context, backend, path)?;
-    if prefer.is_none() && !supersedes(&file.stamp, &link) {
-        return Err(Error::Failed(vec![conflict(
-            "the state file",
-            &file,
-            &context.wait(state.records())?,
-        )]));
-    }
-    if dry_run {
-        return Ok(file.records.len());
-    }
+        let mut file = super::tfstate::read_named(context, backend, path)?;
+        if prefer.is_none() && !supersedes(&file.stamp, &link) {
+            return Err(Error::Failed(vec![conflict(
+                "the state file",
+                &file,
+                &context.wait(state.records())?,
+            )]));
+        }
+        if dry_run {
+            return Ok(file.records.len());
+        }
 
-    require_admin(context, "state import-tfstate")?;
-    refuse_if_locked(context, backend.tfstate.as_ref())?;
-    let locker = context.claim(backend, state)?;
-    if prefer == Some(Prefer::Pravo) {
-        context.wait(locker.state().change_link(|link| {
-            link.tfstate = Some(file.stamp.clone());
-            link.has_changes = true;
-            true
-        }))?;
-    } else {
-        crate::state::tfstate::refuse_during_apply(context, locker.state())?;
-        file.link(&edges(
-            context.load_any().ok().map(|it| it.declarations()).as_ref(),
-        ));
-        context.wait(locker.import_tfstate(&file, |_| true))?;
+        require_admin(context, "state import-tfstate")?;
+        refuse_if_locked(context, backend.tfstate.as_ref())?;
+        let locker = context.claim(backend, state)?;
+        if prefer == Some(Prefer::Pravo) {
+            context.wait(locker.state().change_link(|link| {
+                link.tfstate = Some(file.stamp.clone());
+                link.has_changes = true;
+                true
+            }))?;
+        } else {
+            crate::state::tfstate::refuse_during_apply(context, locker.state())?;
+            file.link(&edges(
+                context.load_any().ok().map(|it| it.declarations()).as_ref(),
+            ));
+            context.wait(locker.import_tfstate(&file, |_| true))?;
+        }
+        Ok(file.records.len())
     }
-    Ok(file.records.len())
 }
 
 /// Keeps a stray `.cue` file from planning to delete all that a folder manages.

@@ -16,12 +16,153 @@ use std::fs;
 
 const DEFAULT: &str = "default";
 
-/// Returns the name of the current workspace.
-///
-/// # Errors
-/// Fails if it is not a valid name.
-pub fn current(project: &Project) -> Result<String, Error> {
-    of(&Context::begin(project))
+impl Project {
+    /// Returns the workspaces of a Terraform folder.
+    pub fn workspaces(&self) -> Workspaces {
+        Workspaces {
+            project: self.clone(),
+        }
+    }
+}
+
+/// The workspaces of a Terraform folder. Each has a state of its own.
+#[derive(Clone, Debug)]
+pub struct Workspaces {
+    project: Project,
+}
+
+impl Workspaces {
+    /// Returns the name of the current workspace.
+    ///
+    /// # Errors
+    /// Fails if it is not a valid name.
+    pub fn current(&self) -> Result<String, Error> {
+        of(&Context::begin(&self.project))
+    }
+
+    /// Returns the workspaces that have a state in the backend, with the default one and the current
+    /// one.
+    ///
+    /// # Errors
+    /// Fails if the backend can't be read.
+    pub fn list(&self) -> Result<Vec<String>, Error> {
+        let context = &Context::begin(&self.project);
+        let mut names = BTreeSet::from([of(context)?]);
+        if let Some(place) = tfstate(&context.settings()?) {
+            names.extend(in_backend(context, place)?);
+        }
+
+        names.remove(DEFAULT);
+        Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
+    }
+
+    /// Returns true if a workspace has a state of pravo or of Terraform.
+    ///
+    /// # Errors
+    /// Fails if the backend can't be read.
+    pub fn exists(&self, name: &str) -> Result<bool, Error> {
+        let context = &begin_in(&self.project, name);
+        let settings = context.settings()?;
+        let state = context.open_as_stored(&settings.state)?;
+        if name == DEFAULT || super::take_over::link(&state).is_some_and(|it| it.workspace == name)
+        {
+            return Ok(true);
+        }
+
+        match tfstate(&settings) {
+            Some(place) if place.bucket.is_some() => {
+                Ok(read_beside(context, place, &place.path)?.is_some())
+            }
+            Some(place) => Ok(in_backend(context, place)?.contains(name)),
+            None => Ok(false),
+        }
+    }
+
+    /// Creates a workspace with an empty state.
+    ///
+    /// # Errors
+    /// Fails if it exists.
+    pub fn create(&self, name: &str) -> Result<(), Error> {
+        if self.exists(name)? {
+            return Err(Error::failed(format!(
+                "the workspace {name} exists already"
+            )));
+        }
+
+        let context = &begin_in(&self.project, name);
+        context
+            .open_root(&context.settings()?, Access::Write, None)
+            .map(drop)
+    }
+
+    /// Makes a workspace the current one.
+    ///
+    /// # Errors
+    /// Fails if it does not exist, or if the environment names another.
+    pub fn select(&self, name: &str) -> Result<(), Error> {
+        let context = &Context::begin(&self.project);
+        if let Some(other) = overriding(context).filter(|it| it != name) {
+            return Err(Error::failed(format!(
+                "TF_WORKSPACE or -workspace names {other}, and wins over a selection"
+            )));
+        }
+
+        require(&self.project, name)?;
+        write(
+            &context.root.join(selection_file(context)),
+            name.as_bytes(),
+            0o644,
+        )
+    }
+
+    /// Deletes the state of a workspace that manages nothing, with its log.
+    ///
+    /// # Errors
+    /// Fails if it is in use or is sealed, or if Terraform has a state for it, which would be taken
+    /// over again.
+    pub fn delete(&self, name: &str) -> Result<(), Error> {
+        let refuse = |why: &str| {
+            Err(Error::failed(format!(
+                "the workspace {name} is not deleted: {why}"
+            )))
+        };
+        require(&self.project, name)?;
+        if name == DEFAULT || name == self.current()? {
+            return refuse("it is the default one or the current one");
+        }
+
+        let context = &begin_in(&self.project, name);
+        let settings = context.settings()?;
+        if let Some(place) = tfstate(&settings)
+            && read_beside(context, place, &place.path)?.is_some()
+        {
+            return refuse(&format!("pravo never deletes {place}, so do that first"));
+        }
+        let state = context.open_root(&settings, Access::Look, None)?.state;
+        if context
+            .wait(state.records())?
+            .values()
+            .any(|it| it.mode == Mode::Managed)
+        {
+            return refuse("it has resources; destroy them first");
+        }
+        if state.is_sealed() || !context.wait(state.locks())?.is_empty() {
+            return refuse("its state is sealed or locked");
+        }
+
+        let objects = state.objects();
+        let mut keys = Vec::new();
+        for directory in DIRECTORIES {
+            keys.extend(context.wait(objects.list(directory))?);
+        }
+        for key in keys.iter().map(String::as_str).chain([OUTPUTS, META]) {
+            if let Some(object) = context.wait(objects.get(key))? {
+                context.wait(objects.delete(key, &object.version))?;
+            }
+        }
+        remove_directories(context, &settings);
+        Ok(())
+    }
 }
 
 pub(super) fn of(context: &Context) -> Result<String, Error> {
@@ -50,129 +191,6 @@ pub(super) fn of(context: &Context) -> Result<String, Error> {
     Ok(name)
 }
 
-/// Returns the workspaces that have a state in the backend, with the default one and the current
-/// one.
-///
-/// # Errors
-/// Fails if the backend can't be read.
-pub fn list(project: &Project) -> Result<Vec<String>, Error> {
-    let context = &Context::begin(project);
-    let mut names = BTreeSet::from([of(context)?]);
-    if let Some(place) = tfstate(&context.settings()?) {
-        names.extend(in_backend(context, place)?);
-    }
-
-    names.remove(DEFAULT);
-    Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
-}
-
-/// Returns true if a workspace has a state of pravo or of Terraform.
-///
-/// # Errors
-/// Fails if the backend can't be read.
-pub fn exists(project: &Project, name: &str) -> Result<bool, Error> {
-    let context = &begin_in(project, name);
-    let settings = context.settings()?;
-    let state = context.open_as_stored(&settings.state)?;
-    if name == DEFAULT || super::take_over::link(&state).is_some_and(|it| it.workspace == name) {
-        return Ok(true);
-    }
-
-    match tfstate(&settings) {
-        Some(place) if place.bucket.is_some() => {
-            Ok(read_beside(context, place, &place.path)?.is_some())
-        }
-        Some(place) => Ok(in_backend(context, place)?.contains(name)),
-        None => Ok(false),
-    }
-}
-
-/// Creates a workspace with an empty state.
-///
-/// # Errors
-/// Fails if it exists.
-pub fn create(project: &Project, name: &str) -> Result<(), Error> {
-    if exists(project, name)? {
-        return Err(Error::failed(format!(
-            "the workspace {name} exists already"
-        )));
-    }
-
-    let context = &begin_in(project, name);
-    context
-        .open_root(&context.settings()?, Access::Write, None)
-        .map(drop)
-}
-
-/// Makes a workspace the current one.
-///
-/// # Errors
-/// Fails if it does not exist, or if the environment names another.
-pub fn select(project: &Project, name: &str) -> Result<(), Error> {
-    let context = &Context::begin(project);
-    if let Some(other) = overriding(context).filter(|it| it != name) {
-        return Err(Error::failed(format!(
-            "TF_WORKSPACE or -workspace names {other}, and wins over a selection"
-        )));
-    }
-
-    require(project, name)?;
-    write(
-        &context.root.join(selection_file(context)),
-        name.as_bytes(),
-        0o644,
-    )
-}
-
-/// Deletes the state of a workspace that manages nothing, with its log.
-///
-/// # Errors
-/// Fails if it is in use or is sealed, or if Terraform has a state for it, which would be taken
-/// over again.
-pub fn delete(project: &Project, name: &str) -> Result<(), Error> {
-    let refuse = |why: &str| {
-        Err(Error::failed(format!(
-            "the workspace {name} is not deleted: {why}"
-        )))
-    };
-    require(project, name)?;
-    if name == DEFAULT || name == current(project)? {
-        return refuse("it is the default one or the current one");
-    }
-
-    let context = &begin_in(project, name);
-    let settings = context.settings()?;
-    if let Some(place) = tfstate(&settings)
-        && read_beside(context, place, &place.path)?.is_some()
-    {
-        return refuse(&format!("pravo never deletes {place}, so do that first"));
-    }
-    let state = context.open_root(&settings, Access::Look, None)?.state;
-    if context
-        .wait(state.records())?
-        .values()
-        .any(|it| it.mode == Mode::Managed)
-    {
-        return refuse("it has resources; destroy them first");
-    }
-    if state.is_sealed() || !context.wait(state.locks())?.is_empty() {
-        return refuse("its state is sealed or locked");
-    }
-
-    let objects = state.objects();
-    let mut keys = Vec::new();
-    for directory in DIRECTORIES {
-        keys.extend(context.wait(objects.list(directory))?);
-    }
-    for key in keys.iter().map(String::as_str).chain([OUTPUTS, META]) {
-        if let Some(object) = context.wait(objects.get(key))? {
-            context.wait(objects.delete(key, &object.version))?;
-        }
-    }
-    remove_directories(context, &settings);
-    Ok(())
-}
-
 /// The directories of a state that is not sealed.
 const DIRECTORIES: [&str; 5] = [RECORDS, "txn/", "locks/", "plans/", "policies/"];
 
@@ -199,7 +217,7 @@ fn remove_directories(context: &Context, settings: &Settings) {
 }
 
 fn require(project: &Project, name: &str) -> Result<(), Error> {
-    if exists(project, name)? {
+    if project.workspaces().exists(name)? {
         return Ok(());
     }
     Err(Error::failed(format!(

@@ -1,14 +1,11 @@
 //! The tools that read, make and apply stored plans.
 
 use super::{Call, address, is_under};
-use crate::answer::{Answer, compact};
-use pravo_engine::plan::{Pending, Purpose, SaveOptions};
-use pravo_engine::saved::{self, PlanRef};
-use pravo_engine::stored::StoredPlans;
-use pravo_engine::{ApplyOptions, Error, PlanOptions, Project, Selection};
-use pravo_plan::Plan;
-use pravo_render::plan::{self as render, Style};
-use pravo_state::time::parse_span;
+use crate::answer::{Answer, compact, unreadable};
+use pravo_engine::{
+    Applied, ApplyOptions, Error, PlanDocument, PlanOptions, PlanRef, Project, Purpose,
+    SaveOptions, Selection, TextOptions, parse_duration,
+};
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
@@ -22,26 +19,20 @@ pub(super) struct List {
 }
 
 pub(super) fn list(call: &Call, arguments: List) -> Result<Answer, Error> {
-    let (reviews, errors) = StoredPlans::open(&call.project)?.list_by_state(arguments.all)?;
-    let rows = reviews.iter().map(|review| {
-        let summary = &review.summary;
+    let reviews = call.project.stored_plans()?.list_by_state(arguments.all)?;
+    let rows = reviews.found.iter().map(|review| {
         compact(json!({
-            "id": summary.id,
-            "status": review.stored.status.to_string(),
+            "id": review.id,
+            "status": review.status.to_string(),
             "author": review.author,
-            "reason": summary.reason,
-            "created": summary.created,
-            "expires": summary.expires,
-            "summary": summary.summary,
-            "conflicts": review.stored.conflicts,
+            "reason": review.reason,
+            "created": review.created,
+            "expires": review.expires,
+            "summary": review.counts,
+            "conflicts": review.conflicts,
         }))
     });
-    let unreadable = Vec::from_iter(errors.iter().map(Error::to_string));
-    Ok(Answer::new(
-        compact(json!({ "unreadable": unreadable })),
-        "plans",
-        rows,
-    ))
+    Ok(Answer::new(unreadable(&reviews.unreadable), "plans", rows))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -58,55 +49,46 @@ pub(super) struct Get {
 }
 
 pub(super) fn get(call: &Call, arguments: Get) -> Result<Answer, Error> {
-    let plans = StoredPlans::open(&call.project)?;
-    let summary = plans.find(&arguments.id)?;
-    let (plan, id) = (plans.read(&summary)?, json!({"id": summary.id}));
+    let plan = call.project.stored_plan(&arguments.id)?.into_document();
+    let id = json!({"id": plan.name()});
+
     if let Some(change) = plan
-        .changes
-        .iter()
-        .find(|it| it.address.as_str() == arguments.address)
+        .changes()
+        .find(|it| it.address().as_str() == arguments.address)
     {
-        let reasons = Vec::from_iter(change.reasons.iter().map(ToString::to_string));
-        let fields = json!({"reasons": reasons, "dependents": change.dependents});
-        let diff = render::change(change, (&plan).into(), Style::default());
-        return Ok(Answer::of_text(id, &diff).with(fields));
+        let fields = json!({"reasons": change.reasons(), "dependents": change.dependents()});
+        return Ok(Answer::of_text(id, &change.to_text(TextOptions::default())).with(fields));
     }
     Ok(changes(&plan, &arguments.address, &arguments.action).with(id))
 }
 
 /// Returns the changes of a plan without their values, destroys first.
-fn changes(plan: &Plan, under: &str, action: &str) -> Answer {
-    let mut changes = Vec::from_iter(plan.changes.iter().filter(|change| {
+fn changes(plan: &PlanDocument, under: &str, action: &str) -> Answer {
+    let mut changes = Vec::from_iter(plan.changes().filter(|change| {
         change.is_shown()
-            && is_under(&change.address, under)
-            && (action.is_empty() || change.action.as_str() == action)
+            && is_under(change.address(), under)
+            && (action.is_empty() || change.action().as_str() == action)
     }));
     changes.sort_by_key(|change| !change.destroys());
+
     let rows = changes.into_iter().map(|change| {
-        let forcing = change
-            .extras
-            .requires_replace
-            .iter()
-            .map(ToString::to_string);
         compact(json!({
-            "address": change.address,
-            "type": change.type_name,
-            "action": change.action.as_str(),
+            "address": change.address(),
+            "type": change.type_name(),
+            "action": change.action().as_str(),
             "changed": change.changed_attributes(),
-            "forces_replacement": Vec::from_iter(forcing),
-            "deposed_objects": Some(change.extras.deposed.len()).filter(|count| *count > 0),
-            "applied": change.extras.applied.is_some(),
+            "forces_replacement": change.requires_replace(),
+            "deposed_objects": Some(change.deposed_objects()).filter(|count| *count > 0),
+            "applied": change.applied_in().is_some(),
         }))
     });
-    let warnings = plan
-        .warnings
-        .iter()
-        .cloned()
-        .chain(plan.summary.left_line());
+
+    let mut warnings = plan.warnings();
+    warnings.extend(plan.left_for_next_apply());
     let fields = json!({
-        "summary": render::conclusion(plan),
-        "plan_warnings": Vec::from_iter(warnings),
-        "outputs_and_policies": render::other_changes(plan, Style::default()),
+        "summary": plan.conclusion(),
+        "plan_warnings": warnings,
+        "outputs_and_policies": plan.other_changes_text(TextOptions::default()),
     });
     Answer::new(compact(fields), "changes", rows)
 }
@@ -154,28 +136,33 @@ pub(super) fn plan(call: &Call, arguments: Make) -> Result<Answer, Error> {
     }
     let mut options = PlanOptions::default();
     options.refresh = call.project.default_refresh();
+    options.purpose = Purpose::Store;
     options.destroy = arguments.destroy;
     options.replace = addresses(&arguments.replace)?;
     options.cancel = call.cancel.clone();
     if !arguments.only.is_empty() {
         options.selection = Selection::Only(addresses(&arguments.only)?);
     }
-    let keep = SaveOptions {
-        store: true,
-        reserve: arguments.reserve.as_deref().map(parse_span).transpose()?,
-        ..SaveOptions::default()
-    };
-    let mut pending = Pending::new(
-        &because(call, arguments.reason)?,
-        &options,
-        Purpose::Any,
-        false,
-    )?;
-    pending.warn_of_overlaps();
-    let needs = pending.check()?.map(|demand| demand.to_string());
-    let id = pending.keep(&keep, |_| {})?;
+
+    let mut keep = SaveOptions::default();
+    keep.store = true;
+    keep.reserve = arguments
+        .reserve
+        .as_deref()
+        .map(parse_duration)
+        .transpose()?;
+
+    let mut planned = because(call, arguments.reason)?.plan(&options)?;
+    let id = planned.keep(&keep)?;
+
+    let plan = planned.as_document();
+    let needs = plan
+        .verdict()
+        .approvals_needed
+        .as_ref()
+        .map(ToString::to_string);
     let fields = json!({"stored": id.is_some(), "id": id, "needs": needs});
-    Ok(changes(pending.plan(), "", "").with(fields))
+    Ok(changes(plan, "", "").with(fields))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -189,21 +176,29 @@ pub(super) struct Apply {
 }
 
 pub(super) fn apply(call: &Call, arguments: Apply) -> Result<Answer, Error> {
-    let (project, plan) = (
-        because(call, arguments.reason)?,
-        PlanRef::Stored(arguments.id),
-    );
+    let project = because(call, arguments.reason)?;
     let mut options = ApplyOptions::default();
     options.cancel = call.cancel.clone();
-    let outcome = saved::apply(&project, &plan, None, &options, |_| {})?;
-    let fields = json!({"txn": outcome.txn, "summary": outcome.summary(), "left": outcome.left});
-    let answer = match outcome.error {
-        Some(error) => Answer::from(Error::from(error)),
-        None => Answer::new(
-            json!({}),
-            "applied",
-            outcome.done.keys().map(ToString::to_string),
-        ),
+
+    let fields = |applied: &Applied| {
+        compact(json!({
+            "txn": applied.transaction,
+            "summary": applied.summary(),
+            "left": applied.left,
+        }))
     };
-    Ok(answer.with(compact(fields)))
+    match project.apply(&PlanRef::Stored(arguments.id), &options) {
+        Ok(applied) => {
+            let done = applied
+                .saved
+                .iter()
+                .flat_map(|it| &it.done)
+                .map(ToString::to_string);
+            Ok(Answer::new(json!({}), "applied", done).with(fields(&applied)))
+        }
+        Err(Error::Incomplete { applied, cause }) => {
+            Ok(Answer::from(*cause).with(fields(&applied)))
+        }
+        Err(error) => Err(error),
+    }
 }

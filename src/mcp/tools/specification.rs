@@ -2,7 +2,7 @@
 
 use super::{Call, Nothing};
 use crate::answer::{Answer, diagnostics};
-use pravo_engine::{Error, catalog};
+use pravo_engine::{Category, Error, ValidateOptions};
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
@@ -10,9 +10,13 @@ use serde_json::json;
 pub(super) fn validate(call: &Call, _: Nothing) -> Result<Answer, Error> {
     // The warnings are returned with their positions, so the listener need not collect them.
     let project = call.project.with_options(|options| options.listener = None);
-    let (counts, warnings) = pravo_engine::validate::validate(&project, false)?;
-    let fields = json!({"valid": true, "declared": counts});
-    Ok(Answer::new(fields, "diagnostics", diagnostics(&warnings)))
+    let found = project.validate_with_report(&ValidateOptions::default())?;
+    let fields = json!({"valid": true, "declared": found.declared});
+    Ok(Answer::new(
+        fields,
+        "diagnostics",
+        diagnostics(&found.warnings),
+    ))
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -23,13 +27,10 @@ pub(super) struct Schema {
     name: String,
     /// resource, data, ephemeral, function, provider or module
     #[schemars(with = "Option<String>")]
-    kind: Option<catalog::Category>,
+    kind: Option<Category>,
 }
 
 pub(super) fn schema(call: &Call, arguments: Schema) -> Result<Answer, Error> {
-    let found = catalog::look_up(&call.project, &arguments.name, arguments.kind)?;
-    Ok(Answer::of_text(
-        json!({}),
-        &pravo_render::schema::text(&found),
-    ))
+    let found = call.project.schema(&arguments.name, arguments.kind)?;
+    Ok(Answer::of_text(json!({}), &found.to_text()))
 }

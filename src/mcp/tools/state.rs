@@ -1,32 +1,30 @@
 //! The tools that read the state.
 
 use super::{Call, Nothing, address, is_under};
-use crate::answer::{Answer, compact};
-use pravo_engine::state::{Listing, Reader, no_record};
-use pravo_engine::{Address, Error};
-use pravo_state::{LockKind, Record, Standing};
+use crate::answer::{Answer, compact, unreadable};
+use pravo_engine::state::{Activity, RecordedResource};
+use pravo_engine::{Address, Error, Mode, State};
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most transactions that `log` reads.
-const MOST_TRANSACTIONS: usize = 1000;
-
 pub(super) fn summary(call: &Call, _: Nothing) -> Result<Answer, Error> {
-    let reader = Reader::open(&call.project)?;
-    let (records, mut types) = (reader.records()?, BTreeMap::<_, usize>::new());
-    for record in records.values() {
-        *types.entry(&record.origin.type_name).or_default() += 1;
+    let state = call.project.state()?;
+    let records = state.records()?;
+
+    let mut types = BTreeMap::<&str, usize>::new();
+    for record in &records {
+        *types.entry(record.type_name()).or_default() += 1;
     }
-    let drifted = records.values().filter(|record| has_drifted(record));
+
     let fields = json!({
-        "state": reader.location(),
-        "sealed": reader.is_sealed(),
+        "state": state.location(),
+        "sealed": state.is_sealed(),
         "resources": records.len(),
-        "drifted": drifted.count(),
-        "specification_has_errors": reader.specification_error().is_some(),
-        "outputs": Vec::from_iter(reader.outputs()?.0.into_keys()),
+        "drifted": records.iter().filter(|it| has_drifted(it)).count(),
+        "specification_has_errors": state.specification_error().is_some(),
+        "outputs": Vec::from_iter(state.outputs()?.into_keys()),
     });
     let types = types
         .into_iter()
@@ -34,18 +32,25 @@ pub(super) fn summary(call: &Call, _: Nothing) -> Result<Answer, Error> {
     Ok(Answer::new(fields, "types", types))
 }
 
-fn has_drifted(record: &Record) -> bool {
-    record.extras.drifted_at.is_some() || record.gone
+fn has_drifted(record: &RecordedResource) -> bool {
+    record.drifted_at().is_some() || record.is_gone()
 }
 
-fn row(record: &Record) -> Value {
+fn row(record: &RecordedResource) -> Value {
     compact(json!({
-        "address": record.addr,
-        "type": record.origin.type_name,
-        "data_source": record.mode == pravo_state::Mode::Data,
+        "address": record.address(),
+        "type": record.type_name(),
+        "data_source": record.mode() == Mode::Data,
         "drifted": has_drifted(record),
-        "gone": record.gone,
+        "gone": record.is_gone(),
     }))
+}
+
+fn attributes(state: &State, record: &RecordedResource) -> impl Iterator<Item = (String, Value)> {
+    state
+        .attributes(record)
+        .into_iter()
+        .map(|it| (it.name, it.value.unwrap_or_else(|| "(sensitive)".into())))
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -64,26 +69,23 @@ pub(super) struct List {
 }
 
 pub(super) fn list(call: &Call, filter: List) -> Result<Answer, Error> {
-    let reader = Reader::open(&call.project)?;
-    let (records, wanted) = (reader.records()?, filter.contains.to_lowercase());
-    let text = |record: &Record| {
-        format!(
-            "{} {}",
-            record.addr,
-            Value::from(reader.redacted_attributes(record))
-        )
+    let state = call.project.state()?;
+    let records = state.records()?;
+
+    let wanted = filter.contains.to_lowercase();
+    let contains_wanted = |record: &RecordedResource| {
+        let values = Value::from_iter(attributes(&state, record));
+        format!("{} {values}", record.address())
+            .to_lowercase()
+            .contains(&wanted)
     };
-    let matches = records.values().filter(|record| {
-        is_under(&record.addr, &filter.under)
-            && (filter.kind.is_empty() || record.origin.type_name == filter.kind)
+    let matches = records.iter().filter(|record| {
+        is_under(record.address(), &filter.under)
+            && (filter.kind.is_empty() || record.type_name() == filter.kind)
             && (!filter.drifted || has_drifted(record))
-            && (wanted.is_empty() || text(record).to_lowercase().contains(&wanted))
+            && (wanted.is_empty() || contains_wanted(record))
     });
-    Ok(Answer::new(
-        json!({}),
-        "records",
-        matches.map(|record| row(record)),
-    ))
+    Ok(Answer::new(json!({}), "records", matches.map(row)))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -94,27 +96,23 @@ pub(super) struct Get {
 }
 
 pub(super) fn record(call: &Call, arguments: Get) -> Result<Answer, Error> {
-    let (reader, address) = (Reader::open(&call.project)?, address(&arguments.address)?);
-    let record = reader
-        .record(&address)?
-        .ok_or_else(|| no_record(&address))?;
-    let attributes = reader
-        .redacted_attributes(&record)
-        .into_iter()
-        .filter(|it| !it.1.is_null());
-    let attributes = attributes.map(|(name, value)| json!({"name": name, "value": value}));
+    let state = call.project.state()?;
+    let record = state.record(&address(&arguments.address)?)?;
+
     let hint = "all attributes are hidden until \"pravo init\" has saved the provider's schema";
-    Ok(
-        Answer::new(row(&record), "attributes", attributes).with(compact(json!({
-            "provider": record.origin.provider,
-            "revision": record.revision,
-            "refreshed_at": record.refreshed_at,
-            "drifted_in": record.extras.drifted_in,
-            "prevent_destroy": record.prevent_destroy,
-            "dependencies": record.dependencies,
-            "hint": (!reader.has_schema(&record)).then_some(hint),
-        }))),
-    )
+    let details = compact(json!({
+        "provider": record.provider(),
+        "revision": record.revision(),
+        "refreshed_at": record.refreshed_at(),
+        "drifted_in": record.drifted_in(),
+        "prevent_destroy": record.prevents_destroy(),
+        "dependencies": record.dependencies(),
+        "hint": (!state.has_schema(&record)).then_some(hint),
+    }));
+    let attributes = attributes(&state, &record)
+        .filter(|(_, value)| !value.is_null())
+        .map(|(name, value)| json!({"name": name, "value": value}));
+    Ok(Answer::new(row(&record), "attributes", attributes).with(details))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -127,16 +125,19 @@ pub(super) struct Graph {
 }
 
 pub(super) fn graph(call: &Call, arguments: Graph) -> Result<Answer, Error> {
-    let (records, start) = (
-        Reader::open(&call.project)?.records()?,
-        address(&arguments.address)?,
-    );
-    records.get(&start).ok_or_else(|| no_record(&start))?;
+    let state = call.project.state()?;
+    let start = state
+        .record(&address(&arguments.address)?)?
+        .address()
+        .clone();
+    let records = state.records()?;
+
     let mut found = Vec::new();
     for (relation, is_forward) in [("dependency", true), ("dependent", false)] {
         let mut next = BTreeMap::<&Address, Vec<&Address>>::new();
-        for (from, record) in &records {
-            for to in &record.dependencies {
+        for record in &records {
+            let from = record.address();
+            for to in record.dependencies() {
                 let (key, value) = if is_forward { (from, to) } else { (to, from) };
                 next.entry(key).or_default().push(value);
             }
@@ -170,7 +171,10 @@ pub(super) struct Query {
 }
 
 pub(super) fn query(call: &Call, arguments: Query) -> Result<Answer, Error> {
-    let value = Reader::open(&call.project)?.query_redacted(&arguments.expression)?;
+    let value = call
+        .project
+        .state()?
+        .query_redacted(&arguments.expression)?;
     Ok(Answer::of_text(json!({}), &value))
 }
 
@@ -183,58 +187,47 @@ pub(super) struct Log {
 }
 
 pub(super) fn log(call: &Call, filter: Log) -> Result<Answer, Error> {
-    let reader = Reader::open(&call.project)?;
-    let mut cursor = reader.log_cursor();
-    let ids = reader.next_transaction_ids(&mut cursor, MOST_TRANSACTIONS)?;
-    let older = cursor.older();
-    let locks = reader.survey_locks()?.read.found;
-    let log = reader.some_transactions(&ids)?;
-    let rows = log.found.iter().filter_map(|txn| {
-        let changes = txn
-            .changes
-            .iter()
-            .filter(|it| is_under(&it.addr, &filter.under));
-        let changes = Vec::from_iter(changes.map(|it| format!("{} {}", it.action, it.addr)));
-        let is_interrupted = reader.is_interrupted(txn, &locks);
-        (filter.under.is_empty() || !changes.is_empty()).then(|| {
-            compact(json!({
-                "id": txn.id,
-                "kind": txn.kind.as_str(),
-                "status": if is_interrupted { "interrupted" } else { txn.status.as_str() },
-                "started": txn.started,
-                "author": txn.holder.author(txn.signer.as_ref().map(|signer| &*signer.name)),
-                "reason": txn.holder.reason,
-                "approved_by": Vec::from_iter(txn.approvals.iter().map(|it| &it.name)),
-                "summary": txn.summary,
-                "error": txn.error,
-                "changes": changes,
-            }))
-        })
-    });
-    let older = compact(json!({"older_not_read": (older > 0).then_some(older)}));
-    Ok(Answer::new(unreadable(&log), "transactions", rows).with(older))
+    let activity = call.project.state()?.activity(&Activity::default())?;
+
+    let mut rows = Vec::new();
+    for transaction in &activity.transactions {
+        let changes: Vec<String> = transaction
+            .changes()
+            .filter(|it| is_under(it.address, &filter.under))
+            .map(|it| format!("{} {}", it.action, it.address))
+            .collect();
+        if changes.is_empty() && !filter.under.is_empty() {
+            continue;
+        }
+        rows.push(compact(json!({
+            "id": transaction.id(),
+            "kind": transaction.kind(),
+            "status": transaction.status().as_str(),
+            "started": transaction.started(),
+            "author": transaction.author(),
+            "reason": transaction.caller().reason,
+            "approved_by": transaction.approved_by(),
+            "summary": transaction.summary(),
+            "error": transaction.error(),
+            "changes": changes,
+        })));
+    }
+
+    let older = compact(json!({"older_not_read": (activity.older > 0).then_some(activity.older)}));
+    Ok(Answer::new(unreadable(&activity.unreadable), "transactions", rows).with(older))
 }
 
 pub(super) fn locks(call: &Call, _: Nothing) -> Result<Answer, Error> {
-    let reader = Reader::open(&call.project)?;
-    let locks = reader.list_locks()?;
+    let locks = call.project.state()?.locks()?;
     let rows = locks.found.iter().map(|lock| {
         compact(json!({
-            "address": lock.addr,
-            "holder": lock.holder.who(),
-            "since": lock.since,
-            "reservation": lock.kind == LockKind::Reservation,
-            "expires": lock.expires,
-            "stale": reader.standing(lock) == Standing::Stale,
+            "address": lock.address(),
+            "holder": lock.holder().name(),
+            "since": lock.since(),
+            "reservation": lock.is_reservation(),
+            "expires": lock.expires(),
+            "stale": lock.is_stale(),
         }))
     });
-    Ok(Answer::new(unreadable(&locks), "locks", rows))
-}
-
-fn unreadable<T>(listing: &Listing<T>) -> Value {
-    let errors = listing
-        .unreadable
-        .iter()
-        .map(|(_, error)| error.to_string());
-    compact(json!({"unreadable": Vec::from_iter(errors)}))
+    Ok(Answer::new(unreadable(&locks.unreadable), "locks", rows))
 }

@@ -36,6 +36,7 @@ fn plan(destroys: usize) -> Plan {
 #[test]
 fn destroys_come_first_and_everything_else_is_counted() {
     let report = Report {
+        warnings: plan(0).warnings,
         refusals: vec!["no".repeat(50)],
         facts: vec![("Needs", "1 approval".to_owned())],
     };

@@ -7,6 +7,7 @@ use pravo_store::{Error, State};
 
 /// The members to whom a readers file gives more than the keyring does.
 #[derive(Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Admissions {
     /// Those with a key that the keyring lacks, whatever their name.
     pub added: Vec<Member>,

@@ -7,6 +7,7 @@ use pravo_state::policy::Role;
 
 /// The keys and roles that are in force in a sealed state.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Overview {
     /// The version of the keyring.
     pub version: u64,

@@ -3,19 +3,9 @@
 use super::Specification;
 use crate::graph::{Hit, References};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, AttributePath};
+use pravo_state::Address;
+pub use pravo_state::path::Reference;
 use rustc_hash::FxHashSet;
-
-/// A reference from one node's configuration to another node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reference {
-    /// The part of the configuration that reads.
-    pub from: AttributePath,
-    /// The node that is read.
-    pub to: Address,
-    /// The attribute that is read, or `None` for the whole node.
-    pub attribute: Option<String>,
-}
 
 impl Specification {
     /// Returns the references in a node's configuration to other resources and data sources.

@@ -28,9 +28,10 @@ impl fmt::Display for Role {
     }
 }
 
-/// The field `approvals` that a rule adds to a plan.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+/// The approvals that policies ask for: the field `approvals` of a rule.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Demand {
     /// The number of distinct keys.
     pub min: usize,
@@ -41,7 +42,7 @@ pub struct Demand {
     #[serde(default, rename = "self")]
     pub own: bool,
     /// The policies that require the approvals.
-    #[serde(skip)]
+    #[serde(skip_deserializing)]
     pub by: Vec<String>,
 }
 

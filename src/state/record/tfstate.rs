@@ -6,10 +6,10 @@ mod places;
 mod providers;
 mod whole;
 
-pub use export::{Restored, export};
-pub use names::{InstanceName, Names, spelling};
+pub use export::{Export, Restored, export};
+pub use names::{InstanceName, Names, output_names, spelling};
 pub use places::{Declared, LeftOut, places};
-pub use providers::{ProviderName, full_source};
+pub use providers::{ProviderName, ProviderNames, full_source};
 pub use whole::{Stamp, Whole};
 
 use super::{Attributes, Deposed, Mode, Opaque, Origin, Record, RecordExtras};

@@ -32,6 +32,7 @@ impl fmt::Display for Commit {
 
 /// The author of the transaction that wrote a record or a policy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Authorship {
     /// The transaction.
     pub txn: TransactionId,

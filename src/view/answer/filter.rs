@@ -3,7 +3,7 @@
 use super::fold::has_type;
 use super::scope::Scope;
 use crate::snapshot::Resource;
-use pravo_state::Address;
+use pravo_engine::Address;
 use std::time::Duration;
 
 impl<'a> Scope<'a> {
@@ -21,25 +21,26 @@ impl<'a> Scope<'a> {
         let (question, words, now) = (self.question, self.words(), self.snapshot.now());
         let is_old = |resource: &Resource| {
             let age = now
-                .zip(resource.record.refreshed_at)
+                .zip(resource.record.refreshed_at())
                 .map(|(now, then)| now.since(then));
             age.is_none_or(|age| age >= Duration::from_secs(question.age))
         };
         let has_word = |resource: &Resource, word: &str| {
-            self.reader()
-                .is_some_and(|reader| resource.search_text(reader).contains(word))
+            self.state()
+                .is_some_and(|state| resource.search_text(state).contains(word))
         };
         let all = self.snapshot.resources.all().iter();
         let matching = all.filter(|resource| {
-            let (address, origin) = (&resource.record.addr, &resource.record.origin);
+            let record = &resource.record;
+            let address = record.address();
             (question.under.is_empty() || address.is_in(&question.under))
-                && has_type(&origin.type_name, &question.kind)
-                && (question.provider.is_empty() || origin.provider == question.provider)
+                && has_type(record.type_name(), &question.kind)
+                && (question.provider.is_empty() || record.provider() == question.provider)
                 && (question.flag.is_empty() || self.flags(address).any(|it| it == question.flag))
                 && is_old(resource)
                 && words.iter().all(|word| has_word(resource, word))
         });
-        matching.map(|resource| &resource.record.addr).collect()
+        matching.map(|resource| resource.record.address()).collect()
     }
 
     /// Returns the sentence that explains an empty list of records.

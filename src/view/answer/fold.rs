@@ -1,6 +1,6 @@
 //! Folds many resources into few boxes, so that a picture of any size can be read.
 
-use pravo_state::Address;
+use pravo_engine::Address;
 use std::collections::HashMap;
 
 /// A box of a picture: one resource, or a group.
@@ -154,7 +154,7 @@ fn group<'a>(
 #[cfg(test)]
 mod tests {
     use super::{by_next_step, fold, has_type};
-    use pravo_state::{Address, Step};
+    use pravo_engine::{Address, Step};
     use proptest::prelude::*;
 
     fn kind_of(address: &Address) -> &'static str {

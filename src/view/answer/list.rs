@@ -4,7 +4,7 @@ use super::fold::{by_next_step, last_step};
 use super::page;
 use super::scope::Scope;
 use crate::snapshot::public_values;
-use pravo_state::Address;
+use pravo_engine::Address;
 use serde_json::{Value, json};
 
 /// The most characters of a matching value that a row shows.
@@ -59,7 +59,7 @@ fn missing_word<'a>(address: &Address, words: &'a [String]) -> Option<&'a str> {
 /// Returns the attribute by which a resource was found, if it was not found by its address.
 fn excerpt(scope: &Scope<'_>, address: &Address, words: &[String]) -> Option<String> {
     let word = missing_word(address, words)?;
-    let values = public_values(scope.reader()?, scope.record(address)?);
+    let values = public_values(scope.state()?, scope.record(address)?);
     values.iter().find_map(|(name, value)| {
         let line = value
             .lines()

@@ -2,20 +2,18 @@
 
 use super::{log, page, plan};
 use crate::snapshot::Snapshot;
-use pravo_state::{Diagnostic, LockKind, Severity};
+use pravo_engine::{Diagnostic, Severity};
 use serde_json::{Value, json};
 
 /// The most problems that are listed.
 const MOST_PROBLEMS: usize = 50;
 
 pub(super) fn answer(snapshot: &Snapshot) -> Value {
-    let (resources, activity, reader) = (&snapshot.resources, &snapshot.activity, &snapshot.reader);
+    let (resources, activity, state) = (&snapshot.resources, &snapshot.activity, &snapshot.state);
     let locks = activity.locks.values();
-    let locked = locks
-        .clone()
-        .filter(|held| held.lock.kind == LockKind::Lock);
-    let reserved = locks.filter(|held| held.lock.kind == LockKind::Reservation && !held.is_stale);
-    let running = activity.log.iter().filter(|logged| logged.is_running());
+    let locked = locks.clone().filter(|it| !it.is_reservation());
+    let reserved = locks.filter(|it| it.is_reservation() && !it.is_stale());
+    let running = activity.running();
     let problem = |problem: &Diagnostic| {
         let is_error = problem.severity == Severity::Error;
         json!({"summary": problem.summary, "detail": problem.detail, "isError": is_error})
@@ -23,8 +21,8 @@ pub(super) fn answer(snapshot: &Snapshot) -> Value {
     json!({
         "version": snapshot.version,
         "title": snapshot.title,
-        "place": reader.as_ref().map(|reader| reader.location()),
-        "sealed": reader.as_ref().is_some_and(|reader| reader.is_sealed()),
+        "place": state.as_ref().map(|state| state.location()),
+        "sealed": state.as_ref().is_some_and(|state| state.is_sealed()),
         "now": snapshot.now(),
         "counts": snapshot.read_at.map(|_| json!({
             "resources": resources.all().len(),

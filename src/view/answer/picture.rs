@@ -3,9 +3,9 @@
 use super::fold::{Part, fold, has_type};
 use super::scope::{ALL_PLANS, Scope};
 use crate::snapshot::natural_order;
+use pravo_engine::Address;
 use pravo_graph::{Graph, Node};
 use pravo_render::text::counted;
-use pravo_state::Address;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -79,12 +79,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
 fn members<'a>(scope: &Scope<'a>, selected: Option<&'a Address>) -> (Vec<&'a Address>, String) {
     let question = scope.question;
     let (found, why_empty): (HashSet<&Address>, _) = if let Some((_, changes)) = scope.plan {
-        let changed = changes
-            .plan
-            .changes
-            .iter()
-            .map(|change| &change.address)
-            .collect();
+        let changed = changes.all().map(|change| change.address()).collect();
         let reached = reach(changed, usize::MAX, |address| scope.dependents(address));
         (reached, "This plan changes no resource.")
     } else if question.plan == ALL_PLANS {

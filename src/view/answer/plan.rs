@@ -3,10 +3,9 @@
 use super::page;
 use super::scope::Scope;
 use crate::snapshot::{ShownPlan, Snapshot};
-use pravo_engine::stored::{PlanStatus, Review, apply_command, command, only_command};
-use pravo_render::plan::{Style, other_changes};
-use pravo_state::Address;
-use pravo_state::diagnostic::shell_word;
+use pravo_engine::stored::{PlanStatus, Review};
+use pravo_engine::{Address, TextOptions};
+use pravo_render::text::shell_word;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -17,11 +16,12 @@ pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
     let mut row = match &plan.review {
         Some(review) => stored_row(review),
         None => plan.changes(None).map_or(json!({}), |changes| {
-            let (header, summary) = (&changes.plan.header, &changes.plan.summary);
+            let document = &changes.plan;
+let summary = document.summary();
             json!({
-                "author": header.actor.as_ref().or(header.user.as_ref()),
-                "reason": header.reason,
-                "created": header.created,
+                "author": document.actor().or(document.user()),
+                "reason": document.reason(),
+                "created": document.created(),
                 "counts": {"add": summary.add, "change": summary.change, "destroy": summary.destroy},
             })
         }),
@@ -33,26 +33,25 @@ pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
 }
 
 fn stored_row(review: &Review) -> Value {
-    let (summary, stored) = (&review.summary, &review.stored);
-    let approvers = review.approvals.iter().map(|(approval, _)| &approval.name);
+    let approvers = review.approvals.iter().map(|it| &it.name);
     json!({
         "author": review.author,
-        "reason": summary.reason,
-        "created": summary.created,
-        "counts": summary.summary,
+        "reason": review.reason,
+        "created": review.created,
+        "counts": review.counts,
         "stored": {
-            "status": stored.status.to_string(),
-            "staleBecause": match stored.status {
+            "status": review.status.to_string(),
+            "staleBecause": match review.status {
                 PlanStatus::Stale(reason) => Some(reason),
                 _ => None,
             },
-            "isOpen": stored.status.is_open(),
-            "expires": summary.expires,
-            "conflicts": page(&stored.conflicts, MOST_NAMED, |address| json!(address)),
+            "isOpen": review.status.is_open(),
+            "expires": review.expires,
+            "conflicts": page(&review.conflicts, MOST_NAMED, |address| json!(address)),
             "approvedBy": Vec::from_iter(approvers),
-            "demand": review.demand.as_ref().map(ToString::to_string),
+            "demand": review.verdict.approvals_needed.as_ref().map(ToString::to_string),
             "missing": review.missing,
-            "refusals": review.refusals,
+            "refusals": review.verdict.refusals,
             "differences": review.differences,
         },
     })
@@ -64,11 +63,7 @@ fn overlaps<'a>(
     plan: &'a ShownPlan,
 ) -> BTreeMap<&'a str, Vec<&'a Address>> {
     let mut overlaps = BTreeMap::<_, Vec<_>>::new();
-    for address in plan
-        .review
-        .iter()
-        .flat_map(|review| review.summary.counted())
-    {
+    for address in plan.review.iter().flat_map(|review| review.changes()) {
         let all = snapshot.plans.on(address);
         if all.len() > 1 && all.iter().any(|other| other.id == plan.id) {
             for other in all.iter().filter(|other| other.id != plan.id) {
@@ -82,17 +77,37 @@ fn overlaps<'a>(
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let (shown, changes) = scope.plan.ok_or("No plan was named.")?;
     let plan = &changes.plan;
-    let mut listed = Vec::from_iter(&plan.changes);
+    let mut listed = Vec::from_iter(changes.all());
     listed.sort_by_key(|change| !change.destroys());
     let overlaps = overlaps(scope.snapshot, shown).into_iter().map(|(id, addresses)| {
         json!({"id": id, "addresses": page(addresses, MOST_NAMED, |address| json!(address))})
     });
+
+    // The row of a stored plan has its refusals and approvals.
+    let verdict = shown
+        .review
+        .as_ref()
+        .map_or(plan.verdict(), |it| &it.verdict);
+    let mut warnings = Vec::new();
+    if shown.review.is_none() {
+        warnings.extend_from_slice(&verdict.refusals);
+        warnings.extend(
+            verdict
+                .approvals_needed
+                .iter()
+                .map(|demand| format!("This plan needs {demand}.")),
+        );
+    }
+    warnings.extend(plan.warnings());
+    warnings.extend(plan.left_for_next_apply());
+
     Ok(json!({
         "row": row(scope.snapshot, shown),
-        "commit": plan.header.commit.as_ref().map(ToString::to_string),
-        "changes": page(listed, scope.question.limit(), |change| scope.row(&change.address)),
-        "otherChanges": other_changes(plan, Style::default()),
-        "warnings": Vec::from_iter(plan.warnings.iter().cloned().chain(plan.summary.left_line())),
+        "commit": plan.commit().map(ToString::to_string),
+        "changes": page(listed, scope.question.limit(), |change| scope.row(change.address())),
+        "otherChanges": plan.other_changes_text(TextOptions::default()),
+        "warnings": warnings,
+        "satisfied": verdict.satisfied,
         "overlaps": Vec::from_iter(overlaps),
         "commands": commands(shown),
     }))
@@ -105,18 +120,17 @@ fn commands(plan: &ShownPlan) -> Vec<Value> {
         let apply = |name: &String| entry("Apply", format!("pravo apply {}", shell_word(name)));
         return plan.name.iter().map(apply).collect();
     };
-    let (summary, stored) = (&review.summary, &review.stored);
     let mut commands = Vec::new();
-    if stored.status.is_open() && review.missing > 0 {
-        commands.push(entry("Approve", command(summary, "plan approve")));
+    if review.status.is_open() && review.missing > 0 {
+        commands.push(entry("Approve", review.approve_command()));
     }
-    match stored.status {
-        _ if !review.refusals.is_empty() => {}
+    match review.status {
+        _ if !review.verdict.refusals.is_empty() => {}
         PlanStatus::Pending | PlanStatus::Partial => {
-            commands.push(entry("Apply", apply_command(summary)));
+            commands.push(entry("Apply", review.apply_command()));
         }
         PlanStatus::PartlyStale => {
-            commands.push(entry("Apply the rest", only_command(summary, &stored.live)));
+            commands.push(entry("Apply the rest", review.apply_live_command()));
         }
         PlanStatus::Stale(_) | PlanStatus::Applied(_) | PlanStatus::Expired => {}
     }

@@ -2,9 +2,8 @@
 
 use super::Question;
 use crate::snapshot::{Changes, ShownPlan, Snapshot, Step};
-use pravo_engine::state::Reader;
-use pravo_plan::Change;
-use pravo_state::{Address, LockKind, Mode, Record};
+use pravo_engine::state::RecordedResource;
+use pravo_engine::{Address, Change, Mode, State};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -44,17 +43,12 @@ impl<'a> Scope<'a> {
                 let plan = snapshot.plans.get(id).ok_or_else(|| {
                     format!("There is no plan {id} in this state. It may have been removed.")
                 })?;
-                Some((&**plan, plan.changes(snapshot.reader.as_deref())?))
+                Some((&**plan, plan.changes(snapshot.state.as_deref())?))
             }
         };
         let activity = &snapshot.activity;
         let transactions = match question.txn.as_str() {
-            "" => activity
-                .log
-                .iter()
-                .map(|it| &**it)
-                .filter(|it| it.is_running())
-                .collect(),
+            "" => activity.running().collect(),
             id => vec![
                 activity
                     .get(id)
@@ -66,9 +60,7 @@ impl<'a> Scope<'a> {
             .flat_map(|it| activity.steps(it, &snapshot.resources));
         let reviews = plan.iter().flat_map(|(plan, _)| &plan.review);
         Ok(Self {
-            conflicts: reviews
-                .flat_map(|review| &review.stored.conflicts)
-                .collect(),
+            conflicts: reviews.flat_map(|review| &review.conflicts).collect(),
             steps: steps.collect(),
             snapshot,
             question,
@@ -76,15 +68,15 @@ impl<'a> Scope<'a> {
         })
     }
 
-    pub(super) fn reader(&self) -> Option<&'a Reader> {
-        self.snapshot.reader.as_deref()
+    pub(super) fn state(&self) -> Option<&'a State> {
+        self.snapshot.state.as_deref()
     }
 
-    pub(super) fn record(&self, address: &Address) -> Option<&'a Record> {
+    pub(super) fn record(&self, address: &Address) -> Option<&'a RecordedResource> {
         self.snapshot.resources.record(address)
     }
 
-    pub(super) fn change(&self, address: &Address) -> Option<&'a Change> {
+    pub(super) fn change(&self, address: &Address) -> Option<Change<'a>> {
         self.plan?.1.get(address)
     }
 
@@ -96,10 +88,10 @@ impl<'a> Scope<'a> {
 
     /// Returns the type of a resource, as planned or else as recorded.
     pub(super) fn kind(&self, address: &Address) -> &'a str {
-        let planned = self.change(address).map(|change| &*change.type_name);
-        let recorded = || Some(&*self.record(address)?.origin.type_name);
+        let planned = self.change(address).map(|change| change.type_name());
+        let recorded = || Some(self.record(address)?.type_name());
         // An exported plan comes without the state.
-        let unknown = if self.reader().is_some() {
+        let unknown = if self.state().is_some() {
             "not recorded"
         } else {
             "unchanged"
@@ -109,9 +101,9 @@ impl<'a> Scope<'a> {
 
     /// Returns the direct dependencies of a resource, as planned or else as recorded.
     pub(super) fn dependencies(&self, address: &Address) -> &'a [Address] {
-        match self.change(address).filter(|change| !change.removed) {
-            Some(change) => &change.dependencies,
-            None => self.record(address).map_or(&[], |it| &it.dependencies),
+        match self.change(address).filter(|change| !change.is_removed()) {
+            Some(change) => change.dependencies(),
+            None => self.record(address).map_or(&[], |it| it.dependencies()),
         }
     }
 
@@ -120,7 +112,7 @@ impl<'a> Scope<'a> {
         &self,
         address: &Address,
     ) -> impl Iterator<Item = &'a Address> + use<'a> {
-        let planned = self.change(address).map_or(&[][..], |it| &it.dependents);
+        let planned = self.change(address).map_or(&[][..], |it| it.dependents());
         planned
             .iter()
             .chain(self.snapshot.resources.dependents(address))
@@ -129,29 +121,32 @@ impl<'a> Scope<'a> {
     /// Returns the flags of one resource, such as `drifted` or `locked`.
     pub(super) fn flags(&self, address: &Address) -> impl Iterator<Item = &'static str> + use<> {
         let (record, change) = (self.record(address), self.change(address));
-        let held = self.snapshot.activity.locks.get(address);
-        let lock = held.map(|held| (held.lock.kind, held.is_stale));
+        let lock = self.snapshot.activity.locks.get(address);
+
         let flags = [
             (
                 "drifted",
-                record.is_some_and(|it| it.extras.drifted_at.is_some()),
+                record.is_some_and(|it| it.drifted_at().is_some()),
             ),
-            ("gone", record.is_some_and(|it| it.gone)),
-            ("tainted", record.is_some_and(|it| it.tainted)),
-            ("locked", matches!(lock, Some((LockKind::Lock, _)))),
-            ("reserved", lock == Some((LockKind::Reservation, false))),
+            ("gone", record.is_some_and(|it| it.is_gone())),
+            ("tainted", record.is_some_and(|it| it.is_tainted())),
+            ("locked", lock.is_some_and(|it| !it.is_reservation())),
+            (
+                "reserved",
+                lock.is_some_and(|it| it.is_reservation() && !it.is_stale()),
+            ),
             ("conflict", self.conflicts.contains(address)),
             (
                 "applied",
-                change.is_some_and(|it| it.extras.applied.is_some()),
+                change.is_some_and(|it| it.applied_in().is_some()),
             ),
         ];
         flags.into_iter().filter(|it| it.1).map(|it| it.0)
     }
 
     pub(super) fn is_data_source(&self, address: &Address) -> bool {
-        let planned = self.change(address).map(|change| change.mode);
-        planned.or(self.record(address).map(|it| it.mode)) == Some(Mode::Data)
+        let planned = self.change(address).map(|change| change.mode());
+        planned.or(self.record(address).map(|it| it.mode())) == Some(Mode::Data)
     }
 
     pub(super) fn marks<'b>(&self, members: impl IntoIterator<Item = &'b Address>) -> Marks<'a> {
@@ -159,7 +154,7 @@ impl<'a> Scope<'a> {
         for address in members {
             marks.count += 1;
             if let Some(change) = self.change(address) {
-                *marks.actions.entry(change.action.as_str()).or_default() += 1;
+                *marks.actions.entry(change.action().as_str()).or_default() += 1;
             }
             if let Some(step) = self.steps.get(address) {
                 *marks.steps.entry(*step).or_default() += 1;

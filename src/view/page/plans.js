@@ -116,7 +116,8 @@ export async function planDetails(view, id) {
       ["Made", when(overview, row.created)],
       ["Expires", stored?.isOpen && when(overview, stored.expires)],
       ["Commit", plan.commit && h("code", {}, plan.commit)],
-      ["Policies", stored?.isOpen && stored.differences && !stored.refusals.length && "None refuses it"],
+      ["Policies", plan.satisfied > 0 ? `${plan.satisfied} satisfied`
+        : stored?.isOpen && stored.differences && !stored.refusals.length && "None refuses it"],
     ]),
     ...(stored ? verdicts(stored) : []),
     ...plan.overlaps.map((other) => callout("overlap",

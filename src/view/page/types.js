@@ -63,6 +63,7 @@
  * @property {Page<Row>} changes
  * @property {string} otherChanges
  * @property {string[]} warnings
+ * @property {number} satisfied The number of policies that let it pass.
  * @property {{id: string, addresses: Page<string>}[]} overlaps
  * @property {{label: string, text: string}[]} commands
  */

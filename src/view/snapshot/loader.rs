@@ -1,9 +1,8 @@
 //! Decides when the state has to be read again, and reads it.
 
 use super::{Activity, Plans, Resources, ShownPlan, Snapshot};
-use pravo_engine::state::{Reader, Stamp};
-use pravo_engine::{Error, Event, Project, saved};
-use pravo_state::{Diagnostic, Severity};
+use pravo_engine::state::Stamp;
+use pravo_engine::{Diagnostic, Error, Event, Project, Severity, State};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
@@ -63,20 +62,20 @@ impl Loader {
             ..last.clone()
         };
         let reopens = everything || Instant::now() >= self.reopen_at;
-        let reader = if reopens {
+        let state = if reopens {
             self.open()
         } else {
-            Some(self.stamp.as_ref().and(last.reader.clone())?)
+            Some(self.stamp.as_ref().and(last.state.clone())?)
         };
         let mut errors = Vec::new();
-        match reader.map(|reader| reader.stamp().map(|stamp| (reader, stamp))) {
-            Some(Ok((reader, stamp))) => {
+        match state.map(|state| state.stamp().map(|stamp| (state, stamp))) {
+            Some(Ok((state, stamp))) => {
                 let is_same = self.stamp.as_ref() == Some(&stamp);
                 if is_same && !reopens && !last.activity.is_busy() {
                     return None;
                 }
                 self.stamp = Some(stamp);
-                read(&mut next, &reader, &mut errors);
+                read(&mut next, &state, &mut errors);
             }
             failed => {
                 self.stamp = None;
@@ -84,10 +83,9 @@ impl Loader {
             }
         }
         if reopens && let Some(path) = &self.plan_file {
-            match saved::read_file(&self.project, path) {
+            match self.project.saved_plan(path) {
                 Ok(plan) => {
-                    let name = Some(path.display().to_string());
-                    next.plans = next.plans.with_file(ShownPlan::given(name, plan, None));
+                    next.plans = next.plans.with_file(ShownPlan::given(plan.into_document()));
                 }
                 Err(error) => errors.push(error),
             }
@@ -99,16 +97,16 @@ impl Loader {
         Some(next)
     }
 
-    fn open(&mut self) -> Option<Arc<Reader>> {
-        let opened = Reader::open(&self.project);
+    fn open(&mut self) -> Option<Arc<State>> {
+        let opened = self.project.state();
         let error = match &opened {
-            Ok(reader) => reader
+            Ok(state) => state
                 .specification_error()
                 .map(|error| problem("The specification has errors.", error)),
             Err(error) => Some(problem("The state cannot be opened.", error)),
         };
         self.opening_problems = error.into_iter().chain(self.warnings.try_iter()).collect();
-        let exists = opened.as_ref().is_ok_and(Reader::exists);
+        let exists = opened.as_ref().is_ok_and(State::exists);
         self.reopen_at = Instant::now() + if exists { REOPEN_AFTER } else { RETRY_AFTER };
         opened.ok().map(Arc::new)
     }
@@ -137,21 +135,21 @@ fn problem(summary: &str, error: &Error) -> Diagnostic {
 }
 
 /// Replaces the parts of a snapshot that can be read, and adds the errors of the rest.
-fn read(snapshot: &mut Snapshot, reader: &Arc<Reader>, errors: &mut Vec<Error>) {
-    snapshot.reader = Some(Arc::clone(reader));
+fn read(snapshot: &mut Snapshot, state: &Arc<State>, errors: &mut Vec<Error>) {
+    snapshot.state = Some(Arc::clone(state));
     // The log comes before the records, so a change that is shown as done has its record.
-    match Activity::read(reader, &snapshot.activity, errors) {
+    match Activity::read(state, &snapshot.activity, errors) {
         Ok(activity) => snapshot.activity = Arc::new(activity),
         Err(error) => errors.push(error),
     }
-    match Resources::read(reader, &snapshot.resources, errors) {
+    match Resources::read(state, &snapshot.resources, errors) {
         Ok(resources) => {
             snapshot.resources = Arc::new(resources);
-            snapshot.read_at = Some(reader.now());
+            snapshot.read_at = Some(state.now());
         }
         Err(error) => errors.push(error),
     }
-    match Plans::read(reader, &snapshot.plans, errors) {
+    match Plans::read(state, &snapshot.plans, errors) {
         Ok(plans) => snapshot.plans = Arc::new(plans),
         Err(error) => errors.push(error),
     }

@@ -1,10 +1,7 @@
 //! The plans of a snapshot, and which of them change each resource.
 
-use pravo_engine::Error;
-use pravo_engine::state::Reader;
 use pravo_engine::stored::Review;
-use pravo_plan::{Change, Plan};
-use pravo_state::Address;
+use pravo_engine::{Address, Change, Error, PlanDocument, State};
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
@@ -13,22 +10,27 @@ pub(crate) const FILE: &str = "file";
 
 /// A plan, with its changes by address. Those that its text does not show are left out.
 pub(crate) struct Changes {
-    pub(crate) plan: Plan,
-    positions: HashMap<Address, usize>,
+    pub(crate) plan: PlanDocument,
+    indexes: HashMap<Address, usize>,
 }
 
 impl Changes {
-    fn new(mut plan: Plan) -> Arc<Self> {
-        plan.changes.retain(Change::is_shown);
-        let addresses = plan.changes.iter().map(|change| change.address.clone());
-        let positions = addresses.zip(0..).collect();
-        Arc::new(Self { plan, positions })
+    fn new(plan: PlanDocument) -> Arc<Self> {
+        let indexes = plan
+            .changes()
+            .enumerate()
+            .filter(|(_, change)| change.is_shown())
+            .map(|(index, change)| (change.address().clone(), index))
+            .collect();
+        Arc::new(Self { plan, indexes })
     }
 
-    pub(crate) fn get(&self, address: &Address) -> Option<&Change> {
-        self.positions
-            .get(address)
-            .map(|at| &self.plan.changes[*at])
+    pub(crate) fn all(&self) -> impl Iterator<Item = Change<'_>> {
+        self.plan.changes().filter(Change::is_shown)
+    }
+
+    pub(crate) fn get(&self, address: &Address) -> Option<Change<'_>> {
+        self.plan.change_at(*self.indexes.get(address)?)
     }
 }
 
@@ -44,24 +46,27 @@ pub(crate) struct ShownPlan {
 
 impl ShownPlan {
     /// Wraps a plan that has been read already. Its name is its file or its ID, if it has one.
-    pub(crate) fn given(name: Option<String>, plan: Plan, review: Option<Review>) -> Self {
+    pub(crate) fn given(plan: PlanDocument) -> Self {
         Self {
             id: FILE.to_owned(),
-            name,
-            review,
+            name: plan.name().map(str::to_owned),
+            review: plan.review().cloned(),
             changes: Changes::new(plan).into(),
         }
     }
 
     /// Returns the changes, and reads them from the state if needed.
-    pub(crate) fn changes(&self, reader: Option<&Reader>) -> Result<&Changes, String> {
+    pub(crate) fn changes(&self, state: Option<&State>) -> Result<&Changes, String> {
         if let Some(changes) = self.changes.get() {
             return Ok(changes);
         }
-        let (reader, review) = reader
+        let (state, review) = state
             .zip(self.review.as_ref())
             .ok_or("The state is not open.")?;
-        let plan = reader.stored_plans().read(&review.summary);
+        let plan = state
+            .stored_plans()
+            .find(&review.id)
+            .and_then(|it| it.read());
         let plan = plan.map_err(|error| error.to_string())?;
         Ok(self.changes.get_or_init(|| Changes::new(plan)))
     }
@@ -77,28 +82,27 @@ pub(crate) struct Plans {
 
 impl Plans {
     /// Reads the stored plans. The plan file is that of `last`.
-    pub(super) fn read(
-        reader: &Reader,
-        last: &Self,
-        errors: &mut Vec<Error>,
-    ) -> Result<Self, Error> {
-        let (reviews, unreadable) = reader.stored_plans().list(true)?;
-        errors.extend(unreadable);
+    pub(super) fn read(state: &State, last: &Self, errors: &mut Vec<Error>) -> Result<Self, Error> {
+        let reviews = state.stored_plans().list(true)?;
+        errors.extend(reviews.unreadable);
         let mut plans = Self::default();
         plans.all.extend(last.get(FILE).cloned());
-        for review in reviews {
-            let (summary, stored) = (&review.summary, &review.stored);
-            let is_left = |address: &&Address| {
-                stored.status.is_open() && !stored.progress.applied.contains_key(*address)
+        for review in reviews.found {
+            let left = if review.status.is_open() {
+                review.unapplied_changes().cloned().collect()
+            } else {
+                Vec::new()
             };
-            let left = Vec::from_iter(summary.counted().filter(is_left).cloned());
-            let is_same = |known: &Review| known.stored.progress.applied == stored.progress.applied;
+            let is_same = |known: &Review| {
+                known.status == review.status
+                    && known.unapplied_changes().eq(review.unapplied_changes())
+            };
             let known = last
-                .get(&summary.id)
+                .get(&review.id)
                 .filter(|it| it.review.as_ref().is_some_and(is_same));
             let plan = Arc::new(ShownPlan {
-                id: summary.id.clone(),
-                name: Some(summary.id.clone()),
+                id: review.id.clone(),
+                name: Some(review.id.clone()),
                 changes: known.map(|it| it.changes.clone()).unwrap_or_default(),
                 review: Some(review),
             });

@@ -1,8 +1,7 @@
 //! The records of a snapshot, with the indexes for searching them and following their edges.
 
-use pravo_engine::Error;
-use pravo_engine::state::{Reader, Versioned};
-use pravo_state::{Address, Diagnostic, Name, Record};
+use pravo_engine::state::RecordedResource;
+use pravo_engine::{Address, Diagnostic, Error, State};
 use serde_json::Value;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, HashMap};
@@ -10,16 +9,16 @@ use std::sync::{Arc, OnceLock};
 
 /// One record.
 pub(crate) struct Resource {
-    pub(crate) record: Arc<Versioned<Record>>,
+    pub(crate) record: RecordedResource,
     search_text: OnceLock<Box<str>>,
 }
 
 impl Resource {
     /// Returns its address, its type and its values that are not sensitive, in lower case.
-    pub(crate) fn search_text(&self, reader: &Reader) -> &str {
+    pub(crate) fn search_text(&self, state: &State) -> &str {
         self.search_text.get_or_init(|| {
-            let mut text = format!("{}\n{}", self.record.addr, self.record.origin.type_name);
-            for (_, value) in public_values(reader, &self.record) {
+            let mut text = format!("{}\n{}", self.record.address(), self.record.type_name());
+            for (_, value) in public_values(state, &self.record) {
                 text.extend(["\n", &value]);
             }
             text.to_lowercase().into()
@@ -28,13 +27,11 @@ impl Resource {
 }
 
 /// Returns the strings and numbers of a record that are not sensitive, each with its attribute.
-pub(crate) fn public_values(reader: &Reader, record: &Record) -> Vec<(String, String)> {
-    let (Value::Object(attributes), hidden) = reader.attributes(record) else {
-        return Vec::new();
-    };
+pub(crate) fn public_values(state: &State, record: &RecordedResource) -> Vec<(String, String)> {
     let mut found = Vec::new();
-    for (name, value) in attributes.into_iter().filter(|it| !hidden.contains(&it.0)) {
-        let mut open = vec![value];
+    for attribute in state.attributes(record) {
+        let name = attribute.name;
+        let mut open = Vec::from_iter(attribute.value);
         while let Some(value) = open.pop() {
             match value {
                 Value::String(text) => found.push((name.clone(), text)),
@@ -56,46 +53,40 @@ pub(crate) struct Resources {
     positions: HashMap<Address, usize>,
     dependents: OnceLock<HashMap<Address, Vec<Address>>>,
     /// The number of records of each type.
-    pub(crate) types: BTreeMap<Name, usize>,
+    pub(crate) types: BTreeMap<String, usize>,
     /// The number of records of each provider.
-    pub(crate) providers: BTreeMap<Name, usize>,
+    pub(crate) providers: BTreeMap<String, usize>,
     pub(crate) drifted: usize,
     pub(crate) gone: usize,
     /// The types whose schemas are not in this checkout.
-    unknown_types: Vec<Name>,
+    unknown_types: Vec<String>,
 }
 
 impl Resources {
     /// Reads the records. Those that have not changed are shared with `last`.
-    pub(super) fn read(
-        reader: &Reader,
-        last: &Self,
-        errors: &mut Vec<Error>,
-    ) -> Result<Self, Error> {
-        let (records, unreadable) = reader.readable_records()?;
-        errors.extend(unreadable);
+    pub(super) fn read(state: &State, last: &Self, errors: &mut Vec<Error>) -> Result<Self, Error> {
+        let records = state.readable_records()?;
+        errors.extend(records.unreadable);
         let mut resources = Self::default();
-        for record in records.into_values() {
+        for record in records.found {
             let count = resources
                 .types
-                .entry(record.origin.type_name.clone())
+                .entry(record.type_name().to_owned())
                 .or_default();
-            if *count == 0 && !reader.has_schema(&record) {
-                resources
-                    .unknown_types
-                    .push(record.origin.type_name.clone());
+            if *count == 0 && !state.has_schema(&record) {
+                resources.unknown_types.push(record.type_name().to_owned());
             }
             *count += 1;
             *resources
                 .providers
-                .entry(record.origin.provider.clone())
+                .entry(record.provider().to_owned())
                 .or_default() += 1;
-            resources.drifted += usize::from(record.extras.drifted_at.is_some());
-            resources.gone += usize::from(record.gone);
+            resources.drifted += usize::from(record.drifted_at().is_some());
+            resources.gone += usize::from(record.is_gone());
             // Once a missing schema is there, more values can be searched.
-            let known = last.get(&record.addr).filter(|known| {
-                known.record.version == record.version
-                    && !last.unknown_types.contains(&record.origin.type_name)
+            let known = last.get(record.address()).filter(|known| {
+                known.record == record
+                    && !last.unknown_types.iter().any(|it| it == record.type_name())
             });
             resources.all.push(known.cloned().unwrap_or_else(|| {
                 let search_text = OnceLock::new();
@@ -107,8 +98,8 @@ impl Resources {
         }
         resources
             .all
-            .sort_by(|a, b| natural_order(&a.record.addr, &b.record.addr));
-        let addresses = resources.all.iter().map(|it| it.record.addr.clone());
+            .sort_by(|a, b| natural_order(a.record.address(), b.record.address()));
+        let addresses = resources.all.iter().map(|it| it.record.address().clone());
         resources.positions = addresses.zip(0..).collect();
         Ok(resources)
     }
@@ -121,8 +112,8 @@ impl Resources {
         self.positions.get(address).map(|at| &self.all[*at])
     }
 
-    pub(crate) fn record(&self, address: &Address) -> Option<&Record> {
-        self.get(address).map(|resource| &resource.record.value)
+    pub(crate) fn record(&self, address: &Address) -> Option<&RecordedResource> {
+        self.get(address).map(|resource| &resource.record)
     }
 
     /// Returns the records that depend directly on an address.
@@ -130,10 +121,10 @@ impl Resources {
         let all = self.dependents.get_or_init(|| {
             let mut all = HashMap::<Address, Vec<Address>>::new();
             for record in self.all.iter().map(|resource| &resource.record) {
-                for dependency in &record.dependencies {
+                for dependency in record.dependencies() {
                     all.entry(dependency.clone())
                         .or_default()
-                        .push(record.addr.clone());
+                        .push(record.address().clone());
                 }
             }
             all
@@ -148,7 +139,7 @@ impl Resources {
             Diagnostic::warning(format!(
                 "The attributes of {} are hidden, because only the provider's schema says which \
                  are sensitive. Run \"pravo init\".",
-                pravo_plan::some_of(&names)
+                pravo_render::text::some_of(&names)
             ))
         })
     }
@@ -170,7 +161,7 @@ pub(crate) fn natural_order(a: &Address, b: &Address) -> Ordering {
 #[cfg(test)]
 mod tests {
     use super::natural_order;
-    use pravo_state::Address;
+    use pravo_engine::Address;
 
     #[test]
     fn numbers_in_addresses_are_sorted_by_value() {

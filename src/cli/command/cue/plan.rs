@@ -71,7 +71,7 @@ impl Plan {
                 Vec::new()
             },
             stdin_encoding: Some(stdin),
-            modules: crate::system::platform().module_cache_dir(),
+            modules: crate::system::plain_project(".").and_then(|it| it.module_cache_dir()),
             strict: false,
             no_registry: crate::system::has_no_registry(),
             data_needs_schema: word == Word::Vet && flags.schema.is_none(),

@@ -3,15 +3,14 @@
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::keys::{Overview, READERS_FILE};
-use pravo_engine::state::Reader;
-use pravo_state::text::one_line;
+use pravo_render::text::one_line;
 use serde_json::{Value, json};
 
 /// Runs the command.
 pub(super) fn run(context: &Context) -> Result<Code, Failure> {
-    let state = Reader::open(&context.project)?;
+    let state = context.project.state()?;
     let location = state.location();
-    match state.overview() {
+    match state.seal() {
         Some(overview) => {
             context.report(&text(location, &overview), &document(&overview));
         }

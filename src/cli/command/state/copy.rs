@@ -2,17 +2,18 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::text::counted;
-use pravo_engine::state::copy::Report;
+use pravo_engine::state::StateCopy;
+use pravo_render::text::counted;
 use serde_json::json;
 
 /// Prints the result of a copy.
-pub(super) fn print(context: &Context, report: &Report) -> Result<Code, Failure> {
-    let Report {
+pub(super) fn print(context: &Context, report: &StateCopy) -> Result<Code, Failure> {
+    let StateCopy {
         from,
         to: target,
         written,
         removed,
+        ..
     } = report;
     let records = counted(*written, "record");
     let mut text: String = removed
@@ -20,9 +21,6 @@ pub(super) fn print(context: &Context, report: &Report) -> Result<Code, Failure>
         .map(|key| format!("Removed {target}/{key}, which {from} does not have\n"))
         .collect();
     text.push_str(&format!("Copied {from} to {target}: {records} written.\n"));
-    context.report(
-        &text,
-        &json!({"from": from, "to": target.to_string(), "written": written, "removed": removed}),
-    );
+    context.report(&text, &json!(report));
     Ok(Code::Done)
 }

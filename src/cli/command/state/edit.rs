@@ -5,10 +5,8 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
 use crate::ui;
-use pravo_engine::state::edit::{self, PutBack, Removal};
-use pravo_state::Address;
+use pravo_engine::state::Recovered;
 use serde_json::json;
-use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Removes records; their objects stay.
@@ -19,10 +17,12 @@ pub(super) fn remove(
 ) -> Result<Code, Failure> {
     // Terraform does not ask, so a script for it gives no answer.
     let auto_approve = auto_approve || context.is_terraform;
-    let removal = Removal::begin(&context.project)?;
-    let wanted: Result<BTreeSet<Address>, Failure> =
-        addresses.iter().map(|text| address(text)).collect();
-    let wanted = wanted?;
+    let wanted = addresses
+        .iter()
+        .map(|text| address(text))
+        .collect::<Result<Vec<_>, _>>()?;
+    let removal = context.project.edit_state().prepare_removal(&wanted)?;
+
     if !auto_approve && (context.global.json || !system::stdin_is_terminal()) {
         let why = if context.global.json {
             "the answer is to be JSON"
@@ -33,10 +33,10 @@ pub(super) fn remove(
             "state rm asks for a confirmation and {why}; use -auto-approve"
         )));
     }
-    let records = removal.find(&wanted)?;
+    let records = removal.records();
     let lines = records
         .iter()
-        .map(|r| format!("  {} ({})\n", r.addr, r.origin.type_name));
+        .map(|r| format!("  {} ({})\n", r.address(), r.type_name()));
     let question = format!(
         "pravo will forget these, and leave their objects as they are:\n\n{}\nWhat the \
          specification still declares is created anew by the next apply. Type \"yes\" to go on: ",
@@ -49,11 +49,11 @@ pub(super) fn remove(
         context.ui.result("Cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
-    removal.remove(&records)?;
+    removal.run()?;
     let lines = records
         .iter()
         .map(|it| format!("Removed {}\n", context.address_of(it)));
-    let names: Vec<&str> = records.iter().map(|it| it.addr.as_str()).collect();
+    let names: Vec<&str> = records.iter().map(|it| it.address().as_str()).collect();
     context.report(&lines.collect::<String>(), &json!({"removed": names}));
     Ok(Code::Done)
 }
@@ -61,11 +61,9 @@ pub(super) fn remove(
 /// Moves a record, or all records below a path, to another address.
 pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, Failure> {
     let (from, to) = (address(from)?, address(to)?);
-    let moves = edit::relocate(&context.project, &from, &to)?;
+    let moves = context.project.edit_state().move_records(&from, &to)?;
     let mut document = json!({"moved": {"from": from.as_str(), "to": to.as_str()}});
-    let moved = moves
-        .iter()
-        .map(|(stored, to)| (stored.addr.as_str(), to.as_str()));
+    let moved = moves.iter().map(|(from, to)| (from.as_str(), to.as_str()));
     document["records"] = moved
         .clone()
         .map(|(from, to)| json!({"from": from, "to": to}))
@@ -79,16 +77,18 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
 
 /// Retries the writes in a recovery file.
 pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
-    let (shown, results) = (file.display(), edit::recover(&context.project, file)?);
+    let shown = file.display();
+    let results = context.project.edit_state().recover(file)?;
+
     let mut left = 0;
     let mut lines = String::new();
     for (address, result) in &results {
         let became = match result {
-            PutBack::Done => "put back".to_owned(),
-            PutBack::Already => "was there already".to_owned(),
-            PutBack::Moved { found } => {
+            Recovered::Written => "put back".to_owned(),
+            Recovered::AlreadyThere => "was there already".to_owned(),
+            Recovered::Superseded { revision } => {
                 left += 1;
-                let revision = found.count;
+
                 format!("left alone: the state was written since (it holds revision {revision})")
             }
         };

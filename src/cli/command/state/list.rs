@@ -2,10 +2,8 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::Reader;
-use pravo_state::record::tfstate::InstanceName;
-use pravo_state::{Record, json};
-use std::cmp::Reverse;
+use pravo_engine::state::RecordedResource;
+use pravo_render::text::pretty_json;
 
 /// Selects the records to list.
 pub(super) struct Filter {
@@ -18,22 +16,20 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    fn takes(&self, record: &Record) -> bool {
+    fn takes(&self, record: &RecordedResource) -> bool {
         self.prefix
             .as_ref()
-            .is_none_or(|prefix| record.addr.as_str().starts_with(prefix.as_str()))
+            .is_none_or(|prefix| record.address().as_str().starts_with(prefix.as_str()))
             && self
                 .kind
                 .as_ref()
-                .is_none_or(|kind| record.origin.type_name == *kind)
+                .is_none_or(|kind| record.type_name() == kind)
             && self
                 .mode
                 .as_ref()
-                .is_none_or(|mode| record.mode.as_str() == mode)
+                .is_none_or(|mode| record.mode().as_str() == mode)
     }
-}
 
-impl Filter {
     /// Returns the message for a filter that matches no record.
     fn nothing(&self, count: usize) -> String {
         let mut wanted = Vec::new();
@@ -52,9 +48,9 @@ impl Filter {
 
 /// Runs the command.
 pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
-    let state = Reader::open(&context.project)?;
+    let state = context.project.state()?;
     let records = state.records()?;
-    let mut listed = Vec::from_iter(records.values().filter(|it| filter.takes(it)));
+    let mut listed = Vec::from_iter(records.iter().filter(|it| filter.takes(it)));
     if context.is_terraform {
         // As in Terraform, a whole address selects no other that only begins like it.
         if let Some(whole) = filter
@@ -62,22 +58,12 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
             .as_ref()
             .filter(|it| it.contains('.') && !it.ends_with('.'))
         {
-            listed.retain(|it| it.addr.is_in(whole));
+            listed.retain(|it| it.address().is_in(whole));
         }
-        listed.sort_by_cached_key(|it| {
-            InstanceName::parse(&it.addr, it.mode, &it.origin.type_name).map(|name| {
-                (
-                    name.modules.len(),
-                    name.modules.clone(),
-                    Reverse(name.mode),
-                    name,
-                )
-            })
-        });
+        listed.sort_by_cached_key(|it| it.terraform_sort_key());
     }
-
     let shown = if context.global.json {
-        json::pretty(&Vec::from_iter(listed.iter().map(|it| &it.addr)))
+        pretty_json(&Vec::from_iter(listed.iter().map(|it| it.address())))
     } else {
         listed
             .iter()

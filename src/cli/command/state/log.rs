@@ -3,9 +3,9 @@
 use super::warn;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::Reader;
-use pravo_state::text::one_line;
-use pravo_state::{Action, Status, Step, Touched, Transaction, json};
+use pravo_engine::Address;
+use pravo_engine::state::{LoggedChange, Transaction, TransactionStatus};
+use pravo_render::text::{one_line, pretty_json};
 
 /// Runs the command.
 pub(super) fn run(
@@ -14,29 +14,29 @@ pub(super) fn run(
     limit: Option<usize>,
 ) -> Result<Code, Failure> {
     let wanted = Wanted {
-        below: address.map(super::address).transpose()?.map(|a| a.steps()),
+        below: address.map(super::address).transpose()?,
         all: context.global.json || context.global.verbose > 0,
     };
-    let state = Reader::open(&context.project)?;
+    let state = context.project.state()?;
     let limit = limit.unwrap_or(usize::MAX);
-    let log = read(context, &state, &wanted, limit)?;
-    let (shown, silent): (Vec<_>, Vec<_>) =
-        (log.iter().filter(|t| wanted.touched(t))).partition(|t| wanted.takes(t));
+    let log = state.log(limit, |it| wanted.touched(it) && wanted.takes(it))?;
+    warn(context, &log);
+
+    let (shown, silent): (Vec<_>, Vec<_>) = log
+        .found
+        .iter()
+        .filter(|t| wanted.touched(t))
+        .partition(|t| wanted.takes(t));
     let chosen = &shown[..shown.len().min(limit)];
     if context.global.json {
-        let values: Result<Vec<serde_json::Value>, _> = chosen
-            .iter()
-            .map(|t| serde_json::from_str(&t.to_text()))
-            .collect();
-        let values = values.map_err(|error| format!("a transaction: {error}"))?;
-        context.ui.result(&json::pretty(&values));
+        let values = Vec::from_iter(chosen.iter().map(|it| it.to_json()));
+        context.ui.result(&pretty_json(&values));
         return Ok(Code::Done);
     }
-    let locks = state.survey_locks()?.read.found;
+
     let mut out = String::new();
     for transaction in chosen {
-        let interrupted = state.is_interrupted(transaction, &locks);
-        push(&mut out, transaction, interrupted, &wanted);
+        push(&mut out, transaction, &wanted);
     }
     context.ui.result(&out);
     if let Some(address) = address
@@ -55,144 +55,95 @@ pub(super) fn run(
     Ok(Code::Done)
 }
 
-/// Reads the newest transactions, until `limit` of them are worth showing.
-fn read(
-    context: &Context,
-    state: &Reader,
-    wanted: &Wanted,
-    limit: usize,
-) -> Result<Vec<Transaction>, Failure> {
-    let mut cursor = state.log_cursor();
-    let mut log = Vec::new();
-    let mut shown = 0;
-
-    while shown < limit {
-        // The batches double, so a rare address takes few rounds.
-        let count = log.len().max(limit - shown);
-        let batch = state.some_transactions(&state.next_transaction_ids(&mut cursor, count)?)?;
-        warn(context, &batch);
-
-        shown += batch
-            .found
-            .iter()
-            .filter(|it| wanted.touched(it) && wanted.takes(it))
-            .count();
-        log.extend(batch.found);
-        if cursor.older() == 0 {
-            break;
-        }
-    }
-    Ok(log)
-}
-
 /// Selects the entries of the log to show.
 struct Wanted {
     /// Only changes at this address and below it.
-    below: Option<Vec<Step>>,
+    below: Option<Address>,
     /// True to include refreshes that found no drift.
     all: bool,
 }
 
 impl Wanted {
-    fn is_named(&self, touched: &Touched) -> bool {
-        let named = |steps: &Vec<Step>| touched.addr.steps().starts_with(steps);
-        self.below.as_ref().is_none_or(named)
+    fn is_named(&self, change: &LoggedChange<'_>) -> bool {
+        self.below
+            .as_ref()
+            .is_none_or(|path| change.address.is_in(path.as_str()))
     }
 
-    fn shows(&self, touched: &Touched) -> bool {
-        self.is_named(touched) && (self.all || !is_silent(touched))
+    fn shows(&self, change: &LoggedChange<'_>) -> bool {
+        self.is_named(change) && (self.all || !change.is_unchanged)
     }
 
     /// Returns true if a transaction touched the requested address.
     fn touched(&self, transaction: &Transaction) -> bool {
-        self.below.is_none()
-            || transaction
-                .changes
-                .iter()
-                .any(|touched| self.is_named(touched))
+        self.below.is_none() || transaction.changes().any(|it| self.is_named(&it))
     }
 
     /// Returns true if a transaction is worth showing: it failed, is running, changed something, or
     /// did nothing at all.
     fn takes(&self, transaction: &Transaction) -> bool {
-        let done = matches!(transaction.status, Status::Applied | Status::Planned);
-        let changes = &transaction.changes;
-        !done || changes.is_empty() || changes.iter().any(|touched| self.shows(touched))
+        let is_done = matches!(
+            transaction.status(),
+            TransactionStatus::Applied | TransactionStatus::Planned
+        );
+        let mut changes = transaction.changes();
+        !is_done || changes.len() == 0 || changes.any(|it| self.shows(&it))
     }
 }
 
-/// Returns true for a refresh that found no change.
-fn is_silent(touched: &Touched) -> bool {
-    matches!(touched.action, Action::Refresh | Action::Read)
-        && touched.before_revision == touched.after_revision
-        && !touched.unknown
-}
+fn push(out: &mut String, transaction: &Transaction, wanted: &Wanted) {
+    let caller = transaction.caller();
+    let mut who = format!("{}@{}", caller.user, caller.host);
+    if let Some(actor) = caller.actor {
+        who += &format!(" as {actor}");
+    }
+    *out += &format!(
+        "{}  {}  {}  {}  {}  {}\n",
+        transaction.started(),
+        transaction.id(),
+        transaction.kind(),
+        transaction.status().as_str(),
+        one_line(&who),
+        one_line(caller.command)
+    );
 
-fn push(out: &mut String, transaction: &Transaction, interrupted: bool, wanted: &Wanted) {
-    let holder = transaction.holder.escaped();
-    let status = match transaction.status {
-        Status::Running if interrupted => "interrupted",
-        status => status.as_str(),
-    };
-    let actor = holder
-        .actor
-        .as_ref()
-        .map_or_else(String::new, |actor| format!(" as {actor}"));
-    out.push_str(&format!(
-        "{}  {}  {}  {status}  {}@{}{actor}  {}\n",
-        transaction.started,
-        transaction.id,
-        transaction.kind.as_str(),
-        holder.user,
-        holder.host.name(),
-        holder.command
-    ));
-    if !transaction.summary.is_empty() {
-        out.push_str(&format!("  {}\n", one_line(&transaction.summary)));
+    let mut add_line = |label: &str, text: &str| *out += &format!("  {label}{text}\n");
+    if !transaction.summary().is_empty() {
+        add_line("", &one_line(transaction.summary()));
     }
-    if let Some(reason) = &holder.reason {
-        out.push_str(&format!("  reason: {reason}\n"));
+    if let Some(reason) = caller.reason {
+        add_line("reason: ", &one_line(reason));
     }
-    if let Some(signer) = &transaction.signer {
-        out.push_str(&format!("  signed: {}\n", one_line(&signer.name)));
+    if let Some(signer) = transaction.signer() {
+        add_line("signed: ", &one_line(signer));
     }
-    if let Some(commit) = &holder.commit {
-        out.push_str(&format!("  commit: {commit}\n"));
+    if let Some(commit) = caller.commit {
+        add_line("commit: ", &commit.to_string());
     }
-    if !transaction.approvals.is_empty() {
-        let names: Vec<&str> = transaction
-            .approvals
-            .iter()
-            .map(|approval| approval.name.as_str())
-            .collect();
-        out.push_str(&format!("  approved: {}\n", one_line(&names.join(", "))));
+
+    let approvers = transaction.approved_by();
+    if !approvers.is_empty() {
+        add_line("approved: ", &one_line(&approvers.join(", ")));
     }
-    for line in transaction.error.iter().flat_map(|error| error.lines()) {
-        out.push_str(&format!("  error: {line}\n"));
+    for line in transaction.error().unwrap_or_default().lines() {
+        add_line("error: ", line);
     }
-    for touched in transaction.changes.iter().filter(|t| wanted.shows(t)) {
-        out.push_str(&format!("  {}\n", change(touched)));
+    for change in transaction.changes().filter(|it| wanted.shows(it)) {
+        add_line("", &one_line(&describe(&change)));
     }
     out.push('\n');
 }
 
-fn change(touched: &Touched) -> String {
-    let Touched {
-        addr,
-        action,
-        before_revision,
-        after_revision,
-        unknown,
-    } = touched;
-    let revisions = match (before_revision, after_revision) {
+fn describe(change: &LoggedChange<'_>) -> String {
+    let revisions = match (change.before_revision, change.after_revision) {
         (0, 0) => String::new(),
-        _ if *action == pravo_state::Action::MoveFrom => String::new(),
+        _ if change.action == "move-from" => String::new(),
         (before, after) => format!(" r{before} -> r{after}"),
     };
-    let unknown = match action {
-        _ if !unknown => "",
-        Action::Unlock => " (a create was cut off; look for an object nobody manages)",
+    let doubt = match change.action {
+        _ if !change.is_unknown => "",
+        "unlock" => " (a create was cut off; look for an object nobody manages)",
         _ => " (result not known)",
     };
-    one_line(&format!("{action} {addr}{revisions}{unknown}"))
+    format!("{} {}{revisions}{doubt}", change.action, change.address)
 }

@@ -2,17 +2,17 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::edit::{Replaced, replace_provider};
+use pravo_engine::state::ProviderReplacement;
 use serde_json::json;
 
 /// Gives all records of one provider source another one.
 pub(super) fn replace(context: &Context, from: &str, to: &str) -> Result<Code, Failure> {
-    let Replaced {
+    let ProviderReplacement {
         from,
         to,
-        records: chosen,
-    } = replace_provider(&context.project, from, to)?;
-    let names: Vec<&str> = chosen.iter().map(|stored| stored.addr.as_str()).collect();
+        records: names,
+        ..
+    } = context.project.edit_state().replace_provider(from, to)?;
     let lines: String = names.iter().map(|name| format!("  {name}\n")).collect();
     context.report(
         &format!("Replaced {from} with {to} in:\n{lines}"),

@@ -2,9 +2,8 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::text::counted;
-use pravo_engine::state::tfstate::{self, Import};
-use pravo_engine::terraform::take_over::{self, Prefer};
+use pravo_engine::state::{Prefer, TfstateImport};
+use pravo_render::text::counted;
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -15,7 +14,10 @@ pub(super) fn run(
     map: Option<&Path>,
     dry_run: bool,
 ) -> Result<Code, Failure> {
-    let import = tfstate::import(&context.project, path, map, dry_run)?;
+    let import = context
+        .project
+        .edit_state()
+        .import_tfstate(path, map, dry_run)?;
     context.report(&text(&import, dry_run), &document(&import, dry_run));
     Ok(Code::Done)
 }
@@ -34,7 +36,10 @@ pub(super) fn take_over(
             Prefer::Tfstate
         }
     });
-    let count = take_over::import(&context.project, path, prefer, dry_run)?;
+    let count = context
+        .project
+        .edit_state()
+        .take_over(path, prefer, dry_run)?;
 
     let (text, count) = match prefer {
         Some(Prefer::Pravo) if dry_run => ("Would keep pravo's state.".to_owned(), 0),
@@ -54,58 +59,72 @@ pub(super) fn take_over(
 
 /// Runs `export-tfstate`.
 pub(super) fn export(context: &Context, path: &Path) -> Result<Code, Failure> {
-    let resources = tfstate::export(&context.project, path)?;
-    let lines = resources
-        .iter()
-        .map(|(from, to)| format!("Exported {from} as {to}\n"));
-    let last = format!(
-        "Wrote {} to {}.\n",
-        counted(resources.len(), "resource"),
-        path.display()
-    );
-    let exported = resources
-        .iter()
-        .map(|(from, to)| json!({"from": from, "to": to}));
-    let document = json!({"exported": Vec::from_iter(exported)});
-    context.report(&String::from_iter(lines.chain([last])), &document);
+    let export = context.project.edit_state().export_tfstate(path)?;
+
+    let mut text = String::new();
+    for (from, to) in &export.resources {
+        text += &format!("Exported {from} as {to}\n");
+    }
+    for (from, to) in &export.outputs {
+        text += &format!("Exported the output {from} as {to}\n");
+    }
+    for (from, to) in &export.providers {
+        text += &format!("Exported the provider {from} as {to}\n");
+    }
+    let count = counted(export.resources.len(), "resource");
+    text += &format!("Wrote {count} to {}.\n", path.display());
+
+    let document = json!({
+        "exported": renames(&export.resources),
+        "outputs": renames(&export.outputs),
+        "providers": renames(&export.providers),
+    });
+    context.report(&text, &document);
     Ok(Code::Done)
 }
 
-fn text(import: &Import, dry_run: bool) -> String {
+fn renames(pairs: &[(impl ToString, String)]) -> Value {
+    pairs
+        .iter()
+        .map(|(from, to)| json!({"from": from.to_string(), "to": to}))
+        .collect()
+}
+
+fn text(import: &TfstateImport, dry_run: bool) -> String {
     let verb = if dry_run { "Would import" } else { "Imported" };
     let lines = import
-        .records
+        .imported
         .iter()
-        .map(|(name, record)| format!("{verb} {name} as {}\n", record.addr));
+        .map(|(name, address)| format!("{verb} {name} as {address}\n"));
     let mut text: String = lines.collect();
-    for (was, is) in &import.renamed {
+    for (was, is) in &import.renamed_providers {
         text.push_str(&format!("The provider {was} is {is} here.\n"));
     }
     if import.data_sources > 0 {
         text.push_str("Data sources are not imported: the next plan reads them.\n");
     }
     let (taken, left, outputs) = (
-        import.records.len(),
+        import.imported.len(),
         import.left_out.len(),
-        import.outputs.set.len(),
+        import.outputs.len(),
     );
     let done = if dry_run { "to import" } else { "imported" };
     text + &format!("Resources: {taken} {done}, {left} left out. Outputs: {outputs} {done}.\n")
 }
 
-fn document(import: &Import, dry_run: bool) -> Value {
+fn document(import: &TfstateImport, dry_run: bool) -> Value {
     let imported = import
-        .records
+        .imported
         .iter()
-        .map(|(name, record)| json!({"from": name, "to": record.addr}));
+        .map(|(name, address)| json!({"from": name, "to": address}));
     let left_out = import
         .left_out
         .iter()
-        .map(|(name, why)| json!({"from": name, "reason": why.to_string()}));
+        .map(|(name, why)| json!({"from": name, "reason": why}));
     json!({
         "dry_run": dry_run,
         "imported": imported.collect::<Value>(),
         "left_out": left_out.collect::<Value>(),
-        "outputs": import.outputs.set.keys().collect::<Vec<_>>(),
+        "outputs": import.outputs,
     })
 }

@@ -2,51 +2,37 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::text::counted;
-use pravo_engine::state::Reader;
-use pravo_engine::state::{Finding, Verified};
-use pravo_state::Diagnostic;
+use pravo_engine::Diagnostic;
+use pravo_render::text::counted;
 use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context) -> Result<Code, Failure> {
-    let state = Reader::open(&context.project)?;
-    let Verified {
-        records,
-        policies,
-        transactions,
-        findings,
-        warnings,
-    } = state.verify()?;
-    for warning in &warnings {
+    let state = context.project.state()?;
+    let verified = state.verify()?;
+    let problems = &verified.problems;
+    let policies = verified.policies;
+    for warning in &verified.warnings {
         context.ui.warn(warning);
     }
-    let mut text = String::from_iter(findings.iter().map(|found| found.message.clone() + "\n"));
+    let mut text = String::from_iter(problems.iter().map(|found| found.message.clone() + "\n"));
     text.push_str(&format!(
         "Checked {} and {policies} {} against {} in the {} log: {}.\n",
-        counted(records, "record"),
+        counted(verified.records, "record"),
         if policies == 1 { "policy" } else { "policies" },
-        counted(transactions, "transaction"),
+        counted(verified.transactions, "transaction"),
         if state.is_sealed() {
             "signed"
         } else {
             "unsigned"
         },
-        match findings.len() {
+        match problems.len() {
             0 => "no problems".to_owned(),
             count => counted(count, "problem"),
         }
     ));
-    let document = json!({
-        "sealed": state.is_sealed(),
-        "records": records,
-        "policies": policies,
-        "transactions": transactions,
-        "problems": Vec::from_iter(findings.iter().map(entry)),
-        "warnings": warnings,
-    });
-    context.report(&text, &document);
-    if findings.is_empty() {
+    context.report(&text, &json!(verified));
+    if problems.is_empty() {
         return Ok(Code::Done);
     }
     context.ui.report(&Diagnostic::error(format!(
@@ -55,13 +41,4 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
         state.location()
     )));
     Ok(Code::Error)
-}
-
-fn entry(finding: &Finding) -> serde_json::Value {
-    json!({
-        "object": finding.key,
-        "addr": finding.addr,
-        "problem": finding.problem.as_str(),
-        "message": finding.message,
-    })
 }

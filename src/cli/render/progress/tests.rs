@@ -1,7 +1,7 @@
 //! Lines of progress.
 
 use super::*;
-use pravo_state::Address;
+use pravo_engine::Address;
 use std::time::Duration;
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::project::Project;
+use crate::state::StateEditor;
 use crate::terraform::recorded;
 use crate::terraform::take_over::{Access, link};
 use pravo_spec::terraform::Folder;
@@ -19,68 +19,107 @@ use tempfile::NamedTempFile;
 /// export.
 const SERIAL_GAP: u64 = 1_000_000;
 
-/// Writes a new file that only its owner can read. Returns each resource with its address there.
-///
-/// # Errors
-/// Fails if the file exists, or if an apply holds a lock, as its changes would be missing.
-pub fn export(project: &Project, path: &Path) -> Result<Vec<(Address, String)>, Error> {
-    let context = &Context::begin(project);
-    let opened = context.open_root(&context.settings()?, Access::Look, None)?;
-    if opened.is_temporary {
-        return Err(Error::failed(
-            "Terraform's state is up to date, so there is nothing to export",
-        ));
-    }
-    let state = Context::existing(opened.state)?;
-    let mut restored = Restored {
-        is_terraform: link(&state).is_some(),
-        stamp: next_stamp(context, &state),
-        ..Restored::default()
-    };
+/// The names that [`StateEditor::export_tfstate`] has given. No two things share one.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct TfstateExport {
+    /// Each resource, with its address in the file.
+    pub resources: Vec<(Address, String)>,
+    /// Each output that has another name in the file, with that name.
+    pub outputs: Vec<(String, String)>,
+    /// Each provider instance that had to be given an alias, with its name in the file.
+    pub providers: Vec<(String, String)>,
+}
 
-    let (records, outputs) = (
-        context.wait(state.records())?,
-        context.wait(state.outputs())?,
-    );
-    refuse_during_apply(context, &state)?;
-
-    let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
-    let outputs = outputs.unwrap_or_default();
-    match link(&state) {
-        Some(_) => restore(context, &state, &mut records, &outputs, &mut restored),
-        None => keep_configured_marks(context, &mut records),
-    }
-
-    let records = Vec::from_iter(&records);
-    let (file, names) = tfstate::export(&records, &outputs, &restored);
-    write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
-        match error.kind() {
-            io::ErrorKind::AlreadyExists => format!(
-                "{} exists; move it away, or give another name",
-                path.display()
-            ),
-            kind => format!("cannot write {}: {kind}", path.display()),
+impl StateEditor {
+    /// Writes the state for OpenTofu or Terraform, to a new file that only its owner can read.
+    ///
+    /// # Errors
+    /// Fails if the file exists, or if an apply holds a lock, as its changes would be missing.
+    pub fn export_tfstate(&self, path: &Path) -> Result<TfstateExport, Error> {
+        let context = &Context::begin(&self.project);
+        let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+        if opened.is_temporary {
+            return Err(Error::failed(
+                "Terraform's state is up to date, so there is nothing to export",
+            ));
         }
-    })?;
-    if state.is_sealed() {
-        context.warn(&format!("{} is not encrypted", path.display()));
+        let state = Context::existing(opened.state)?;
+        let mut restored = Restored {
+            is_terraform: link(&state).is_some(),
+            stamp: next_stamp(context, &state),
+            ..Restored::default()
+        };
+
+        let (records, outputs) = (
+            context.wait(state.records())?,
+            context.wait(state.outputs())?,
+        );
+        refuse_during_apply(context, &state)?;
+
+        let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
+        let outputs = outputs.unwrap_or_default();
+        match link(&state) {
+            Some(_) => restore(context, &state, &mut records, &outputs, &mut restored),
+            None => keep_configured_marks(context, &mut records),
+        }
+
+        let records = Vec::from_iter(&records);
+        let tfstate::Export {
+            file,
+            names,
+            outputs: renamed_outputs,
+            providers,
+        } = tfstate::export(&records, &outputs, &restored);
+        write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
+            match error.kind() {
+                io::ErrorKind::AlreadyExists => format!(
+                    "{} exists; move it away, or give another name",
+                    path.display()
+                ),
+                kind => format!("cannot write {}: {kind}", path.display()),
+            }
+        })?;
+
+        warn_of_lost_types(context, &outputs, &restored);
+        if state.is_sealed() {
+            context.warn(&format!("{} is not encrypted", path.display()));
+        }
+        let protected = records
+            .iter()
+            .filter(|record| record.prevent_destroy || record.forget);
+        let protected = Vec::from_iter(protected.map(|record| record.addr.as_str()));
+        if !protected.is_empty() && !context.is_terraform {
+            context.warn(&format!(
+                "a state file can't protect {} from being destroyed; check the lifecycle blocks",
+                pravo_plan::some_of(&protected)
+            ));
+        }
+        let resources = records
+            .into_iter()
+            .filter(|record| record.mode == Mode::Managed && !record.gone);
+        let named =
+            resources.filter_map(|it| Some((it.addr.clone(), names.get(&it.addr)?.to_string())));
+        Ok(TfstateExport {
+            resources: named.collect(),
+            outputs: renamed_outputs,
+            providers,
+        })
     }
-    let protected = records
-        .iter()
-        .filter(|record| record.prevent_destroy || record.forget);
-    let protected = Vec::from_iter(protected.map(|record| record.addr.as_str()));
-    if !protected.is_empty() && !context.is_terraform {
-        context.warn(&format!(
-            "a state file can't protect {} from being destroyed; check the lifecycle blocks",
-            pravo_plan::some_of(&protected)
-        ));
+}
+
+/// Names the outputs whose values do not tell their type. A list may have been a set.
+fn warn_of_lost_types(context: &Context, outputs: &Outputs, restored: &Restored) {
+    let untyped = outputs.0.iter().filter(|(name, output)| {
+        !restored.output_types.contains_key(*name)
+            && (output.value.is_array() || output.value.is_object())
+    });
+    let names = Vec::from_iter(untyped.map(|(name, _)| name.as_str()));
+
+    if !names.is_empty() {
+        context.warn(&format!("the state keeps no types of outputs, so the sets and maps in {} are exported as tuples \
+             and objects; apply with Terraform once before another root reads them", pravo_plan::some_of(&names)));
     }
-    let resources = records
-        .into_iter()
-        .filter(|record| record.mode == Mode::Managed && !record.gone);
-    let named =
-        resources.filter_map(|it| Some((it.addr.clone(), names.get(&it.addr)?.to_string())));
-    Ok(named.collect())
 }
 
 /// Fails if an apply holds a lock.

@@ -1,6 +1,7 @@
 //! Writes records as a state file of format 4.
 
-use super::{InstanceName, Names, ProviderName, Stamp};
+use super::names::valid_label;
+use super::{InstanceName, Names, ProviderNames, Stamp, output_names};
 use crate::record::{Attributes, Opaque};
 use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
 use base64::Engine as _;
@@ -22,25 +23,37 @@ pub struct Restored {
     pub output_types: BTreeMap<String, Type>,
 }
 
-/// Returns the state file, and the name that each record has in it.
-///
-/// An address in Terraform's form is kept. Any other becomes a name in the root module.
-pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> (Value, Names) {
-    let parse =
-        |record: &Record| InstanceName::parse(&record.addr, record.mode, &record.origin.type_name);
-    let mut names = Names::default();
-    // The names that are kept come first, so that they get no number.
-    for record in records {
-        parse(record)
-            .into_iter()
-            .for_each(|name| names.add(&record.addr, name));
-    }
-    for record in records.iter().filter(|record| parse(record).is_none()) {
-        names.add(
-            &record.addr,
-            InstanceName::flat(&record.addr, record.mode, &record.origin.type_name),
-        );
-    }
+/// A state file, and the names that things have in it.
+pub struct Export {
+    /// The content of the file.
+    pub file: Value,
+    /// The name of each record.
+    pub names: Names,
+    /// The outputs that were renamed, each with both names.
+    pub outputs: Vec<(String, String)>,
+    /// The provider instances that were given an alias, each with its key and its name in the file.
+    pub providers: Vec<(String, String)>,
+}
+
+/// Returns the state file. A name that is valid in Terraform is kept, and any other gets one of its own.
+pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> Export {
+    let names = Names::of(
+        records
+            .iter()
+            .map(|it| (&it.addr, it.mode, it.origin.type_name.as_str())),
+    );
+    let instances = records
+        .iter()
+        .map(|it| (it.origin.provider.as_str(), it.origin.provider_key.as_str()));
+    let providers = ProviderNames::of(instances, restored.is_terraform);
+    let provider = |record: &Record| {
+        let mut name = providers.get(&record.origin.provider, &record.origin.provider_key);
+        if let Some(original) = restored.stamp.sources.get(&name.source) {
+            name.source.clone_from(original);
+        }
+        name
+    };
+
     let mut blocks = BTreeMap::<InstanceName, Vec<(&Option<Step>, &Record)>>::new();
     for (record, name) in records
         .iter()
@@ -56,14 +69,14 @@ pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> (V
         instances.sort_by_key(|(key, _)| *key);
         let objects = instances.iter().flat_map(|(key, record)| {
             // Only an instance can name a provider that has a key.
-            let own = provider(record, restored);
+            let own = provider(record);
             let mut objects = objects(record, key, &names);
             for object in objects.iter_mut().filter(|_| own.each.is_some()) {
                 object["provider"] = own.to_string().into();
             }
             objects
         });
-        let shared = provider(instances[0].1, restored);
+        let shared = provider(instances[0].1);
         without_empty(json!({
             "module": block.module(),
             "mode": block.mode.as_str(),
@@ -81,22 +94,16 @@ pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> (V
         "outputs": outputs.in_terraform_form(&restored.output_types),
         "resources": Vec::from_iter(resources),
     });
-    (file, names)
-}
 
-/// Returns the address of a record's provider. The field `$aws_west` stands for the alias `west`.
-fn provider(record: &Record, restored: &Restored) -> ProviderName {
-    let mut name = ProviderName::of_key(&record.origin.provider, &record.origin.provider_key);
-    if !restored.is_terraform && (name.each.is_some() || !name.modules.is_empty()) {
-        name = ProviderName {
-            source: name.source,
-            ..ProviderName::default()
-        };
+    let renamed = output_names(outputs.0.keys())
+        .into_iter()
+        .filter(|(name, label)| valid_label(name).as_ref() != Some(label));
+    Export {
+        file,
+        outputs: renamed.collect(),
+        providers: providers.with_new_aliases(),
+        names,
     }
-    if let Some(original) = restored.stamp.sources.get(&name.source) {
-        name.source.clone_from(original);
-    }
-    name
 }
 
 /// Returns the current object of a record, unless it is gone, and its deposed ones.
@@ -194,16 +201,13 @@ impl Outputs {
     /// Returns the outputs as a state file and `terraform output -json` have them, with the types
     /// that are known.
     pub fn in_terraform_form(&self, types: &BTreeMap<String, Type>) -> Value {
+        let labels = output_names(self.0.keys());
         let entries = self.0.iter().map(|(name, output)| {
             let kind = types
                 .get(name)
                 .map_or_else(|| type_of(&output.value), crate::json::type_to_json);
-            let label = match crate::Address::parse(name).map(|it| it.steps()).as_deref() {
-                Ok([Step::Field(label)]) => label.clone(),
-                _ => name.replace(|c: char| !c.is_alphanumeric(), "_"),
-            };
             (
-                label,
+                labels[name].clone(),
                 json!({"value": output.value, "type": kind, "sensitive": output.sensitive}),
             )
         });

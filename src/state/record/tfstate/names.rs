@@ -1,7 +1,7 @@
 //! Gives each resource an address in Terraform's form.
 
 use crate::{Address, Mode, Step};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt;
 
 /// The address of a resource instance in Terraform, such as `module.m["k"].aws_vpc.main[0]`.
@@ -202,6 +202,43 @@ fn is_identifier(name: &str) -> bool {
             .all(|c| c.is_alphanumeric() || "_-".contains(c))
 }
 
+/// Gives each output a name of its own that is valid in Terraform. One that is valid already stays.
+pub fn output_names<'a>(
+    outputs: impl Iterator<Item = &'a String> + Clone,
+) -> BTreeMap<String, String> {
+    let mut taken = HashSet::from_iter(outputs.clone().filter_map(|it| valid_label(it)));
+    outputs
+        .map(|name| {
+            let label = valid_label(name).unwrap_or_else(|| free_identifier(name, &mut taken));
+            (name.clone(), label)
+        })
+        .collect()
+}
+
+/// Returns the label of a top-level field, if Terraform allows it as a name.
+pub(super) fn valid_label(address: &str) -> Option<String> {
+    match &Address::parse(address).ok()?.steps()[..] {
+        [Step::Field(label)] if is_identifier(label) => Some(label.clone()),
+        _ => None,
+    }
+}
+
+/// Makes an identifier of a text, with a number if that is needed to tell it from those taken.
+pub(super) fn free_identifier(text: &str, taken: &mut HashSet<String>) -> String {
+    let mut wanted = text.replace(|c: char| !c.is_alphanumeric(), "_");
+    if !is_identifier(&wanted) {
+        wanted.insert(0, '_');
+    }
+
+    let mut name = wanted.clone();
+    let mut number = 1;
+    while !taken.insert(name.clone()) {
+        number += 1;
+        name = format!("{wanted}-{number}");
+    }
+    name
+}
+
 /// The names of the resources in one document. No two are the same.
 #[derive(Default)]
 pub struct Names {
@@ -210,6 +247,32 @@ pub struct Names {
 }
 
 impl Names {
+    /// Names resources, each given with its mode and type. An address in Terraform's form is kept, and
+    /// any other becomes a name in the root module.
+    pub fn of<'a>(resources: impl Iterator<Item = (&'a Address, Mode, &'a str)>) -> Self {
+        let mut names = Self::default();
+
+        // The names that are kept come first, so that they get no number.
+        let mut others = Vec::new();
+        for (address, mode, kind) in resources {
+            match InstanceName::parse(address, mode, kind) {
+                Some(name) => names.add(address, name),
+                None => others.push((address, InstanceName::flat(address, mode, kind))),
+            }
+        }
+
+        // A new name must not join a block that has instances with keys.
+        let blocks = names.by_address.values().map(|it| InstanceName {
+            key: None,
+            ..it.clone()
+        });
+        names.taken.extend(blocks);
+        for (address, name) in others {
+            names.add(address, name);
+        }
+        names
+    }
+
     /// Gives an address a name. If that is taken, a number is added to it.
     pub fn add(&mut self, address: &Address, wanted: InstanceName) {
         let (mut name, mut number) = (wanted.clone(), 1);

@@ -1,9 +1,10 @@
 //! Maps Terraform's provider configurations to the keys of pravo's provider instances, and back.
 
-use super::names::key_text;
+use super::names::{free_identifier, key_text};
 use super::{module_calls, source};
 use crate::address::parse_quoted;
 use crate::{Address, Step};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 
 /// A provider configuration in Terraform, such as `module.m.provider["SOURCE"].west["k"]`.
@@ -86,6 +87,57 @@ impl ProviderName {
             .flat_map(|call| ["module".to_owned(), call.clone()]);
         let labels = modules.chain([label]).chain(self.each.clone());
         Address::from_steps(&Vec::from_iter(labels.map(Step::Field))).to_string()
+    }
+}
+
+/// The configurations that provider instances have in one document. No two share one.
+pub struct ProviderNames(BTreeMap<(String, String), ProviderName>);
+
+impl ProviderNames {
+    /// Names instances, each given by its source and its key. `$aws` and the only instance of a provider
+    /// are its default configuration, `$aws_west` has the alias `west`, and any other key becomes an alias.
+    pub fn of<'a>(instances: impl Iterator<Item = (&'a str, &'a str)>, is_terraform: bool) -> Self {
+        let mut keys_by_source = BTreeMap::<&str, BTreeSet<&str>>::new();
+        for (source, key) in instances {
+            keys_by_source.entry(source).or_default().insert(key);
+        }
+
+        let mut names = BTreeMap::new();
+        for (source, keys) in keys_by_source {
+            let kept = |key: &str| {
+                let name = ProviderName::of_key(source, key);
+                let is_plain = name.each.is_none() && name.modules.is_empty();
+                (name.key() == key && (is_terraform || is_plain)).then_some(name)
+            };
+
+            let mut aliases = HashSet::from_iter(keys.iter().filter_map(|key| kept(key)?.alias));
+            for key in &keys {
+                let name = kept(key).unwrap_or_else(|| ProviderName {
+                    source: source.to_owned(),
+                    alias: (keys.len() > 1).then(|| free_identifier(key, &mut aliases)),
+                    ..ProviderName::default()
+                });
+                names.insert((source.to_owned(), (*key).to_owned()), name);
+            }
+        }
+        Self(names)
+    }
+
+    /// Returns the configuration of an instance.
+    pub fn get(&self, source: &str, key: &str) -> ProviderName {
+        match self.0.get(&(source.to_owned(), key.to_owned())) {
+            Some(name) => name.clone(),
+            None => ProviderName::of_key(source, key),
+        }
+    }
+
+    /// Returns the instances whose keys do not tell their aliases, each with its whole name.
+    pub(super) fn with_new_aliases(&self) -> Vec<(String, String)> {
+        self.0
+            .iter()
+            .filter(|((_, key), name)| name.alias.is_some() && name.key() != *key)
+            .map(|((_, key), name)| (key.clone(), name.to_string()))
+            .collect()
     }
 }
 

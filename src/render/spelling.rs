@@ -4,15 +4,18 @@ use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Step};
 use std::collections::BTreeSet;
 
+/// The language in which addresses are shown.
 #[derive(Debug)]
-pub(crate) enum Spelling {
+pub enum Spelling {
+    /// Addresses are paths of CUE.
     Cue,
     /// A folder, with the types that it declares.
     Terraform(BTreeSet<String>),
 }
 
 impl Spelling {
-    pub(crate) fn of(&self, address: &Address) -> String {
+    /// Spells an address whose mode and type are not at hand.
+    pub fn of(&self, address: &Address) -> String {
         let Self::Terraform(types) = self else {
             return address.to_string();
         };

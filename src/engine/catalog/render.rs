@@ -1,7 +1,8 @@
 //! Renders the result of looking up a type: its attributes, and a skeleton in CUE.
 
-use crate::text::label;
-use pravo_engine::catalog::{Category, Entry, Found, inner_block, package_name};
+use super::{Category, Found, SchemaEntry, inner_block};
+use pravo_render::text::label;
+use pravo_spec::generate::package_name;
 use pravo_state::diagnostic::with_version;
 use pravo_state::text::one_line;
 use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
@@ -22,7 +23,7 @@ struct Field<'a> {
 }
 
 /// Returns the text for people.
-pub fn text(found: &Found) -> String {
+pub(super) fn text(found: &Found) -> String {
     let (entry, namesakes, path, block) = match found {
         Found::Matches(entries) => return list(entries),
         Found::Exact {
@@ -82,7 +83,7 @@ pub fn text(found: &Found) -> String {
 }
 
 /// Returns the same as a document.
-pub fn document(found: &Found) -> Value {
+pub(super) fn document(found: &Found) -> Value {
     match found {
         Found::Matches(entries) => json!({ "matches": entries }),
         Found::Exact {
@@ -113,18 +114,19 @@ pub fn document(found: &Found) -> Value {
     }
 }
 
-fn list(entries: &[Entry]) -> String {
+fn list(entries: &[SchemaEntry]) -> String {
     let width = entries
         .iter()
         .map(|entry| entry.name.len())
         .max()
         .unwrap_or(0);
-    let line = |entry: &Entry| format!("{:width$}  {}\n", one_line(&entry.name), origin(entry));
+    let line =
+        |entry: &SchemaEntry| format!("{:width$}  {}\n", one_line(&entry.name), origin(entry));
     entries.iter().map(line).collect()
 }
 
 /// Returns a phrase such as `data source of hashicorp/aws v6.46.0`.
-fn origin(entry: &Entry) -> String {
+fn origin(entry: &SchemaEntry) -> String {
     let what = match entry.category {
         Category::Provider => "provider",
         Category::Resource => "resource of",
@@ -221,7 +223,7 @@ fn type_text(kind: &Type) -> String {
 }
 
 /// Returns a declaration with the required fields, each set to its type.
-fn skeleton(entry: &Entry, path: &[String], block: &Block) -> String {
+fn skeleton(entry: &SchemaEntry, path: &[String], block: &Block) -> String {
     let package = package_name(entry.provider.rsplit('/').next().unwrap_or_default());
     let instance = format!("${}", package.trim_end_matches('_'));
     let declare = |definition: &str| {

@@ -1,0 +1,111 @@
+//! The result of an apply.
+
+use crate::error::Error;
+use pravo_plan::Plan;
+use pravo_plan::document::{PolicyChanges, policy_changes};
+use pravo_state::{Address, TransactionId};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The changes that an apply made.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Applied {
+    /// The number of objects that were created, replacements included.
+    pub added: usize,
+    /// The number of objects that were updated in place.
+    pub changed: usize,
+    /// The number of objects that were destroyed, replaced ones included.
+    pub destroyed: usize,
+    /// The number of records that were removed without touching their objects.
+    pub forgotten: usize,
+    /// The number of changes that failed.
+    pub failed: usize,
+    /// The number of changes that were not started.
+    pub not_started: usize,
+    /// The transaction, or `None` if there was nothing to write.
+    pub transaction: Option<TransactionId>,
+    /// The outputs as they are recorded now, with `None` for each sensitive one.
+    pub outputs: BTreeMap<String, Option<Value>>,
+    /// The policies that the plan changes. They are recorded only if the apply succeeds.
+    pub policies: PolicyChanges,
+    /// True if this was a destroy, or the last part of one.
+    pub is_destroy: bool,
+    /// True if something waited for this apply, and can be planned now.
+    pub needs_another_apply: bool,
+    /// The first names of what waited, with commas between them.
+    pub left: Option<String>,
+    /// The progress of a saved or stored plan. It is `None` if all of it had been applied before.
+    pub saved: Option<SavedProgress>,
+}
+
+/// The progress of a saved or stored plan after one apply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SavedProgress {
+    /// The file or ID of the plan.
+    pub plan: String,
+    /// The command that applies the rest.
+    pub command: String,
+    /// The number of changes that were left before this apply.
+    pub remaining_before: usize,
+    /// The number of them that this apply selected.
+    pub selected: usize,
+    /// The resources that it has finished.
+    pub done: Vec<Address>,
+    /// The number of changes that are left, or `None` if the plan can't be used any more.
+    pub remaining: Option<usize>,
+}
+
+impl Applied {
+    /// Returns the facts that are known from the plan, before the apply consumes it.
+    pub(crate) fn expected(plan: &Plan) -> Self {
+        Self {
+            policies: policy_changes(plan),
+            is_destroy: plan.is_destroy(),
+            needs_another_apply: !plan.open.is_empty() && !plan.is_empty(),
+            ..Self::default()
+        }
+    }
+
+    /// Adds the outcome of the run, and returns [`Error::Incomplete`] if that failed.
+    pub(crate) fn finish(self, outcome: pravo_actors::Applied) -> Result<Self, Error> {
+        let applied = Self {
+            added: outcome.added,
+            changed: outcome.changed,
+            destroyed: outcome.destroyed,
+            forgotten: outcome.forgotten,
+            failed: outcome.failed,
+            not_started: outcome.not_started,
+            transaction: outcome.txn,
+            outputs: crate::state::public_outputs(outcome.outputs),
+            needs_another_apply: self.needs_another_apply || outcome.left.is_some(),
+            left: outcome.left,
+            ..self
+        };
+
+        match outcome.error {
+            None => Ok(applied),
+            Some(error) => Err(applied.incomplete(error.into())),
+        }
+    }
+
+    pub(crate) fn incomplete(self, cause: Error) -> Error {
+        Error::Incomplete {
+            applied: Box::new(self),
+            cause: Box::new(cause),
+        }
+    }
+
+    /// Returns the counts as the log has them: `1 added, 0 changed, 0 destroyed`.
+    pub fn summary(&self) -> String {
+        let counts = pravo_actors::Applied {
+            added: self.added,
+            changed: self.changed,
+            destroyed: self.destroyed,
+            forgotten: self.forgotten,
+            ..Default::default()
+        };
+        counts.summary()
+    }
+}

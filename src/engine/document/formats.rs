@@ -1,0 +1,174 @@
+//! Renders the document of a plan as text, Markdown, JSON and Terraform's JSON.
+
+use super::{PlanDocument, Verdict};
+use crate::project::Project;
+use crate::surroundings::surroundings;
+use pravo_plan::document::{Document, Secrets, Shown};
+use pravo_render::markdown::{Markdown, Report, markdown};
+use pravo_render::paint::Paint;
+use pravo_render::plan::{self, Style};
+use pravo_render::terraform;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+/// The options for rendering a plan. Start from the default and set the fields that you need.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct TextOptions {
+    /// If true, the text has the escape sequences that colour it in a terminal.
+    pub color: bool,
+    /// If true, unchanged values are shown too.
+    pub verbose: bool,
+}
+
+impl TextOptions {
+    pub(super) fn style(self) -> Style {
+        Style {
+            paint: Paint { on: self.color },
+            verbose: self.verbose,
+        }
+    }
+}
+
+/// The JSON of a plan: the document that policies check, and the facts that come after that.
+#[derive(Serialize)]
+struct Json<'a> {
+    #[serde(flatten)]
+    plan: Document<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    review: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<&'a Verdict>,
+}
+
+impl PlanDocument {
+    /// Renders the changes and the closing lines, as `pravo plan` writes them to standard output.
+    /// Show [`PlanDocument::warnings`] beside it, unless your listener has shown them.
+    pub fn to_text(&self, options: TextOptions) -> String {
+        plan::plan(self.plan(), options.style())
+    }
+
+    /// Renders only the changes of outputs and policies.
+    pub fn other_changes_text(&self, options: TextOptions) -> String {
+        plan::other_changes(self.plan(), options.style())
+    }
+
+    /// Returns the line with the counts, or the sentence that there are no changes.
+    pub fn conclusion(&self) -> String {
+        plan::conclusion(self.plan())
+    }
+
+    /// Returns the sentence that names what is left for the next apply, if anything is.
+    pub fn left_for_next_apply(&self) -> Option<String> {
+        self.plan().summary.left_line()
+    }
+
+    /// Renders a comment for a pull request in at most `max_bytes`, or in 1,000 if that is more.
+    pub fn to_markdown(&self, options: TextOptions, max_bytes: usize) -> Markdown {
+        let report = Report {
+            refusals: self.verdict.refusals.clone(),
+            warnings: self.warnings(),
+            facts: self.facts(),
+        };
+        let options = TextOptions {
+            color: false,
+            ..options
+        };
+        markdown(self.plan(), &report, options.style(), max_bytes)
+    }
+
+    /// Returns the document of `pravo plan --json --redact`.
+    pub fn to_json(&self) -> Value {
+        self.json(Secrets::Redacted)
+    }
+
+    /// Returns the same document with its sensitive values.
+    pub fn to_json_with_secrets(&self) -> Value {
+        self.json(Secrets::Kept)
+    }
+
+    /// Returns the plan in the format of `terraform show -json`, with null for sensitive values.
+    ///
+    /// That format also has the unchanged resources and the configuration, which are read from the
+    /// project. A part that can't be read is left out, with a warning to the listener.
+    pub fn to_terraform_json(&self, project: &Project) -> Value {
+        self.terraform_json(project, Secrets::Redacted)
+    }
+
+    /// Returns the same document with its sensitive values, as Terraform does.
+    pub fn to_terraform_json_with_secrets(&self, project: &Project) -> Value {
+        self.terraform_json(project, Secrets::Kept)
+    }
+
+    fn json(&self, secrets: Secrets) -> Value {
+        let shown = if self.lists_skipped {
+            Shown::WithSkipped
+        } else {
+            Shown::Planned
+        };
+        let warnings = self.warnings();
+
+        let mut plan = Document::new(self.plan(), shown, secrets);
+        plan.warnings = warnings.iter().map(String::as_str).collect();
+
+        let review = self.review.as_ref().map(|it| it.findings_json());
+        json!(Json {
+            plan,
+            id: self.id.as_deref(),
+            review,
+            verdict: self.known_verdict()
+        })
+    }
+
+    fn terraform_json(&self, project: &Project, secrets: Secrets) -> Value {
+        let surroundings = surroundings(project, self.plan());
+        let mut document =
+            terraform::document(self.plan(), &surroundings, secrets == Secrets::Redacted);
+
+        // Terraform's format has no place for these.
+        document["pravo_warnings"] = json!(self.warnings());
+        if let Some(verdict) = self.known_verdict() {
+            document["pravo_verdict"] = json!(verdict);
+        }
+        document
+    }
+
+    fn known_verdict(&self) -> Option<&Verdict> {
+        (self.verdict != Verdict::default()).then_some(&self.verdict)
+    }
+
+    /// Returns the facts for a reviewer, each with its label.
+    fn facts(&self) -> Vec<(&'static str, String)> {
+        let mut facts = Vec::new();
+        if self.verdict.satisfied > 0 {
+            facts.push(("Policies", format!("{} satisfied", self.verdict.satisfied)));
+        }
+
+        let needed = self.verdict.approvals_needed.as_ref();
+        let Some(review) = &self.review else {
+            facts.extend(needed.map(|demand| ("Needs", demand.to_string())));
+            facts.extend(self.id.clone().map(|id| ("Stored as", id)));
+            facts.extend(self.apply_command.clone().map(|it| ("Apply with", it)));
+            return facts;
+        };
+
+        facts.push(("Stored as", review.id.clone()));
+        facts.push(("Author", review.author.clone()));
+        facts.push(("Status", review.status.to_string()));
+        if let Some(demand) = needed {
+            facts.push(("Needs", format!("{demand}; {} missing", review.missing)));
+        }
+        for approver in &review.approvals {
+            facts.push(("Approved by", approver.name.clone()));
+        }
+        for difference in review.differences.iter().flatten() {
+            facts.push(("Stale here", difference.clone()));
+        }
+        if review.fits() == Some(true) {
+            facts.push(("Apply with", review.apply_command()));
+        }
+        facts
+    }
+}

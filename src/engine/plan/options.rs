@@ -1,0 +1,137 @@
+//! The options of a plan, and the options of the actors that follow from them.
+
+use crate::cancel::CancelToken;
+use pravo_actors::{Options, Writes};
+use pravo_plan::Refresh;
+use pravo_plan::saved::Selection;
+use pravo_state::Address;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The options of a plan. Start from the default and set the fields that you need.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct PlanOptions {
+    /// If true, plans to destroy all managed resources.
+    pub destroy: bool,
+    /// Selects the records that are read from their providers, as `-refresh` does.
+    pub refresh: Refresh,
+    /// If true, asks the providers about every resource, as `-full` does.
+    pub full: bool,
+    /// The resources to destroy and create again.
+    pub replace: Vec<Address>,
+    /// The resources to plan, as `-only` and `-except` select them.
+    pub selection: Selection,
+    /// Files or directories with policies that are enforced beside the recorded ones.
+    pub policies: Vec<PathBuf>,
+    /// The time to wait for locks that others hold.
+    pub lock_timeout: Duration,
+    /// If true, writes nothing to the state. Such a plan has to be saved before it is applied.
+    pub read_only: bool,
+    /// Cancels the plan and its apply.
+    pub cancel: CancelToken,
+    /// The intended use of the plan. The default is [`Purpose::Any`].
+    pub purpose: Purpose,
+    /// If true, the JSON of the plan also lists the resources that no change reached.
+    pub include_skipped: bool,
+    /// Rewrites each warning before it becomes a part of the plan. The command line adds its own
+    /// flags to the commands that warnings suggest.
+    pub rewrite_warning: Option<fn(&str) -> String>,
+}
+
+impl Default for PlanOptions {
+    fn default() -> Self {
+        Self {
+            destroy: false,
+            refresh: Refresh::default(),
+            full: false,
+            replace: Vec::new(),
+            selection: Selection::All,
+            policies: Vec::new(),
+            lock_timeout: Duration::ZERO,
+            read_only: false,
+            cancel: CancelToken::default(),
+            purpose: Purpose::Any,
+            include_skipped: false,
+            rewrite_warning: None,
+        }
+    }
+}
+
+impl PlanOptions {
+    /// Returns the purpose, as far as `read_only` allows it.
+    pub(super) fn allowed_purpose(&self) -> Purpose {
+        if self.read_only && self.purpose != Purpose::Show {
+            Purpose::Save
+        } else {
+            self.purpose
+        }
+    }
+
+    /// Returns the options of the actors. `wants_seal` is true if the root asks for a sealed state.
+    pub(crate) fn for_session(&self, lock_timeout: Duration, wants_seal: bool) -> Options {
+        let purpose = self.allowed_purpose();
+        let writes = if self.read_only {
+            Writes::Nothing
+        } else if purpose.can_be_applied() {
+            Writes::All
+        } else {
+            Writes::AllIfAllowed
+        };
+        let must_last = match purpose {
+            Purpose::Show => false,
+            Purpose::Confirm => wants_seal,
+            _ => true,
+        };
+
+        Options {
+            destroy: self.destroy,
+            refresh: self.refresh,
+            full: self.full,
+            replace: self.replace.clone(),
+            selection: self.selection.clone(),
+            explain: self.include_skipped,
+            save: purpose.can_be_saved(),
+            apply_follows: matches!(purpose, Purpose::Apply | Purpose::Confirm),
+            writes,
+            must_last,
+            lock_timeout,
+            ..Options::default()
+        }
+    }
+
+    pub(super) fn rewritten(&self, warning: String) -> String {
+        match self.rewrite_warning {
+            Some(rewrite) => rewrite(&warning),
+            None => warning,
+        }
+    }
+}
+
+/// The intended use of a plan. A plan that is made for one use is quicker, and may need fewer rights.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Purpose {
+    /// The plan is only shown, so the state need not be writable.
+    Show,
+    /// The plan is saved to a file, so the state need not be writable.
+    Save,
+    /// The plan is stored or reserved at once, and may be saved too.
+    Store,
+    /// The plan is applied at once, by the provider processes that made it.
+    Apply,
+    /// The plan is applied if somebody confirms it. A Terraform folder is not taken over before that.
+    Confirm,
+    /// The plan may be saved, stored or applied at any later time. Its providers end when it is made.
+    Any,
+}
+
+impl Purpose {
+    pub(super) fn can_be_saved(self) -> bool {
+        matches!(self, Self::Save | Self::Store | Self::Any)
+    }
+
+    pub(super) fn can_be_applied(self) -> bool {
+        !matches!(self, Self::Show | Self::Save)
+    }
+}

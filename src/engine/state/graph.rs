@@ -1,0 +1,128 @@
+//! The recorded dependencies between resources.
+
+use super::{State, no_record};
+use crate::error::Error;
+use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
+use pravo_render::text::quote;
+use pravo_state::Address;
+use pravo_store::Records;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The second line of a dependency whose record was removed.
+const NOT_RECORDED: &str = "(not recorded)";
+
+/// Recorded resources, and the dependencies between them.
+pub struct ResourceGraph(Graph);
+
+impl State {
+    /// Returns the graph of all records, or its part around the records at or below an address.
+    ///
+    /// # Errors
+    /// Fails if there is no record at or below that address.
+    pub fn graph(&self, around: Option<&Address>) -> Result<ResourceGraph, Error> {
+        recorded_graph(&self.read_records()?, around).map(ResourceGraph)
+    }
+
+    /// Returns the transitive dependents of a record.
+    ///
+    /// # Errors
+    /// Fails if there is no such record.
+    pub fn dependents(&self, start: &Address) -> Result<BTreeSet<Address>, Error> {
+        let records = self.read_records()?;
+        if !records.contains_key(start) {
+            return Err(no_record(start));
+        }
+        let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
+        for (from, stored) in &records {
+            for to in &stored.value.dependencies {
+                readers.entry(to).or_default().push(from);
+            }
+        }
+        let mut found: BTreeSet<&Address> = BTreeSet::new();
+        let mut open = vec![start];
+        while let Some(address) = open.pop() {
+            for reader in readers.get(address).into_iter().flatten() {
+                if *reader != start && found.insert(reader) {
+                    open.push(reader);
+                }
+            }
+        }
+        Ok(found.into_iter().cloned().collect())
+    }
+}
+
+impl ResourceGraph {
+    /// Returns true if the graph has no resource.
+    pub fn is_empty(&self) -> bool {
+        self.0.nodes.is_empty()
+    }
+
+    /// Returns the edges, each as the addresses of a dependent and of its dependency.
+    pub fn edges(&self) -> impl Iterator<Item = (&str, &str)> {
+        let address = |index: usize| self.0.nodes[index].label.as_str();
+        self.0
+            .edges
+            .iter()
+            .map(move |&(from, to)| (address(from), address(to)))
+    }
+
+    /// Returns the graph in the language of Graphviz.
+    pub fn to_dot(&self) -> String {
+        let mut text = "digraph {\n".to_owned();
+        for node in self.0.nodes.iter().filter(|it| it.detail != NOT_RECORDED) {
+            text += &format!("\t{}\n", quote(&node.label));
+        }
+        for (from, to) in self.edges() {
+            text += &format!("\t{} -> {}\n", quote(from), quote(to));
+        }
+        text + "}\n"
+    }
+
+    /// Returns the graph as a Mermaid diagram.
+    pub fn to_mermaid(&self) -> String {
+        self.0.to_mermaid()
+    }
+
+    /// Draws the graph.
+    ///
+    /// # Errors
+    /// Fails if it is too large for an image.
+    pub fn to_svg(&self) -> Result<String, Error> {
+        self.0.to_svg().map_err(|TooLarge| {
+            Error::failed(format!(
+                "the graph has {} nodes and {} edges, and an image shows at most {MAX_NODES} and \
+                 {MAX_EDGES}; give an address to draw a part, or use -format dot",
+                self.0.nodes.len(),
+                self.0.edges.len()
+            ))
+        })
+    }
+}
+
+fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, Error> {
+    let edges = records
+        .iter()
+        .flat_map(|(from, stored)| stored.value.dependencies.iter().map(move |to| (from, to)));
+    let all = records.keys().chain(edges.clone().map(|(_, to)| to));
+    let addresses = Vec::from_iter(BTreeSet::from_iter(all));
+    let index = |address: &Address| addresses.partition_point(|other| *other < address);
+    let node = |address: &&Address| Node {
+        label: address.to_string(),
+        detail: records
+            .get(*address)
+            .map_or(NOT_RECORDED, |stored| &stored.origin.type_name)
+            .to_owned(),
+    };
+    let graph = Graph {
+        nodes: addresses.iter().map(node).collect(),
+        edges: edges.map(|(from, to)| (index(from), index(to))).collect(),
+    };
+    let Some(path) = around else {
+        return Ok(graph);
+    };
+    let inside = records.keys().filter(|other| other.is_in(path.as_str()));
+    match &Vec::from_iter(inside.map(index))[..] {
+        [] => Err(no_record(path)),
+        starts => Ok(graph.around(starts)),
+    }
+}

@@ -1,0 +1,85 @@
+//! Explains why a plan changes or skips each resource.
+
+use crate::context::Context;
+use crate::document::texts;
+use crate::error::Error;
+use crate::plan::{PlanOptions, Purpose};
+use crate::project::Project;
+use crate::retry::while_locked;
+use crate::run::Run;
+use pravo_actors::{Session, Writes};
+use pravo_plan::{Action, Plan};
+use pravo_state::Address;
+use std::collections::HashMap;
+
+/// The reasons for what a plan does with one resource or data source.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// Its address.
+    pub address: Address,
+    /// That address, spelt as in the language of the root.
+    pub spelling: String,
+    /// The planned action.
+    pub action: Action,
+    /// The reasons for it.
+    pub reasons: Vec<String>,
+    /// The direct dependents that the plan changes too.
+    pub reaches: Vec<Address>,
+}
+
+impl Project {
+    /// Makes a plan and explains every resource, as `pravo why` does: declared ones in the order of the
+    /// specification, then the others.
+    ///
+    /// # Errors
+    /// See [`Project::plan`].
+    pub fn why(&self, options: &PlanOptions) -> Result<Vec<Explanation>, Error> {
+        let context = Context::begin(self);
+        let options = PlanOptions {
+            purpose: Purpose::Show,
+            include_skipped: true,
+            ..options.clone()
+        };
+
+        let plan = while_locked(options.lock_timeout, &options.cancel, |time_left| {
+            let mut session = options.for_session(time_left, false);
+            if !options.read_only {
+                session.writes = Writes::Reads;
+            }
+            Run::start(&context, session, &options.cancel)?.call(Session::plan)
+        })?;
+
+        for warning in &plan.warnings {
+            context.warn(warning);
+        }
+        Ok(explain(&plan))
+    }
+}
+
+fn explain(plan: &Plan) -> Vec<Explanation> {
+    let changed = plan.changes.iter().map(|change| Explanation {
+        address: change.address.clone(),
+        spelling: plan.address_of(change),
+        action: change.action,
+        reasons: texts(&change.reasons),
+        reaches: change
+            .dependents
+            .iter()
+            .filter(|it| plan.expects.contains_key(*it))
+            .cloned()
+            .collect(),
+    });
+    let left_alone = plan.left_alone.iter().map(|node| Explanation {
+        address: node.address.clone(),
+        spelling: plan.spelling(&node.address, node.mode, &node.type_name),
+        action: Action::NoOp,
+        reasons: texts(&node.reasons),
+        reaches: Vec::new(),
+    });
+
+    let ranks: HashMap<&Address, usize> = plan.order.iter().zip(0..).collect();
+    let mut all = Vec::from_iter(changed.chain(left_alone));
+    all.sort_by_cached_key(|it| ranks.get(&it.address).copied().unwrap_or(usize::MAX));
+    all
+}
