@@ -123,6 +123,7 @@ impl Planned {
             .collect();
 
         let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
+        document.saved.before_drift = run.objects_before_drift(document.plan())?;
         document.lists_skipped = options.include_skipped;
 
         let mut planned = Self {

@@ -23,11 +23,11 @@ use pravo_seal::Sealed;
 use pravo_spec::CachedConfig;
 use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Event, StateLocation};
+use pravo_state::{Address, Data, Event, StateLocation};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, State, moves};
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -333,6 +333,29 @@ impl Run {
             let moved = self.locker.move_back(&expected(plan)).await;
             moved.map_err(|refusal| RunError::rejected("apply", &refusal))
         })
+    }
+
+    /// Returns the objects that the drifted resources of a plan had in their records when the run began.
+    pub(crate) fn objects_before_drift(
+        &self,
+        plan: &Plan,
+    ) -> Result<BTreeMap<Address, Data>, Error> {
+        let drifted = Vec::from_iter(plan.changes.iter().filter(|it| it.drifted || it.gone));
+        if drifted.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+
+        let records = self
+            .context
+            .wait(self.baseline.records(self.locker.state()))?;
+        let objects = drifted.into_iter().filter_map(|change| {
+            let record = records
+                .get(&change.address)
+                .or_else(|| records.get(change.moved_from()?))?;
+            let object = record.attributes.data(&change.schema.implied_type()).ok()?;
+            Some((change.address.clone(), object))
+        });
+        Ok(objects.collect())
     }
 
     /// Ends the plugins. An apply starts them again.

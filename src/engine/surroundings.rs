@@ -1,5 +1,5 @@
 //! Reads the facts that a plan leaves out because it does not change them: the other resources,
-//! the other outputs and the references in the specification. Terraform's JSON has all of them.
+//! the other outputs and the text of the root. Terraform's JSON has all of them.
 
 use crate::context::Context;
 use crate::error::Error;
@@ -10,29 +10,37 @@ use crate::terraform::recorded;
 use crate::terraform::take_over::{Access, Opened};
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;
-use pravo_render::terraform::{Surroundings, Unchanged};
-use pravo_spec::{Language, Specification};
-use pravo_state::path::Reference;
-use pravo_state::{Address, AttributePath, Record, json, sensitive};
+use pravo_plan::saved::Saved;
+use pravo_render::terraform::{DeclaredProvider, Root, Surroundings, Unchanged, Written};
+use pravo_spec::generate::Category;
+use pravo_spec::{Language, NodeDecl, ProviderDecl, Specification};
+use pravo_state::diagnostic::few;
+use pravo_state::{Address, AttributePath, Output, Outputs, Record, json, sensitive};
 use pravo_store::State;
 use std::collections::{HashMap, HashSet};
 
 /// Reads the surroundings of a plan. It warns of each part that can't be read, and leaves it empty.
-pub(crate) fn surroundings(project: &Project, plan: &Plan) -> Surroundings {
-    let project = project.with_options(|options| {
-        options.tags.clone_from(&plan.header.tags);
-        options.inject_vars = plan.header.inject_vars;
-    });
-    let (context, mut found) = (&Context::begin(&project), Surroundings::default());
+pub(crate) fn surroundings(project: &Project, saved: &Saved, redact: bool) -> Surroundings {
+    let plan = &saved.plan;
+    let guard = Context::begin(project);
+    let context = &guard.as_planned(saved);
     let warn = |what: &str, error: Error| {
         let text = format!("the document lacks {what}, so other tools may miss something");
         context.warn_of_errors(&text, error.diagnostics());
     };
+
+    let mut found = Surroundings::default();
     match read_state(context, plan, &mut found) {
-        Ok(state) => match references(context, plan, &state) {
-            Ok(references) => found.references = references,
-            Err(error) => warn("the references between attributes", error),
-        },
+        Ok(state) => {
+            let described = if context.is_terraform {
+                read_folder(context, plan, &state, &mut found, redact)
+            } else {
+                read_specification(context, plan, &state, &mut found, redact)
+            };
+            if let Err(error) = described {
+                warn("the references between attributes", error);
+            }
+        }
         Err(error) => warn("the unchanged resources and the references", error),
     }
     found
@@ -76,6 +84,8 @@ fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String
     let typed = schema.and_then(|schema| {
         let value = record.attributes.data(&schema.block.implied_type()).ok()?;
         let mut paths = sensitive(&schema.block, &value);
+        let declared = schema.block.attributes.iter().filter(|it| it.sensitive);
+        paths.extend(declared.map(|it| AttributePath::attribute(&it.name)));
         paths.extend(marked_paths(&schema.block, record, &value));
         Some((value, paths))
     });
@@ -97,34 +107,132 @@ fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String
     })
 }
 
-fn references(
+fn read_folder(
     context: &Context,
     plan: &Plan,
     state: &State,
-) -> Result<HashMap<Address, Vec<Reference>>, Error> {
-    if plan.is_destroy() {
-        return Ok(HashMap::new());
+    found: &mut Surroundings,
+    redact: bool,
+) -> Result<(), Error> {
+    let mut root = recorded::evaluate(context, state)?;
+    require_same_text(root.as_ref(), plan)?;
+
+    let planned = plan.outputs.iter().filter_map(|(name, change)| {
+        let value = json::to_plain(change.after.as_ref()?).ok()?;
+        Some((
+            name.clone(),
+            Output {
+                value,
+                sensitive: change.sensitive,
+            },
+        ))
+    });
+    found.recorded_types = recorded::output_types(root.as_mut(), &found.outputs);
+    found.planned_types = recorded::output_types(root.as_mut(), &Outputs(planned.collect()));
+
+    if let Some(folder) = root.as_terraform() {
+        found.variables = folder.evaluation().configuration().known_values();
+        found.root = Root::Folder(folder.evaluation().describe_blocks(redact));
     }
-    if context.is_terraform {
-        return Ok(all_references(recorded::evaluate(context, state)?.as_mut()));
+    Ok(())
+}
+
+fn read_specification(
+    context: &Context,
+    plan: &Plan,
+    state: &State,
+    found: &mut Surroundings,
+    redact: bool,
+) -> Result<(), Error> {
+    if plan.is_destroy() {
+        return Ok(());
     }
 
     let specification = Specification::load(&context.load_options())?;
-    if specification.fingerprint() != plan.header.fingerprint {
+    require_same_text(&specification, plan)?;
+    let (mut specification, _) = fill(context, specification, state)?;
+    let root: &mut dyn Language = &mut specification;
+    let declared = root.declarations();
+
+    let mut unevaluated = Vec::new();
+    let mut or_note = |address: &Address, written: Option<Written>| {
+        written.unwrap_or_else(|| {
+            unevaluated.push(address.clone());
+            Written::default()
+        })
+    };
+
+    let mut schemas = Schemas::new(&context.root);
+    let mut resources = HashMap::new();
+    for node in &declared.nodes {
+        let mut written = or_note(
+            &node.address,
+            resource_values(root, node, &mut schemas, redact),
+        );
+        written.references = root.references(&node.address);
+        resources.insert(node.address.clone(), written);
+    }
+
+    let providers = declared
+        .providers
+        .into_iter()
+        .map(|provider| DeclaredProvider {
+            written: or_note(
+                &provider.address,
+                provider_values(context, root, &provider, redact),
+            ),
+            key: provider.key,
+            source: provider.source,
+            version: provider.version,
+        });
+    found.root = Root::Cue {
+        resources,
+        providers: providers.collect(),
+    };
+
+    if !unevaluated.is_empty() {
+        context.warn(&format!(
+            "the document lacks the constants of {}, which the recorded values do not decide",
+            few(&unevaluated, 10)
+        ));
+    }
+    Ok(())
+}
+
+fn resource_values(
+    root: &mut dyn Language,
+    node: &NodeDecl,
+    schemas: &mut Schemas,
+    redact: bool,
+) -> Option<Written> {
+    let kind = &node.resource_type;
+    let schema = schemas.of(&kind.source, node.mode, &kind.type_name)?;
+    let config = root.evaluate_config(&node.address, schema).ok()?;
+
+    let secrets = root.sensitive_inputs(&node.address).paths;
+    Some(Written::new(&config, &schema.block, &secrets, redact))
+}
+
+fn provider_values(
+    context: &Context,
+    root: &mut dyn Language,
+    provider: &ProviderDecl,
+    redact: bool,
+) -> Option<Written> {
+    let types = crate::schemas::read(&context.root, &provider.source)?;
+    let schema = types.find(Category::Provider, "").ok()?.unwrap_or_default();
+    let config = root.provider_config(&provider.key, &schema).ok()?;
+
+    let mut secrets = root.provider_secrets(&provider.key);
+    secrets.extend(root.sensitive_provider_inputs(&provider.key).paths);
+    Some(Written::new(&config, &schema.block, &secrets, redact))
+}
+
+fn require_same_text(root: &dyn Language, plan: &Plan) -> Result<(), Error> {
+    if root.declarations().fingerprint() != plan.header.fingerprint {
         return Err(Error::stale(
             "the specification has changed since the plan was made",
         ));
     }
-    let (mut specification, _) = fill(context, specification, state)?;
-    Ok(all_references(&mut specification))
-}
-
-fn all_references(specification: &mut dyn Language) -> HashMap<Address, Vec<Reference>> {
-    let nodes = specification.declarations().nodes;
-    let of_node = |address: &Address| (address.clone(), specification.references(address));
-    nodes
-        .iter()
-        .map(|node| &node.address)
-        .map(of_node)
-        .collect()
+    Ok(())
 }

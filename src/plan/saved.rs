@@ -83,6 +83,9 @@ pub struct Saved {
     /// The number of policies that let the plan pass when it was saved.
     #[serde(default)]
     pub satisfied_policies: usize,
+    /// The recorded objects of the resources that have drifted, from before the plan read them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub before_drift: BTreeMap<Address, Data>,
 }
 
 /// The fields that all versions of the format share.
@@ -124,6 +127,7 @@ impl Saved {
             finished: false,
             notices: Vec::new(),
             satisfied_policies: 0,
+            before_drift: BTreeMap::new(),
         }
     }
 

@@ -1,19 +1,28 @@
 //! Renders a plan in the format of `terraform show -json`, for the tools that read that.
 //!
-//! As in Terraform, sensitive values are in the document, with marks beside them.
+//! As in Terraform, sensitive values are in the document, with marks beside them. A rule that finds
+//! nothing passes in silence, so each field has to be where OpenTofu puts it.
+//! `docs/guides/formats.md` lists the differences that are left.
 
+mod changes;
+mod configuration;
+mod outputs;
+mod resource;
+mod tree;
 mod values;
 
-use pravo_plan::{Action, Change, Order, Plan, Reason};
-use pravo_state::path::Reference;
-use pravo_state::record::tfstate::{InstanceName, Names};
-use pravo_state::{
-    Address, AttributePath, Data, Mode, Outputs, PathStep, Record, Step, json::from_plain,
-    sensitive,
-};
+pub use configuration::{DeclaredProvider, Root, Written};
+
+use changes::ResourceChange;
+use pravo_plan::saved::Saved;
+use pravo_state::record::tfstate::Names;
+use pravo_state::record::tfstate::configuration::Configuration;
+use pravo_state::{AttributePath, Data, Outputs, Record, Type};
+use resource::Resource;
+use serde::Serialize;
 use serde_json::{Map, Value, json};
-use std::collections::HashMap;
-use values::Side;
+use std::collections::BTreeMap;
+use tree::ModuleValues;
 
 /// The release of Terraform whose format this follows. Tools know a plan by this field.
 const TERRAFORM_VERSION: &str = "1.11.0";
@@ -28,380 +37,109 @@ pub struct Unchanged {
     pub sensitive: Vec<AttributePath>,
 }
 
-/// The surroundings of a plan, as they are now.
+/// The facts that this format has and a plan does not hold.
 #[derive(Default)]
 pub struct Surroundings {
     /// The records that the plan has no change for.
     pub unchanged: Vec<Unchanged>,
     /// The recorded outputs, with the sensitive values.
     pub outputs: Outputs,
-    /// The references of each declared resource and data source.
-    pub references: HashMap<Address, Vec<Reference>>,
+    /// The types of those outputs, where they are known.
+    pub recorded_types: BTreeMap<String, Type>,
+    /// The types of the outputs that change, where they are known.
+    pub planned_types: BTreeMap<String, Type>,
+    /// The values of a Terraform folder's variables.
+    pub variables: BTreeMap<String, Data>,
+    /// The text of the root.
+    pub root: Root,
 }
 
-/// A resource or data source, changed or not.
-struct Resource<'a> {
-    address: &'a Address,
-    mode: Mode,
-    type_name: &'a str,
-    provider: &'a str,
-    schema_version: i64,
-    dependencies: &'a [Address],
-    before: Side<'a>,
-    after: Side<'a>,
-    change: Option<&'a Change>,
+#[derive(Serialize)]
+struct Document<'a> {
+    format_version: &'static str,
+    terraform_version: &'static str,
+    #[serde(skip_serializing_if = "Map::is_empty")]
+    variables: Map<String, Value>,
+    planned_values: Values<'a>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    resource_drift: Vec<ResourceChange<'a>>,
+    resource_changes: Vec<ResourceChange<'a>>,
+    output_changes: BTreeMap<String, values::Change>,
+    prior_state: PriorState<'a>,
+    configuration: Configuration,
+    timestamp: &'a str,
+    applyable: bool,
+    complete: bool,
+    errored: bool,
+}
+
+#[derive(Serialize)]
+struct PriorState<'a> {
+    format_version: &'static str,
+    terraform_version: &'static str,
+    values: Values<'a>,
+}
+
+#[derive(Serialize)]
+struct Values<'a> {
+    outputs: BTreeMap<String, outputs::Output>,
+    root_module: ModuleValues<'a>,
 }
 
 /// Returns the document. With `redact`, sensitive values are null.
-pub fn document(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Value {
+pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Value {
+    let plan = &saved.plan;
     let changed = plan
         .changes
         .iter()
-        .map(|change| Resource::changed(plan, change, redact));
+        .map(|it| Resource::changed(plan, it, redact));
     let unchanged = surroundings
         .unchanged
         .iter()
         .map(|it| Resource::unchanged(it, redact));
+
     let mut resources = Vec::from_iter(changed.chain(unchanged));
-    resources.sort_by_key(|resource| resource.address);
-    let mut names = Names::default();
-    for it in &resources {
-        names.add(
-            it.address,
-            terraform_name(it.address, it.mode, it.type_name),
-        );
-    }
-
-    let planned = resources.iter().filter(|it| it.is_planned());
-    let changes = planned
-        .clone()
-        .flat_map(|resource| resource.changes(&names));
-    let remaining = |resource: &&Resource<'_>| resource.after.exists();
-    let values = planned
-        .filter(remaining)
-        .map(|it| it.with_values(&names, &it.after));
-    let prior = resources.iter().map(|it| (it, it.prior()));
-    let prior = prior
-        .filter(|(_, side)| side.exists())
-        .map(|(it, side)| it.with_values(&names, side));
-    let configured = resources
-        .iter()
-        .filter(remaining)
-        .map(|it| it.configuration(&names, surroundings));
-    let (outputs, output_changes) = outputs(plan, surroundings, redact);
-    let providers = plan
-        .providers
-        .iter()
-        .map(|provider| provider.source.as_str());
-    let providers = providers.chain(resources.iter().map(|it| it.provider));
-    let provider = |source| {
-        (
-            local_name(source),
-            json!({"name": local_name(source), "full_name": source}),
-        )
-    };
-    json!({
-        "format_version": "1.2",
-        "terraform_version": TERRAFORM_VERSION,
-        "planned_values": {"outputs": outputs, "root_module": {"resources": Vec::from_iter(values)}},
-        "resource_changes": Vec::from_iter(changes),
-        "output_changes": output_changes,
-        "prior_state": {
-            "format_version": "1.0",
-            "terraform_version": TERRAFORM_VERSION,
-            "values": {"root_module": {"resources": Vec::from_iter(prior)}},
-        },
-        "configuration": {
-            "provider_config": Value::from_iter(providers.map(provider)),
-            "root_module": {"resources": Vec::from_iter(configured)},
-        },
-        "timestamp": plan.header.created,
-        "applyable": plan.has_work(),
-        "complete": plan.left_out.is_empty() && plan.held.is_empty() && plan.open.is_empty(),
-        "errored": false,
-    })
-}
-
-fn local_name(source: &str) -> &str {
-    source.rsplit('/').next().unwrap_or(source)
-}
-
-impl<'a> Resource<'a> {
-    /// Returns the values in the state that the plan starts from. They include data sources that
-    /// the plan has read.
-    fn prior(&self) -> &Side<'a> {
-        if self.is_planned() {
-            &self.before
-        } else {
-            &self.after
-        }
-    }
-
-    fn changed(plan: &'a Plan, change: &'a Change, redact: bool) -> Self {
-        let side = |data: Option<&'a Data>| {
-            let mut paths = data
-                .map(|data| sensitive(&change.schema, data))
-                .unwrap_or_default();
-            paths.extend(
-                change
-                    .extras
-                    .sensitive
-                    .iter()
-                    .chain(&change.extras.sensitive_before)
-                    .cloned(),
-            );
-            // Terraform also marks a sensitive attribute that is not set.
-            let declared = change.schema.attributes.iter().filter(|it| it.sensitive);
-            paths.extend(declared.map(|it| AttributePath::attribute(&it.name)));
-            Side::new(data, paths, redact)
-        };
-        let before = change
-            .before
-            .as_deref()
-            .filter(|_| change.action != Action::Create);
-        let after = match change.action {
-            _ if change.removed => None,
-            Action::NoOp => change.after.as_deref().or(before),
-            Action::Read => change.after.as_deref().or(Some(&Data::Unknown)),
-            _ => change.after.as_deref(),
-        };
-        let provider = plan.providers.iter().find(|it| *it.key == *change.provider);
-        Self {
-            address: &change.address,
-            mode: change.mode,
-            type_name: &change.type_name,
-            provider: provider.map_or(&change.provider, |it| it.source.as_str()),
-            schema_version: plan
-                .planned_states
-                .get(&change.address)
-                .map_or(0, |it| it.schema_version),
-            dependencies: &change.dependencies,
-            before: side(before),
-            after: side(after),
-            change: Some(change),
-        }
-    }
-
-    fn unchanged(unchanged: &'a Unchanged, redact: bool) -> Self {
-        let side = || Side::new(Some(&unchanged.value), unchanged.sensitive.clone(), redact);
-        let record = &unchanged.record;
-        Self {
-            address: &record.addr,
-            mode: record.mode,
-            type_name: &record.origin.type_name,
-            provider: &record.origin.provider,
-            schema_version: record.schema_version,
-            dependencies: &record.dependencies,
-            before: side(),
-            after: side(),
-            change: None,
-        }
-    }
-
-    /// Returns false for a data source, unless it is read during the apply.
-    fn is_planned(&self) -> bool {
-        self.mode == Mode::Managed || self.change.is_some_and(Change::deferred)
-    }
-
-    /// Returns an entry with the fields that name the resource, followed by `more`.
-    fn entry(&self, names: &Names, more: Value) -> Value {
-        let name = names.get(self.address);
-        let mut entry = json!({
-            "address": name.map(ToString::to_string),
-            "pravo_address": self.address,
-            "mode": self.mode.as_str(),
-            "type": self.type_name,
-            "name": name.map(|it| &it.name),
-            "provider_name": self.provider,
-        });
-        if let (Value::Object(entry), Value::Object(more)) = (&mut entry, more) {
-            entry.extend(more.into_iter().filter(|(_, value)| !value.is_null()));
-        }
-        entry
-    }
-
-    /// Returns the key of an instance of a block with `count` or `for_each`, or null.
-    fn index(&self, names: &Names) -> Value {
-        match names.get(self.address).and_then(|name| name.key.as_ref()) {
-            Some(Step::Index(index)) => json!(index),
-            Some(Step::Field(key)) => json!(key),
-            None => Value::Null,
-        }
-    }
-
-    /// Returns an entry of `resource_changes`, which also names the module and the instance.
-    fn change_entry(&self, names: &Names, mut more: Value) -> Value {
-        let module = names.get(self.address).map(|name| name.module());
-        more["module_address"] = json!(module.filter(|module| !module.is_empty()));
-        more["index"] = self.index(names);
-        self.entry(names, more)
-    }
-
-    fn with_values(&self, names: &Names, side: &Side<'_>) -> Value {
-        let more = json!({
-            "index": self.index(names),
-            "schema_version": self.schema_version,
-            "values": side.value(),
-            "sensitive_values": side.sensitive(),
-        });
-        self.entry(names, more)
-    }
-
-    /// Returns its entries in `resource_changes`: its own, and one for each deposed object.
-    fn changes(&self, names: &Names) -> Vec<Value> {
-        let mut change = values::change(
-            self.change.map_or(&["no-op"], actions),
-            &self.before,
-            &self.after,
-        );
-        let Some(planned) = self.change else {
-            return vec![self.change_entry(names, json!({ "change": change }))];
-        };
-        if !planned.extras.requires_replace.is_empty() {
-            change["replace_paths"] = planned.extras.requires_replace.iter().map(steps).collect();
-        }
-        if let Some(id) = &planned.extras.imported {
-            change["importing"] = json!({ "id": id });
-        }
-        let former_type = planned.reasons.iter().find_map(|reason| match reason {
-            Reason::TypeChanged(was, _) => Some(&**was),
-            _ => None,
-        });
-        let previous = planned.moved_from().map(|from| {
-            terraform_name(from, self.mode, former_type.unwrap_or(self.type_name)).to_string()
-        });
-        let own = json!({"previous_address": previous, "change": change, "action_reason": reason(planned)});
-        // The plan knows only the ID of a deposed object, and not its key.
-        let deposed = planned.extras.deposed.iter().zip(1..).map(|(id, number)| {
-            let mut change = values::change(&["delete"], &Side::default(), &Side::default());
-            change["before"] = json!({ "id": id });
-            json!({"deposed": format!("{number:08}"), "change": change})
-        });
-        [own]
-            .into_iter()
-            .chain(deposed)
-            .map(|more| self.change_entry(names, more))
-            .collect()
-    }
-
-    fn configuration(&self, names: &Names, surroundings: &Surroundings) -> Value {
-        let mut expressions = json!({});
-        for reference in surroundings
-            .references
-            .get(self.address)
-            .into_iter()
-            .flatten()
-        {
-            if let Some(target) = names.get(&reference.to) {
-                let attribute = reference
-                    .attribute
-                    .iter()
-                    .map(|name| format!("{target}.{name}"));
-                let texts = attribute.chain([target.to_string()]).collect();
-                values::add_references(&mut expressions, &reference.from.0, texts);
-            }
-        }
-        let dependencies = self
-            .dependencies
+    resources.sort_by_key(|it| it.address);
+    let names = &Names::of(
+        resources
             .iter()
-            .filter_map(|it| names.get(it))
-            .map(ToString::to_string);
-        self.entry(
-            names,
-            json!({
-                "provider_config_key": local_name(self.provider),
-                "expressions": expressions,
-                "schema_version": self.schema_version,
-                "depends_on": Vec::from_iter(dependencies),
-            }),
-        )
-    }
-}
+            .map(|it| (it.address, it.mode, it.type_name)),
+    );
 
-fn actions(change: &Change) -> &'static [&'static str] {
-    match (change.action, change.order) {
-        (Action::Create, _) => &["create"],
-        (Action::Update, _) => &["update"],
-        (Action::Replace, Order::DeleteFirst) => &["delete", "create"],
-        (Action::Replace, Order::CreateFirst) => &["create", "delete"],
-        (Action::Replace, Order::LeaveOld) => &["forget", "create"],
-        (Action::Delete, _) => &["delete"],
-        (Action::Read, _) => &["read"],
-        (Action::Forget, _) => &["forget"],
-        (Action::NoOp, _) => &["no-op"],
-    }
-}
+    let configuration = configuration::of(&surroundings.root, &resources, names, redact);
+    let folder = matches!(surroundings.root, Root::Folder(_)).then_some(&configuration.root_module);
+    let outputs = outputs::of(plan, surroundings, redact);
 
-fn reason(change: &Change) -> Option<&'static str> {
-    change
-        .reasons
-        .iter()
-        .find_map(|reason| match (change.action, reason) {
-            (Action::Replace, Reason::ReplacementRequested) => Some("replace_by_request"),
-            (Action::Replace, Reason::Triggered(_)) => Some("replace_by_triggers"),
-            (Action::Replace, Reason::RequiresReplace(_)) => Some("replace_because_cannot_update"),
-            (Action::Delete, Reason::NotInSpecification) => {
-                Some("delete_because_no_resource_config")
-            }
-            (Action::Read, Reason::InputsUnknown(_)) => Some("read_because_config_unknown"),
-            (Action::Read, Reason::ChangesPending(_)) => Some("read_because_dependency_pending"),
-            _ => None,
-        })
-}
-
-fn steps(path: &AttributePath) -> Value {
-    let step = |step: &PathStep| match step {
-        PathStep::Attribute(name) | PathStep::Key(name) => json!(name),
-        PathStep::Index(index) => json!(index),
-    };
-    path.0.iter().map(step).collect()
-}
-
-/// Returns the planned outputs and their changes.
-fn outputs(plan: &Plan, surroundings: &Surroundings, redact: bool) -> (Value, Value) {
-    let recorded = surroundings
-        .outputs
-        .0
-        .iter()
-        .filter(|(name, _)| !plan.outputs.contains_key(*name));
-    let recorded: HashMap<_, _> = recorded
-        .filter_map(|(name, it)| Some((name, (from_plain(&it.value).ok()?, it.sensitive))))
-        .collect();
-    let unchanged = recorded
-        .iter()
-        .map(|(name, (data, secret))| (*name, "no-op", [Some(data); 2], *secret));
-    let changed = plan.outputs.iter().map(|(name, change)| {
-        let sides = [change.before.as_ref(), change.after.as_ref()];
-        (name, change.action.as_str(), sides, change.sensitive)
+    // Any variable may end up in a sensitive attribute.
+    let variables = surroundings.variables.iter().map(|(name, value)| {
+        let value = (!redact).then(|| pravo_plan::document::value(value));
+        (name.clone(), json!({ "value": value }))
     });
-    let mut all = Vec::from_iter(unchanged.chain(changed));
-    all.sort_by_key(|(name, ..)| *name);
-    let (mut planned, mut changes) = (Map::new(), Map::new());
-    for (name, action, sides, is_sensitive) in all {
-        let name = match Address::parse(name) {
-            Ok(address) if plan.header.is_terraform => address.name(),
-            _ => name.clone(),
-        };
-        let paths = Vec::from_iter(is_sensitive.then(AttributePath::default));
-        let [before, after] = sides.map(|data| Side::new(data, paths.clone(), redact));
-        let mut change = values::change(&[action], &before, &after);
-        (change["before_sensitive"], change["after_sensitive"]) =
-            (json!(is_sensitive), json!(is_sensitive));
-        if let Some(data) = sides[1] {
-            let mut output = json!({ "sensitive": is_sensitive });
-            if data.is_wholly_known() {
-                output["value"] = after.value();
-                change["after_unknown"] = false.into();
-            }
-            planned.insert(name.clone(), output);
-        }
-        changes.insert(name, change);
-    }
-    (planned.into(), changes.into())
-}
 
-/// Keeps an address that is in Terraform's form. Any other becomes a name in the root module.
-fn terraform_name(address: &Address, mode: Mode, type_name: &str) -> InstanceName {
-    InstanceName::parse(address, mode, type_name)
-        .unwrap_or_else(|| InstanceName::flat(address, mode, type_name))
+    let document = Document {
+        format_version: "1.2",
+        terraform_version: TERRAFORM_VERSION,
+        variables: variables.collect(),
+        planned_values: Values {
+            outputs: outputs.planned,
+            root_module: tree::planned(&resources, names),
+        },
+        resource_drift: changes::drift(&resources, names, saved, redact),
+        resource_changes: changes::planned(&resources, names, plan, folder),
+        output_changes: outputs.changes,
+        prior_state: PriorState {
+            format_version: "1.0",
+            terraform_version: TERRAFORM_VERSION,
+            values: Values {
+                outputs: outputs.prior,
+                root_module: tree::prior(&resources, names),
+            },
+        },
+        configuration,
+        timestamp: &plan.header.created,
+        applyable: plan.has_work(),
+        complete: plan.left_out.is_empty() && plan.held.is_empty() && plan.open.is_empty(),
+        errored: false,
+    };
+    json!(document)
 }

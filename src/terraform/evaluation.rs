@@ -142,6 +142,15 @@ impl Evaluation {
         &self.program.configuration
     }
 
+    /// Describes the blocks of the folder, as a plan in Terraform's JSON does. With `redact`, only the
+    /// arguments of resources and providers have constants, unless their schemas call them sensitive.
+    pub fn describe_blocks(
+        &self,
+        redact: bool,
+    ) -> pravo_state::record::tfstate::configuration::Configuration {
+        crate::program::describe::describe(&self.program, redact)
+    }
+
     /// Finds the instances that the objects so far decide, and their edges.
     ///
     /// # Errors

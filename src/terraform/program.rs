@@ -6,6 +6,7 @@
 //! is [`Evaluation`](crate::Evaluation).
 
 pub(crate) mod content;
+pub(crate) mod describe;
 pub(crate) mod graph;
 pub(crate) mod providers;
 pub(crate) mod uses;

@@ -123,9 +123,9 @@ impl PlanDocument {
     }
 
     fn terraform_json(&self, project: &Project, secrets: Secrets) -> Value {
-        let surroundings = surroundings(project, self.plan());
-        let mut document =
-            terraform::document(self.plan(), &surroundings, secrets == Secrets::Redacted);
+        let redact = secrets == Secrets::Redacted;
+        let surroundings = surroundings(project, &self.saved, redact);
+        let mut document = terraform::document(&self.saved, &surroundings, redact);
 
         // Terraform's format has no place for these.
         document["pravo_warnings"] = json!(self.warnings());

@@ -1,6 +1,7 @@
 //! Values in Terraform's JSON, and the marks that say which parts are unknown or sensitive.
 
 use pravo_state::{AttributePath, Data, PathStep};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// An object before or after a change.
@@ -18,6 +19,29 @@ impl<'a> Side<'a> {
             sensitive,
             redact,
         }
+    }
+
+    /// Returns an object of a change, with the marks of the change and of its schema.
+    pub(super) fn of_change(
+        change: &pravo_plan::Change,
+        data: Option<&'a Data>,
+        redact: bool,
+    ) -> Self {
+        let mut paths = data
+            .map(|data| pravo_state::sensitive(&change.schema, data))
+            .unwrap_or_default();
+        paths.extend_from_slice(&change.extras.sensitive);
+        paths.extend_from_slice(&change.extras.sensitive_before);
+
+        // Terraform also marks a sensitive attribute that is not set.
+        let declared = change.schema.attributes.iter().filter(|it| it.sensitive);
+        paths.extend(declared.map(|it| AttributePath::attribute(&it.name)));
+        Self::new(data, paths, redact)
+    }
+
+    /// Returns true if any part of an attribute or nested block is sensitive.
+    pub(super) fn has_secret_in(&self, name: &str) -> bool {
+        self.sensitive.iter().any(|path| is_in(path, name))
     }
 
     pub(super) fn exists(&self) -> bool {
@@ -46,19 +70,38 @@ impl<'a> Side<'a> {
     }
 }
 
-/// Returns the `change` of a resource or an output.
-pub(super) fn change(actions: &[&str], before: &Side<'_>, after: &Side<'_>) -> Value {
-    let unknown = after
-        .data
-        .map(|data| marks(data, &|data| *data == Data::Unknown));
-    json!({
-        "actions": actions,
-        "before": before.value(),
-        "after": after.value(),
-        "after_unknown": unknown.filter(|_| actions != ["no-op"]).unwrap_or(json!({})),
-        "before_sensitive": before.sensitive(),
-        "after_sensitive": after.sensitive(),
-    })
+/// The `change` of a resource or an output.
+#[derive(Serialize)]
+pub(super) struct Change {
+    actions: Vec<&'static str>,
+    pub(super) before: Value,
+    after: Value,
+    pub(super) after_unknown: Value,
+    pub(super) before_sensitive: Value,
+    pub(super) after_sensitive: Value,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) replace_paths: Vec<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) importing: Option<Value>,
+}
+
+impl Change {
+    pub(super) fn new(actions: &[&'static str], before: &Side<'_>, after: &Side<'_>) -> Self {
+        let after_unknown = match after.data {
+            Some(data) if !data.is_wholly_known() => marks(data, &|it| *it == Data::Unknown),
+            _ => json!({}),
+        };
+        Self {
+            actions: actions.to_vec(),
+            before: before.value(),
+            after: after.value(),
+            after_unknown,
+            before_sensitive: before.sensitive(),
+            after_sensitive: after.sensitive(),
+            replace_paths: Vec::new(),
+            importing: None,
+        }
+    }
 }
 
 /// Returns a value without its unknown fields. Unknown elements and hidden parts are null.
@@ -108,30 +151,10 @@ fn mark(marks: &mut Value, path: &[PathStep]) {
     }
 }
 
-/// Adds references to the expressions of a configuration. A list of objects is taken for a block.
-pub(super) fn add_references(expressions: &mut Value, path: &[PathStep], texts: Vec<String>) {
-    let [PathStep::Attribute(name) | PathStep::Key(name), rest @ ..] = path else {
-        return;
-    };
-    // Fields such as `$depends_on` are no part of the configuration.
-    if name.starts_with('$') {
-        return;
-    }
-    match (&mut expressions[name], rest) {
-        (slot @ (Value::Null | Value::Array(_)), [PathStep::Index(at), inner @ ..])
-            if matches!(inner, [PathStep::Attribute(_) | PathStep::Key(_), ..]) =>
-        {
-            let mut blocks = slot.as_array_mut().map(std::mem::take).unwrap_or_default();
-            blocks.resize(blocks.len().max(at + 1), json!({}));
-            add_references(&mut blocks[*at], inner, texts);
-            *slot = blocks.into();
-        }
-        (Value::Array(_), _) => {}
-        (slot, _) => {
-            let slot = &mut slot["references"];
-            let mut all = slot.as_array_mut().map(std::mem::take).unwrap_or_default();
-            all.extend(texts.into_iter().map(Value::from));
-            *slot = all.into();
-        }
+/// Returns true if a path is that of a whole object, or leads into its attribute of this name.
+pub(super) fn is_in(path: &AttributePath, name: &str) -> bool {
+    match path.0.first() {
+        Some(PathStep::Attribute(first) | PathStep::Key(first)) => first == name,
+        _ => true,
     }
 }

@@ -1,12 +1,13 @@
 //! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
+pub mod configuration;
 mod export;
 mod names;
 mod places;
 mod providers;
 mod whole;
 
-pub use export::{Export, Restored, export};
+pub use export::{Export, Restored, export, type_of};
 pub use names::{InstanceName, Names, output_names, spelling};
 pub use places::{Declared, LeftOut, places};
 pub use providers::{ProviderName, ProviderNames, full_source};

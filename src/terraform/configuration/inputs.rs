@@ -158,6 +158,20 @@ impl Configuration {
         errors.check()
     }
 
+    /// Returns the value of each variable of the root that has one and is not ephemeral.
+    pub fn known_values(&self) -> BTreeMap<String, Data> {
+        let variables = self.text(ROOT).variables.iter().enumerate();
+        variables
+            .filter(|(_, variable)| !variable.marks.ephemeral)
+            .filter_map(|(index, variable)| {
+                let value = crate::data::to_plain(&self.root_value(index)).ok()?;
+                value
+                    .is_wholly_known()
+                    .then(|| (variable.name.clone(), value))
+            })
+            .collect()
+    }
+
     /// Returns the values that a saved plan has to keep: all that were given and are not ephemeral.
     ///
     /// # Errors

@@ -181,7 +181,7 @@ fn without_empty(mut object: Value) -> Value {
 }
 
 /// Returns the type of an output. pravo keeps none, so a list is a tuple and a map is an object.
-fn type_of(value: &Value) -> Value {
+pub fn type_of(value: &Value) -> Value {
     match value {
         Value::Null => json!("dynamic"),
         Value::Bool(_) => json!("bool"),
