@@ -15,14 +15,15 @@ struct Shared {
 }
 
 impl CancelToken {
-    /// Stops as Ctrl-C does: no further provider call starts, and the providers are asked to break off
-    /// the calls in progress. Their results are recorded, and then the operation returns an error. A token
-    /// stays cancelled.
+    /// Stops as Ctrl-C does: no further provider call starts, and the providers are asked to break
+    /// off the calls in progress. Their results are recorded, and then the operation returns an
+    /// error. A token stays cancelled.
     pub fn cancel(&self) {
         self.stop(Interrupt::StopCalls);
     }
 
-    /// Like [`CancelToken::cancel`], but the changes in progress run to their end, however long that takes.
+    /// Like [`CancelToken::cancel`], but the changes in progress run to their end, however long
+    /// that takes.
     pub fn cancel_after_running_calls(&self) {
         self.stop(Interrupt::FinishCalls);
     }

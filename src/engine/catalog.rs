@@ -66,8 +66,9 @@ enum Found {
 pub struct SchemaLookup(Found);
 
 impl Project {
-    /// Looks up `TYPE` or `TYPE.BLOCK…`, as `pravo schema` does. If no type has exactly that name, it
-    /// searches the names. An empty text finds the providers, or everything in the given category.
+    /// Looks up `TYPE` or `TYPE.BLOCK…`, as `pravo schema` does. If no type has exactly that name,
+    /// it searches the names. An empty text finds the providers, or everything in the given
+    /// category.
     ///
     /// # Errors
     /// Fails if nothing matches, or if the schemas are missing or damaged.

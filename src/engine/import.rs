@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ImportOptions {
-    /// A new `.cue` file to write the object's configuration to. A relative path starts from the root.
+    /// A new `.cue` file to write the object's configuration to. A relative path starts from the
+    /// root.
     pub generate: Option<PathBuf>,
     /// Cancels the import.
     pub cancel: CancelToken,

@@ -74,8 +74,8 @@ pub struct InitReport {
 }
 
 impl Project {
-    /// Installs the providers and modules and writes their CUE packages, as `pravo init` does. Errors
-    /// of the specification are only warnings here.
+    /// Installs the providers and modules and writes their CUE packages, as `pravo init` does.
+    /// Errors of the specification are only warnings here.
     ///
     /// # Errors
     /// Fails if a provider can't be installed or a file can't be written.

@@ -1,8 +1,8 @@
 //! The operations of pravo, and every rule that they enforce. Nothing here prints or exits.
 //!
-//! Start with [`Project`], whose methods are the commands. Everything that this crate exports is the
-//! public library: the `pravo` crate re-exports all of it, and pravo's own front ends have no other
-//! way in. So whatever is added here has to keep working.
+//! Start with [`Project`], whose methods are the commands. Everything that this crate exports is
+//! the public library: the `pravo` crate re-exports all of it, and pravo's own front ends have no
+//! other way in. So whatever is added here has to keep working.
 
 mod adopt;
 mod applied;

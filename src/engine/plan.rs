@@ -1,12 +1,13 @@
 //! Makes a plan, checks it against the policies, and applies it.
 //!
-//! Every front end plans through [`Project::plan`]. The [`Planned`] that it returns keeps its [`Run`]
-//! alive, so that an apply can use the same actors.
+//! Every front end plans through [`Project::plan`]. The [`Planned`] that it returns keeps its
+//! [`Run`] alive, so that an apply can use the same actors.
 //!
 //! No plan is saved, stored or applied before the policies have let it pass. If the caller may have
 //! waited in between, the policies are read again.
 //!
-//! Read next: `run.rs` starts the actors, `plan/keep.rs` saves a plan, and `saved.rs` applies it later.
+//! Read next: `run.rs` starts the actors, `plan/keep.rs` saves a plan, and `saved.rs` applies it
+//! later.
 
 mod keep;
 mod options;
@@ -169,7 +170,8 @@ impl Planned {
     }
 
     /// Prepares for a wait of any length. It ends the provider processes, whose credentials may
-    /// expire, and makes the apply read the policies again. A plan for [`Purpose::Any`] starts paused.
+    /// expire, and makes the apply read the policies again. A plan for [`Purpose::Any`] starts
+    /// paused.
     pub fn pause(&mut self) {
         self.has_paused = true;
         self.run.close_plugins();

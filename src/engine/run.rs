@@ -1,4 +1,13 @@
-//! A session of the actors, with the checks before its start and the delivery of its events.
+//! Starts the actors for one plan, apply, import or drift check, and relays their events.
+//!
+//! `plan.rs`, `saved.rs`, `import.rs`, `drift.rs` and `why.rs` each make a [`Run`], and then use
+//! [`Run::call`]. This is where blocking code meets the actors, which live on a thread of their
+//! own.
+//!
+//! The order in [`Run::with`] matters: a wrong specification, a missing provider and a stale plan
+//! are all found before a new state is created. Dropping a run ends its providers.
+//!
+//! Read next: `actors/session.rs`.
 
 mod checkout;
 pub(crate) mod policies;
@@ -13,9 +22,7 @@ use crate::terraform::take_over::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
-use pravo_actors::{
-    Applied, ApplyOptions, Installer, Job, Loaded, Options, RunError, Session, Writes,
-};
+use pravo_actors::{Applied, ApplyOptions, Job, Loaded, Options, RunError, Session, Writes};
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
@@ -25,7 +32,7 @@ use pravo_spec::terraform::Backend;
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Data, Event, StateLocation};
 use pravo_store::plans::Baseline;
-use pravo_store::{Locker, State, moves};
+use pravo_store::{Locker, moves};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -48,6 +55,7 @@ pub(crate) enum StartMode<'a> {
 
 /// A running session of the engine.
 pub(crate) struct Run {
+    /// This is `None` only while the run is dropped.
     session: Option<Arc<Session>>,
     events: Receiver<Event>,
     context: Context,
@@ -83,19 +91,14 @@ impl Run {
         } else {
             StartMode::Whole
         };
-        Self::with(
-            context,
-            load(context, options.destroy)?,
-            options,
-            mode,
-            cancel,
-        )
+        let specification = load(context, options.destroy)?;
+        Self::with(context, specification, options, mode, cancel)
     }
 
     /// Like [`Run::start`], with a specification that is already loaded.
     ///
     /// # Errors
-    /// Fails if the state can't be opened, or a provider is missing.
+    /// Fails if the state can't be opened, a provider is missing, or a saved plan is stale.
     pub(crate) fn with(
         context: &Context,
         mut specification: CachedConfig,
@@ -104,124 +107,87 @@ impl Run {
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         if let Some(folder) = &specification.declarations().terraform {
-            context.emit(&Event::FolderLoaded {
-                types: folder.types.clone(),
-            });
-        }
-
-        let clock = context.clock();
-        let settings = specification.settings();
-        let backend = settings.backend.clone();
-        let may_take_over = options.must_last && options.writes != Writes::Nothing;
-        let access = if may_take_over {
-            Access::Write
-        } else {
-            Access::Plan
-        };
-        let Opened {
-            state: found,
-            seal,
-            is_temporary,
-        } = context.open_root(settings, access, Some(specification.declarations()))?;
-        if is_temporary && options.must_last {
-            return Err(Error::failed(
-                "a plan can be saved only once pravo has its own state here; leave out -read-only",
-            ));
-        }
-
-        let is_writer = seal
-            .as_ref()
-            .is_none_or(|it| it.acting_as(Role::Writer).is_ok());
-        if options.writes == Writes::All
-            && is_writer
-            && !is_temporary
-            && found.meta().is_some()
-            && let StateLocation::Bucket(location) = &settings.state
-        {
-            context.bucket(location)?.expect_writes();
+            let types = folder.types.clone();
+            context.emit(&Event::FolderLoaded { types });
         }
 
         let will_plan = !matches!(mode, StartMode::Saved(_));
-        let mut loaded = context.wait(Loaded::read(&context.locker(found.clone()), will_plan))?;
-        if moves::unfinished(&loaded.records).next().is_some() {
-            let locker = locker(context, found.clone(), seal.as_deref(), &mut options.writes)?;
-            let finished = loaded.finish_moves(&locker, &mut options.writes);
-            context.wait(finished)?;
-        }
+        let opened = open_state(context, &specification, &options)?;
+        let mut loaded = read_state(context, &opened, will_plan, &mut options.writes)?;
         if loaded.records.is_empty() {
             context.warn_of_state_left_behind(&specification.settings().state);
         }
-        if found.meta().is_none()
-            && matches!(mode, StartMode::Whole)
-            && let Some(whole) = specification.language()?.as_cue()
-        {
-            // A wrong specification must not create a state.
-            whole.expect_second_pass();
-            validate::check(context, whole)?;
+
+        // A wrong specification must not create a state.
+        let is_new_state = opened.state.meta().is_none();
+        if is_new_state && matches!(mode, StartMode::Whole) {
+            validate_in_advance(context, &mut specification)?;
         }
 
-        let installer = Installer {
-            types: used_types(&specification, &loaded.records),
-            ..installer(context, &specification)
-        };
-        let (installed, plugins) = installer.installed(
-            &context.root,
-            sources(context, &specification, &loaded.records),
-        )?;
+        // Records that are no longer declared need their providers too, to be destroyed.
+        let mut installer = installer(context, &specification);
+        installer.types = used_types(&specification, &loaded.records);
+        let sources = sources(context, &specification, &loaded.records);
+        let (installed, plugins) = installer.installed(&context.root, sources)?;
+
         let mut has_moved_records = false;
+        let mut baseline = Baseline::default();
         if let StartMode::Saved(plan) = mode {
+            // Another plan may have moved records since. That alone does not make this one stale.
             has_moved_records = moves::as_expected(&mut loaded.records, &expected(plan));
-            let reasons = why_stale(plan, &specification, &found, &loaded.records, &installed);
+
+            let reasons = why_stale(
+                plan,
+                &specification,
+                &opened.state,
+                &loaded.records,
+                &installed,
+            );
             if !reasons.is_empty() {
                 return Err(RunError::stale(true, &reasons).into());
             }
             options.deciding_values = Some(plan.deciding_values.clone());
-        }
-        let locker = locker(context, found, seal.as_deref(), &mut options.writes)?;
-        let inputs = context.inputs(&mut specification)?;
-        let lock_timeout = options.lock_timeout;
-        let (events, received) = crossbeam_channel::unbounded();
-        let baseline = if will_plan {
-            Baseline::of(loaded.records.clone())
         } else {
-            Baseline::default()
-        };
+            baseline = Baseline::of(loaded.records.clone());
+        }
+
+        // All checks have passed, so the state may be created now.
+        let locker = locker_for(context, &opened, &mut options.writes)?;
+        let inputs = context.inputs(&mut specification)?;
+        let backend = specification.settings().backend.clone();
+        let lock_timeout = options.lock_timeout;
+
+        let (sender, events) = crossbeam_channel::unbounded();
         let job = Job {
             specification: Box::new(specification),
             locker: locker.clone(),
             loaded,
             plugins: Arc::new(plugins),
             installed,
-            clock,
+            clock: context.clock(),
             root: context.root.clone(),
-            events,
-            options: Options {
-                parallelism: context.options.parallelism,
-                log_mask: context.options.log_mask.clone(),
-                tags: context.tags.clone(),
-                inject_vars: context.inject_vars,
-                local_exec: context.local_exec(),
-                ..options
-            },
+            events: sender,
+            options: with_project_options(context, options),
         };
         let session = Arc::new(Session::start(job)?);
         if !cancel.attach(&session) {
             return Err(Error::failed("cancelled; nothing was changed"));
         }
         context.emit(&Event::RunStarted);
+
         Ok(Self {
             session: Some(session),
-            events: received,
+            events,
             context: context.clone(),
             locker,
-            seal,
-            lock_timeout,
+            seal: opened.seal,
             baseline,
+            lock_timeout,
             policies: RefCell::default(),
             inputs,
             has_moved_records,
             backend,
-            is_temporary,
+            is_temporary: opened.is_temporary,
         })
     }
 
@@ -236,44 +202,34 @@ impl Run {
         &self,
         work: impl FnOnce(&Session) -> Result<T, RunError>,
     ) -> Result<T, Error> {
-        let (events, context) = (&self.events, &self.context);
         let result = std::thread::scope(|scope| {
-            let (_working, ended) = bounded::<()>(0);
-            scope.spawn(move || {
-                loop {
-                    select! {
-                        recv(events) -> event => match event {
-                            Ok(event) => context.emit(&event),
-                            Err(_) => break,
-                        },
-                        recv(ended) -> _ => break,
-                    }
-                    // The work ends this pause when it is done.
-                    let _ = ended.recv_timeout(EVENT_PAUSE);
-                    let gathered = events.try_iter().take(events.len());
-                    gathered.for_each(|event| context.emit(&event));
-                }
-            });
+            // The sender is dropped when the work returns or panics, and that ends the relay.
+            let (_working, ended) = bounded(0);
+            let events = &self.events;
+            let context = &self.context;
+            scope.spawn(move || relay_events(events, &ended, context));
+
             work(self.session())
         });
+
         self.deliver_events();
         Ok(result?)
     }
 
     /// Applies a plan.
     pub(crate) fn apply(&self, options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
-        if plan.has_changes()
-            || plan
-                .changes
-                .iter()
-                .any(|it| it.moved_from().is_some() || it.extras.imported.is_some())
-        {
+        let moves_or_imports = plan
+            .changes
+            .iter()
+            .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
+        if plan.has_changes() || moves_or_imports {
             self.begin_changes()?;
         }
+
         self.call(|session| session.apply_under(options, plan))
     }
 
-    /// Like [`Context::begin_changes`].
+    /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own.
     pub(crate) fn begin_changes(&self) -> Result<(), Error> {
         if self.is_temporary {
             return Err(Error::failed("the state has not been taken over"));
@@ -282,13 +238,15 @@ impl Run {
             .begin_changes(self.backend.as_ref(), self.locker.state())
     }
 
+    /// Delivers the events that have arrived.
     fn deliver_events(&self) {
-        let events = self.events.try_iter();
-        events.for_each(|event| self.context.emit(&event));
+        for event in self.events.try_iter() {
+            self.context.emit(&event);
+        }
     }
 
-    /// Reserves the nodes that a plan changes, all or none. The reservations belong to the stored plan
-    /// `id`, or else to the actor.
+    /// Reserves the nodes that a plan changes, all or none. The reservations belong to the stored
+    /// plan `id`, or else to the actor.
     ///
     /// # Errors
     /// Fails if one of them is locked.
@@ -335,7 +293,8 @@ impl Run {
         })
     }
 
-    /// Returns the objects that the drifted resources of a plan had in their records when the run began.
+    /// Returns the objects that the drifted resources of a plan had in their records when the run
+    /// began.
     pub(crate) fn objects_before_drift(
         &self,
         plan: &Plan,
@@ -376,24 +335,117 @@ impl Drop for Run {
     }
 }
 
-/// Returns the locks of a run, and makes the plan of a reader read-only.
-fn locker(
+/// Opens the state. That of a Terraform folder is taken over if the run's results have to last.
+fn open_state(
     context: &Context,
-    state: State,
-    seal: Option<&Sealed>,
+    specification: &CachedConfig,
+    options: &Options,
+) -> Result<Opened, Error> {
+    let settings = specification.settings();
+    let may_take_over = options.must_last && options.writes != Writes::Nothing;
+    let access = if may_take_over {
+        Access::Write
+    } else {
+        Access::Plan
+    };
+
+    let opened = context.open_root(settings, access, Some(specification.declarations()))?;
+    if opened.is_temporary && options.must_last {
+        return Err(Error::failed(
+            "a plan can be saved only once pravo has its own state here; leave out -read-only",
+        ));
+    }
+
+    // A bucket can get ready for writing while the records are read.
+    let will_write = options.writes == Writes::All && may_write(&opened) && !opened.is_temporary;
+    if will_write
+        && opened.state.meta().is_some()
+        && let StateLocation::Bucket(location) = &settings.state
+    {
+        context.bucket(location)?.expect_writes();
+    }
+    Ok(opened)
+}
+
+/// Reads the records, and finishes the moves of a command that was killed.
+fn read_state(
+    context: &Context,
+    opened: &Opened,
+    will_plan: bool,
     writes: &mut Writes,
-) -> Result<Locker, Error> {
-    if *writes != Writes::All && !state.is_sealed() && context.wants_seal() {
+) -> Result<Loaded, Error> {
+    let reader = context.locker(opened.state.clone());
+    let mut loaded = context.wait(Loaded::read(&reader, will_plan))?;
+
+    if moves::unfinished(&loaded.records).next().is_some() {
+        let locker = locker_for(context, opened, writes)?;
+        context.wait(loaded.finish_moves(&locker, writes))?;
+    }
+    Ok(loaded)
+}
+
+/// Checks every configuration in CUE now, which the plan would do only as it goes.
+fn validate_in_advance(context: &Context, specification: &mut CachedConfig) -> Result<(), Error> {
+    if let Some(cue) = specification.language()?.as_cue() {
+        cue.expect_second_pass();
+        validate::check(context, cue)?;
+    }
+    Ok(())
+}
+
+/// Returns the locker of a run, and creates the state if the run writes. A run that need not write
+/// becomes read-only where it may not.
+fn locker_for(context: &Context, opened: &Opened, writes: &mut Writes) -> Result<Locker, Error> {
+    let state = opened.state.clone();
+
+    let awaits_seal = !state.is_sealed() && context.wants_seal();
+    if *writes != Writes::All && (awaits_seal || !may_write(opened)) {
         *writes = Writes::Nothing;
     }
-    if *writes == Writes::Nothing {
-        return Ok(context.locker(state));
+
+    match writes {
+        Writes::Nothing => Ok(context.locker(state)),
+        _ => context.writer(state),
     }
-    if *writes != Writes::All && seal.is_some_and(|seal| seal.acting_as(Role::Writer).is_err()) {
-        *writes = Writes::Nothing;
-        return Ok(context.locker(state));
+}
+
+/// Returns false for a mere reader of a sealed state.
+fn may_write(opened: &Opened) -> bool {
+    opened
+        .seal
+        .as_ref()
+        .is_none_or(|seal| seal.acting_as(Role::Writer).is_ok())
+}
+
+fn with_project_options(context: &Context, options: Options) -> Options {
+    Options {
+        parallelism: context.options.parallelism,
+        log_mask: context.options.log_mask.clone(),
+        tags: context.tags.clone(),
+        inject_vars: context.inject_vars,
+        local_exec: context.local_exec(),
+        ..options
     }
-    context.writer(state)
+}
+
+/// Passes events to the listener until `ended` is closed: the first at once, and the rest in
+/// batches.
+fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, context: &Context) {
+    loop {
+        select! {
+            recv(events) -> event => match event {
+                Ok(event) => context.emit(&event),
+                Err(_) => return,
+            },
+            recv(ended) -> _ => return,
+        }
+
+        // The end of the work cuts this pause short.
+        let _ = ended.recv_timeout(EVENT_PAUSE);
+        for event in events.try_iter().take(events.len()) {
+            context.emit(&event);
+        }
+    }
 }
 
 /// Loads what a plan needs of the specification.

@@ -1,7 +1,7 @@
 //! Applies a plan that was made earlier, or a part of it, from a file or from the state.
 //!
-//! [`Project::apply`] and [`SavedPlan::apply`] come here. `saved/file.rs` or `saved/stored.rs` reads
-//! the plan, and calls [`apply_selection`] with itself as the [`Source`].
+//! [`Project::apply`] and [`SavedPlan::apply`] come here. `saved/file.rs` or `saved/stored.rs`
+//! reads the plan, and calls [`apply_selection`] with itself as the [`Source`].
 //!
 //! Nothing is changed unless the plan is still current and passes today's policies. Whatever was
 //! applied is then marked in the source, also after a failure, so that no change is applied twice.
@@ -32,8 +32,8 @@ use pravo_state::policy::Approved;
 use pravo_state::{Address, Diagnostic, Event};
 use pravo_store::State;
 
-/// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown a
-/// file passes its header as `expected`, so that no other plan is applied.
+/// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown
+/// a file passes its header as `expected`, so that no other plan is applied.
 fn apply(
     project: &Project,
     plan: &PlanRef,
@@ -238,7 +238,8 @@ fn expected_of(saved: &Saved, part: &Part) -> Applied {
     }
 }
 
-/// Marks what was applied. Returns the number of changes left, unless the plan can't be used any more.
+/// Marks what was applied. Returns the number of changes left, unless the plan can't be used any
+/// more.
 fn mark_progress(
     context: &Context,
     source: &mut dyn Source,

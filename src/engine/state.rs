@@ -42,7 +42,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-/// The age up to which a new transaction is noticed. An apply gets its ID before it waits for locks.
+/// The age up to which a new transaction is noticed. An apply gets its ID before it waits for
+/// locks.
 const RECENT: Duration = Duration::from_secs(3600);
 
 impl Project {

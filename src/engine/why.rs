@@ -29,8 +29,8 @@ pub struct Explanation {
 }
 
 impl Project {
-    /// Makes a plan and explains every resource, as `pravo why` does: declared ones in the order of the
-    /// specification, then the others.
+    /// Makes a plan and explains every resource, as `pravo why` does: declared ones in the order of
+    /// the specification, then the others.
     ///
     /// # Errors
     /// See [`Project::plan`].

@@ -1,8 +1,8 @@
 //! `pravo apply` and `pravo destroy`: plan, show, ask, apply.
 //!
 //! `command.rs` calls [`run`] or [`destroy`]. The library waits for locks, plans again and enforces
-//! the policies. This file adds the person: without `-auto-approve` or a saved plan, no change is made
-//! unless somebody has seen that very plan and typed `yes`.
+//! the policies. This file adds the person: without `-auto-approve` or a saved plan, no change is
+//! made unless somebody has seen that very plan and typed `yes`.
 //!
 //! Read next: `Project::plan_and_apply` in `src/engine/plan.rs`, and `src/engine/saved.rs`.
 

@@ -38,7 +38,8 @@ impl Planned {
     /// Reserves, saves and stores the plan, as the options say. Returns the ID of a stored plan.
     ///
     /// # Errors
-    /// Fails if a policy refuses the plan, if a resource is locked, or if the plan can't be written.
+    /// Fails if a policy refuses the plan, if a resource is locked, or if the plan can't be
+    /// written.
     pub fn keep(&mut self, options: &SaveOptions) -> Result<Option<String>, Error> {
         let purpose = self.options.allowed_purpose();
         if options.store && purpose == Purpose::Save {

@@ -108,7 +108,8 @@ impl PlanOptions {
     }
 }
 
-/// The intended use of a plan. A plan that is made for one use is quicker, and may need fewer rights.
+/// The intended use of a plan. A plan that is made for one use is quicker, and may need fewer
+/// rights.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Purpose {
@@ -120,9 +121,11 @@ pub enum Purpose {
     Store,
     /// The plan is applied at once, by the provider processes that made it.
     Apply,
-    /// The plan is applied if somebody confirms it. A Terraform folder is not taken over before that.
+    /// The plan is applied if somebody confirms it. A Terraform folder is not taken over before
+    /// that.
     Confirm,
-    /// The plan may be saved, stored or applied at any later time. Its providers end when it is made.
+    /// The plan may be saved, stored or applied at any later time. Its providers end when it is
+    /// made.
     Any,
 }
 

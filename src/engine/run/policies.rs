@@ -1,8 +1,8 @@
 //! Plans changes to the policies, checks a plan against them, and enforces their approvals.
 //!
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
-//! those in the state, never those in the specification, so a plan can't weaken the rules that judge
-//! it. An apply needs [`ApplyOptions`], and gets them only from [`Judgement::admit`].
+//! those in the state, never those in the specification, so a plan can't weaken the rules that
+//! judge it. An apply needs [`ApplyOptions`], and gets them only from [`Judgement::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
 
@@ -41,7 +41,8 @@ impl Run {
         }
         let recorded = self.recorded_policies()?;
 
-        // Changing a policy may need an admin. Without keys there is none, and it could never change.
+        // Changing a policy may need an admin. Without keys there is none, and it could never
+        // change.
         let for_policy_changes = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
 
         let rules = rules_for(plan, &recorded, given);
@@ -103,8 +104,8 @@ impl Run {
         Ok(plan)
     }
 
-    /// Makes the plan of the resources. Planning writes moves and imports, so if a rule could refuse
-    /// those, a trial that writes nothing comes first.
+    /// Makes the plan of the resources. Planning writes moves and imports, so if a rule could
+    /// refuse those, a trial that writes nothing comes first.
     fn plan_resources(&self, given: &NamedRules) -> Result<Plan, Error> {
         if !self.session().may_move_or_import() {
             return self.call(Session::plan);
@@ -135,7 +136,8 @@ impl Run {
     }
 
     fn add_policy_changes(&self, plan: &mut Plan, recorded: &Policies) {
-        // A policy that seems removed may be in a part of the specification that is not decided yet.
+        // A policy that seems removed may be in a part of the specification that is not decided
+        // yet.
         let is_undecided = |address: &Address| {
             plan.undecided
                 .iter()

@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 impl Project {
-    /// Reads a plan from a file, without the specification, the state or any provider. A relative path
-    /// starts from the root.
+    /// Reads a plan from a file, without the specification, the state or any provider. A relative
+    /// path starts from the root.
     ///
     /// # Errors
     /// Fails if the file is no saved plan, or is sealed for somebody else.
@@ -62,8 +62,8 @@ pub struct SavedPlan {
 }
 
 impl SavedPlan {
-    /// Applies the plan with the tags and variables that it was made with. It must not be stale, and
-    /// must have the approvals that the policies ask for.
+    /// Applies the plan with the tags and variables that it was made with. It must not be stale,
+    /// and must have the approvals that the policies ask for.
     ///
     /// # Errors
     /// See [`crate::Planned::apply`]. Also fails if the file holds another plan by now.

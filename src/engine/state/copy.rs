@@ -92,7 +92,8 @@ impl StateEditor {
             let locker = context.writer(state)?;
             let copied = context.wait(locker.push(&source, overwrite))?;
             if let Some(theirs) = link(&source) {
-                // The records now stand in the same relation to Terraform's state as those of the copy.
+                // The records now stand in the same relation to Terraform's state as those of the
+                // copy.
                 context.wait(locker.state().change_link(|own| {
                     *own = TakeOver {
                         has_changes: true,

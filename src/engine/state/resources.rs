@@ -25,8 +25,8 @@ pub struct Resource {
     pub attributes: Value,
 }
 
-/// The record of a resource or data source. It is cheap to clone, and its attributes are decoded only
-/// by [`State::attributes`]. Two are equal if they are the same version of the same record.
+/// The record of a resource or data source. It is cheap to clone, and its attributes are decoded
+/// only by [`State::attributes`]. Two are equal if they are the same version of the same record.
 #[derive(Clone)]
 pub struct RecordedResource(pub(super) Arc<Versioned<Record>>);
 

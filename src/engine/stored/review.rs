@@ -38,7 +38,8 @@ pub struct Review {
     pub verdict: Verdict,
     /// The number of missing approvals.
     pub missing: usize,
-    /// The differences between the plan and this checkout and state, or `None` if they are not known.
+    /// The differences between the plan and this checkout and state, or `None` if they are not
+    /// known.
     pub differences: Option<Vec<String>>,
     pub(super) approved: Approved,
     pub(super) summary: Summary,

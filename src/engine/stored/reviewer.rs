@@ -116,7 +116,8 @@ impl StoredPlans {
 }
 
 impl StoredPlan<'_> {
-    /// Reads the plan and reviews it with the variables that it was made with, as `pravo plan show` does.
+    /// Reads the plan and reviews it with the variables that it was made with, as `pravo plan show`
+    /// does.
     ///
     /// # Errors
     /// Fails if the plan can't be read, or was made with other tags.

@@ -254,8 +254,8 @@ impl Context {
 }
 
 impl StateEditor {
-    /// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number of
-    /// records.
+    /// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number
+    /// of records.
     ///
     /// # Errors
     /// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.

@@ -40,8 +40,8 @@ impl Workspaces {
         of(&Context::begin(&self.project))
     }
 
-    /// Returns the workspaces that have a state in the backend, with the default one and the current
-    /// one.
+    /// Returns the workspaces that have a state in the backend, with the default one and the
+    /// current one.
     ///
     /// # Errors
     /// Fails if the backend can't be read.

@@ -1,0 +1,145 @@
+//! Loads as much of the specification as an operation needs.
+//!
+//! A mistake in one resource must not lock anybody out of the state. So reading the state needs
+//! only `$settings`, and a destroy needs only that and the providers.
+
+use super::Context;
+use crate::error::Error;
+use crate::platform;
+use crate::terraform::Variables;
+use pravo_plan::saved::Inputs;
+use pravo_spec::settings::Part;
+use pravo_spec::{
+    Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
+    Specification, root_package,
+};
+use pravo_state::Diagnostic;
+use std::sync::Arc;
+
+const EVALUATING: &str = "evaluating the specification";
+
+impl Context {
+    /// Loads the specification through the evaluation cache.
+    ///
+    /// # Errors
+    /// Fails if it is wrong.
+    pub(crate) fn cached_config(&self) -> Result<CachedConfig, Error> {
+        let cache = self.platform.cache_dir().zip(platform::stamp());
+        let cache = cache.map(|(dir, stamp)| {
+            let directory = dir.join("evaluations");
+            Cache::new(directory, stamp)
+        });
+
+        let options = self.options_for_root(Variables::Required)?;
+        Ok(self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?)
+    }
+
+    /// Loads and evaluates the specification in the root without reading any state. The outputs of
+    /// other roots are unknown values.
+    ///
+    /// # Errors
+    /// Fails if it is wrong.
+    pub(crate) fn load(&self) -> Result<Specification, Error> {
+        let mut options = self.load_options();
+        options.environment = options.environment.without_outputs();
+        Ok(self.while_busy(EVALUATING, || Specification::load(&options))?)
+    }
+
+    /// Like [`Context::load`], for a root in any language.
+    pub(crate) fn load_any(&self) -> Result<Box<dyn Language>, Error> {
+        let mut options = self.options_for_root(Variables::MayBeUnknown)?;
+        options.environment = options.environment.without_outputs();
+        Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
+    }
+
+    /// Loads `$settings`, even if the rest of the specification is wrong.
+    ///
+    /// # Errors
+    /// Fails if `$settings` or something that it reads is wrong.
+    pub(crate) fn settings(&self) -> Result<Settings, Error> {
+        Ok(self.settings_and_error()?.0)
+    }
+
+    /// Like [`Context::settings`], and also returns the error of the rest of the specification.
+    pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
+        if self.is_terraform {
+            let own = self.folder_options(Variables::MayBeUnknown)?;
+            return Ok((
+                pravo_spec::terraform::settings(&self.load_options(), &own)?,
+                None,
+            ));
+        }
+
+        match self.cached_config() {
+            Ok(specification) => Ok((specification.settings().clone(), None)),
+            Err(broken) => {
+                let part = self.load_part(Part::Settings, broken.clone())?;
+                Ok((part.settings().clone(), Some(broken)))
+            }
+        }
+    }
+
+    /// Loads what a destroy needs, `$settings` and the providers, even if the rest of the
+    /// specification is wrong.
+    ///
+    /// # Errors
+    /// Fails if these or something that they read is wrong.
+    pub(crate) fn for_destroy(&self) -> Result<CachedConfig, Error> {
+        match self.cached_config() {
+            Ok(specification) => Ok(specification),
+            Err(broken) => {
+                let reasons = broken.diagnostics().to_vec();
+                let part = self.load_part(Part::Providers, broken)?;
+                self.warn_of_errors(
+                    "the specification has errors; what the state records is destroyed with the \
+                     providers that it declares",
+                    &reasons,
+                );
+                Ok(CachedConfig::of(self.load_options(), part))
+            }
+        }
+    }
+
+    /// Loads a part of a specification that does not load as a whole.
+    fn load_part(&self, part: Part, broken: Error) -> Result<Specification, Error> {
+        if root_package(&self.root).is_none() {
+            return Err(broken);
+        }
+
+        Specification::load_part(&self.load_options(), part).map_err(|mut errors| {
+            let needed = match part {
+                Part::Settings => "where the state is kept is not known while $settings has errors",
+                Part::Providers => "a destroy needs $settings and the providers, which have errors",
+            };
+            errors.0.insert(0, Diagnostic::error(needed));
+            errors.into()
+        })
+    }
+
+    /// Returns the options for loading CUE.
+    pub(crate) fn load_options(&self) -> LoadOptions {
+        LoadOptions {
+            root: self.root.clone(),
+            tags: self.tags.clone(),
+            variables: self.system.clone(),
+            modules: self.platform.module_cache_dir(),
+            environment: Environment::new(Arc::new(self.clone())),
+            unfinished: false,
+            terraform: None,
+            called: Some(self.module_loader().into()),
+        }
+    }
+
+    /// Returns the values that the specification read from this machine, for a saved plan.
+    pub(crate) fn inputs(&self, specification: &mut CachedConfig) -> Result<Inputs, Error> {
+        let names = specification.variables().into_iter();
+        let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
+        Ok(Inputs {
+            system: self.system.clone(),
+            environment: values.collect(),
+            remote: self.pinned.outputs().clone(),
+            files: specification.files().clone(),
+            terraform: self.terraform_inputs(specification)?,
+        })
+    }
+}
