@@ -1,4 +1,14 @@
 //! Converts the body of a node to the configuration object that its provider takes.
+//!
+//! The specification calls [`convert`] whenever it is asked for the configuration of a node or a
+//! provider.
+//!
+//! The result has exactly the shape of the schema, with its sets sorted, so equal configurations
+//! have equal hashes. A value is unknown only if it waits for another node. After a mistake the
+//! conversion goes on with null in that place, so that all mistakes are reported at once.
+//!
+//! Read next: `body.rs` reads a body from the evaluator, and `config/dynamic.rs` infers missing
+//! types.
 
 mod dynamic;
 mod path;
@@ -46,11 +56,13 @@ pub(crate) fn convert(
         errors: SpecErrors::default(),
         is_in_dynamic: false,
     };
+
     let own: Vec<&Entry> = body
         .entries()
         .iter()
-        .filter(|e| !e.label.starts_with('$'))
+        .filter(|entry| !entry.label.starts_with('$'))
         .collect();
+
     let data = conversion.block(block, &own);
     conversion.finish(data)
 }
@@ -74,9 +86,15 @@ pub(crate) fn missing_field(path: &str, position: Option<&Position>) -> Diagnost
     error
 }
 
+/// The fields of a struct, by their labels.
+type Fields<'a> = FxHashMap<&'a str, &'a Entry>;
+
+/// The walk through one body, with the mistakes so far.
 struct Conversion<'a> {
     subject: &'a Subject<'a>,
+    /// The path of the value that is being converted.
     path: Path,
+    /// The required fields that are missing. They are reported first, as one group.
     missing: Vec<Diagnostic>,
     errors: SpecErrors,
     /// True inside a value of any type, whose parts have no schema.
@@ -104,98 +122,113 @@ impl Conversion<'_> {
     /// Adds an error about the current attribute.
     fn report(&mut self, mut error: Diagnostic) {
         error.add_subject(&self.path.to_string());
-        if let (None, Some(position)) = (&error.position, self.subject.position) {
+        if error.position.is_none()
+            && let Some(position) = self.subject.position
+        {
             error.add_label(Label::new(position.clone(), None));
         }
         self.errors.0.push(error);
     }
 
+    /// Runs a conversion with the name of an attribute added to the current path.
+    fn in_attribute<T>(&mut self, name: &str, convert: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = self.path.attribute(name);
+        let result = convert(self);
+        self.path.cut(outer);
+        result
+    }
+
+    /// Converts the fields of a block: its attributes, and then its nested blocks.
     fn block(&mut self, block: &Block, entries: &[&Entry]) -> Data {
-        let mut found: FxHashMap<&str, &Entry> =
-            entries.iter().map(|e| (e.label.as_str(), *e)).collect();
-        let mut data = self.attributes(&block.attributes, &mut found);
+        let mut unused = by_label(entries.iter().copied());
+        let mut data = self.attributes(&block.attributes, &mut unused);
+
         for nested in &block.blocks {
-            let entry = found.remove(nested.name.as_str());
-            let mark = self.path.attribute(&nested.name);
-            data.insert(nested.name.clone(), self.nested(nested, entry));
-            self.path.cut(mark);
+            let entry = unused.remove(nested.name.as_str());
+            let value = self.in_attribute(&nested.name, |this| this.nested_block(nested, entry));
+            data.insert(nested.name.clone(), value);
         }
-        self.strangers(entries, &found);
+
+        self.refuse_unknown_fields(entries.iter().copied(), &unused);
         Data::Map(data)
     }
 
+    /// Converts one object of a nested attribute, whose fields have schemas of their own.
     fn object(&mut self, attributes: &[Attribute], entries: &[Entry]) -> Data {
-        let mut found = entries.iter().map(|e| (e.label.as_str(), e)).collect();
-        let data = self.attributes(attributes, &mut found);
-        let entries: Vec<&Entry> = entries.iter().collect();
-        self.strangers(&entries, &found);
+        let mut unused = by_label(entries);
+        let data = self.attributes(attributes, &mut unused);
+
+        self.refuse_unknown_fields(entries, &unused);
         Data::Map(data)
     }
 
-    fn attributes(
-        &mut self,
-        attributes: &[Attribute],
-        found: &mut FxHashMap<&str, &Entry>,
-    ) -> Entries {
+    /// Converts each attribute of a schema, and takes its field out of `unused`.
+    fn attributes(&mut self, attributes: &[Attribute], unused: &mut Fields<'_>) -> Entries {
         let mut data = Entries::with_capacity(attributes.len());
         for attribute in attributes {
-            let entry = found.remove(attribute.name.as_str());
-            let mark = self.path.attribute(&attribute.name);
-            data.insert(&attribute.name, self.attribute(attribute, entry));
-            self.path.cut(mark);
+            let entry = unused.remove(attribute.name.as_str());
+            let value = self.in_attribute(&attribute.name, |this| this.attribute(attribute, entry));
+            data.insert(&attribute.name, value);
         }
         data
     }
 
-    /// Reports the fields that the schema does not have.
-    fn strangers(&mut self, entries: &[&Entry], left: &FxHashMap<&str, &Entry>) {
+    /// Reports the fields that the schema had no use for, in the order in which they are written.
+    fn refuse_unknown_fields<'e>(
+        &mut self,
+        entries: impl IntoIterator<Item = &'e Entry>,
+        unused: &Fields<'_>,
+    ) {
         for entry in entries {
-            if left.contains_key(entry.label.as_str()) {
-                let mark = self.path.attribute(&entry.label);
-                self.fail(
-                    "the provider has no such attribute",
-                    entry.position.as_ref(),
-                );
-                self.path.cut(mark);
+            if unused.contains_key(entry.label.as_str()) {
+                let position = entry.position.as_ref();
+                self.in_attribute(&entry.label, |this| {
+                    this.fail("the provider has no such attribute", position)
+                });
             }
         }
     }
 
+    /// Converts one attribute, and checks that it is set if it has to be, and only if it may be.
     fn attribute(&mut self, attribute: &Attribute, entry: Option<&Entry>) -> Data {
-        let body = entry.and_then(|e| e.body.as_ref());
-        let position = entry.and_then(|e| e.position.as_ref());
-        let errors = self.errors.0.len();
-        let data = match body {
-            None => Data::Null,
-            Some(body) => match &attribute.kind {
-                AttributeKind::Value(kind) => self.value(kind, body, position),
-                AttributeKind::Nested(nesting, inner) => {
-                    let element = |s: &mut Self, entries: &[Entry]| s.object(inner, entries);
-                    self.repeated(*nesting, body, position, &element)
-                }
-            },
+        let body = entry.and_then(|entry| entry.body.as_ref());
+        let position = entry.and_then(|entry| entry.position.as_ref());
+
+        let errors_before = self.errors.0.len();
+        let data = match (body, &attribute.kind) {
+            (None, _) => Data::Null,
+            (Some(body), AttributeKind::Value(kind)) => self.value(kind, body, position),
+            (Some(body), AttributeKind::Nested(nesting, inner)) => {
+                let element = |this: &mut Self, entries: &[Entry]| this.object(inner, entries);
+                self.by_nesting(*nesting, body, position, &element)
+            }
         };
-        let only_provider = attribute.is_only_computed();
-        let is_marked = entry.is_some_and(|e| e.is_required || e.body.is_none()) && !only_provider;
-        if (attribute.required || is_marked) && data.is_null() && self.errors.0.len() == errors {
-            let field = missing_field(&self.path.to_string(), self.subject.position);
-            self.missing.push(field);
-        } else if entry.is_some_and(|entry| entry.rejects_null)
-            && (attribute.write_only || !self.subject.has_answer)
-        {
+
+        // A null that stands for a wrong value has its error already.
+        let is_unset = data.is_null() && self.errors.0.len() == errors_before;
+        let is_read_only = attribute.is_only_computed();
+        let is_required_by_cue =
+            !is_read_only && entry.is_some_and(|it| it.is_required || it.body.is_none());
+        let provider_may_pick = self.subject.has_answer && !attribute.write_only;
+
+        if is_unset && (attribute.required || is_required_by_cue) {
+            let error = missing_field(&self.path.to_string(), self.subject.position);
+            self.missing.push(error);
+        } else if !provider_may_pick && entry.is_some_and(|it| it.rejects_null) {
             self.not_concrete("this attribute", position);
         }
-        if only_provider && self.subject.copy {
+
+        if is_read_only && self.subject.copy {
             return Data::Null;
         }
-        if only_provider && !data.is_null() {
+        if is_read_only && !data.is_null() {
             self.fail("only the provider sets this attribute; remove it", position);
         }
         data
     }
 
     /// Converts a nested object or block according to its nesting mode.
-    fn repeated(
+    fn by_nesting(
         &mut self,
         nesting: Nesting,
         body: &Body,
@@ -204,47 +237,61 @@ impl Conversion<'_> {
     ) -> Data {
         match (nesting, body) {
             (_, Body::Null) => Data::Null,
-            (_, Body::Open(open)) => self.open(open, position),
+            (_, Body::Open(open)) => self.open_value(open, position),
+
             (Nesting::Single | Nesting::Group, Body::Struct(entries)) => element(self, entries),
             (Nesting::List | Nesting::Set, Body::List(items)) => {
-                let items = self.items(items, |s, item| match &item.body {
-                    Body::Struct(entries) => element(s, entries),
-                    other => s.repeated(Nesting::Single, other, item.position.as_ref(), element),
+                let items = self.items(items, |this, item| match &item.body {
+                    Body::Struct(entries) => element(this, entries),
+                    other => {
+                        this.by_nesting(Nesting::Single, other, item.position.as_ref(), element)
+                    }
                 });
                 collection(nesting == Nesting::Set, items)
             }
             (Nesting::Map, Body::Struct(entries)) => {
-                Data::Map(self.entries(entries, |s, body, position| {
-                    s.repeated(Nesting::Single, body, position, element)
+                Data::Map(self.entries(entries, |this, body, position| {
+                    this.by_nesting(Nesting::Single, body, position, element)
                 }))
             }
-            (Nesting::List | Nesting::Set, other) => self.mismatch("list", other, position),
-            (_, other) => self.mismatch("struct", other, position),
+
+            (Nesting::List | Nesting::Set, other) => self.wrong_type("list", other, position),
+            (_, other) => self.wrong_type("struct", other, position),
         }
     }
 
-    fn nested(&mut self, nested: &NestedBlock, entry: Option<&Entry>) -> Data {
-        let body = entry.and_then(|e| e.body.as_ref());
-        let position = entry.and_then(|e| e.position.as_ref());
-        let element = |s: &mut Self, entries: &[Entry]| {
+    /// Converts the blocks of one type, and checks their number.
+    fn nested_block(&mut self, nested: &NestedBlock, entry: Option<&Entry>) -> Data {
+        let body = entry.and_then(|entry| entry.body.as_ref());
+        let position = entry.and_then(|entry| entry.position.as_ref());
+        let element = |this: &mut Self, entries: &[Entry]| {
             let entries: Vec<&Entry> = entries.iter().collect();
-            s.block(&nested.block, &entries)
+            this.block(&nested.block, &entries)
         };
+
         let data = match body {
-            Some(body) => self.repeated(nested.nesting, body, position, &element),
+            Some(body) => self.by_nesting(nested.nesting, body, position, &element),
             None => Data::Null,
         };
+
+        // Providers expect an empty collection or group where no block is written.
         let data = match (data, nested.nesting) {
             (Data::Null, Nesting::List | Nesting::Set) => Data::List(Vec::new()),
             (Data::Null, Nesting::Map) => Data::Map(Entries::new()),
             (Data::Null, Nesting::Group) => element(self, &[]),
             (data, _) => data,
         };
-        self.count(nested, &data, position);
+
+        self.check_block_count(nested, &data, position);
         data
     }
 
-    fn count(&mut self, nested: &NestedBlock, data: &Data, position: Option<&Position>) {
+    fn check_block_count(
+        &mut self,
+        nested: &NestedBlock,
+        data: &Data,
+        position: Option<&Position>,
+    ) {
         let count = match data {
             Data::List(items) => items.len() as u64,
             Data::Map(entries) if nested.nesting == Nesting::Map => entries.len() as u64,
@@ -252,76 +299,78 @@ impl Conversion<'_> {
             Data::Map(_) => 1,
             _ => return,
         };
+
         let position = position.or(self.subject.position);
-        if count < nested.min_items {
-            let least = nested.min_items;
-            self.fail(
-                &format!("want at least {}, found {count}", blocks(least)),
-                position,
-            );
+        let wanted = if count < nested.min_items {
+            format!("at least {}", counted_blocks(nested.min_items))
         } else if nested.max_items > 0 && count > nested.max_items {
-            let most = nested.max_items;
-            self.fail(
-                &format!("want at most {}, found {count}", blocks(most)),
-                position,
-            );
-        }
+            format!("at most {}", counted_blocks(nested.max_items))
+        } else {
+            return;
+        };
+        self.fail(&format!("want {wanted}, found {count}"), position);
     }
 
+    /// Converts a value to a type. Unlike Terraform, it turns no scalar into another.
     fn value(&mut self, kind: &Type, body: &Body, position: Option<&Position>) -> Data {
         match (kind, body) {
             (_, Body::Null) => Data::Null,
             (_, Body::Open(Open::Nothing)) if self.is_in_dynamic => {
                 self.not_concrete("a part of a dynamic value", position)
             }
-            (_, Body::Open(open)) => self.open(open, position),
+            (_, Body::Open(open)) => self.open_value(open, position),
+
             (Type::Bool, Body::Bool(value)) => Data::Bool(*value),
             (Type::Number, Body::Number(value)) => Data::Number(value.clone()),
             (Type::String, Body::String(value)) => Data::String(value.clone()),
             (Type::Dynamic, body) => self.dynamic(body, position),
+
             (Type::List(inner) | Type::Set(inner), Body::List(items)) => {
-                let items = self.items(items, |s, item| {
-                    s.value(inner, &item.body, item.position.as_ref())
+                let items = self.items(items, |this, item| {
+                    this.value(inner, &item.body, item.position.as_ref())
                 });
                 collection(matches!(kind, Type::Set(_)), items)
             }
             (Type::Map(inner), Body::Struct(entries)) => {
-                Data::Map(self.entries(entries, |s, body, position| s.value(inner, body, position)))
+                Data::Map(self.entries(entries, |this, body, position| {
+                    this.value(inner, body, position)
+                }))
             }
             (Type::Tuple(kinds), Body::List(items)) if kinds.len() == items.len() => {
                 let mut kinds = kinds.iter();
-                Data::List(self.items(items, |s, item| match kinds.next() {
-                    Some(kind) => s.value(kind, &item.body, item.position.as_ref()),
+                Data::List(self.items(items, |this, item| match kinds.next() {
+                    Some(kind) => this.value(kind, &item.body, item.position.as_ref()),
                     None => Data::Null,
                 }))
             }
             (Type::Object(kinds, _), Body::Struct(entries)) => self.plain_object(kinds, entries),
-            (kind, other) => self.mismatch(&word(kind), other, position),
+
+            (kind, other) => self.wrong_type(&type_name(kind), other, position),
         }
     }
 
+    /// Converts a value of an object type, whose fields have only types.
     fn plain_object(&mut self, kinds: &BTreeMap<String, Type>, entries: &[Entry]) -> Data {
-        let mut left: FxHashMap<&str, &Entry> =
-            entries.iter().map(|e| (e.label.as_str(), e)).collect();
+        let mut unused = by_label(entries);
+
         let mut data = Entries::with_capacity(kinds.len());
         for (name, kind) in kinds {
-            let mark = self.path.attribute(name);
-            let value = match left.remove(name.as_str()) {
-                Some(Entry {
-                    body: Some(body),
-                    position,
-                    ..
-                }) => self.value(kind, body, position.as_ref()),
-                _ => Data::Null,
-            };
+            let mut value = Data::Null;
+            if let Some(entry) = unused.remove(name.as_str())
+                && let Some(body) = &entry.body
+            {
+                let position = entry.position.as_ref();
+                value = self.in_attribute(name, |this| this.value(kind, body, position));
+            }
             data.insert(name, value);
-            self.path.cut(mark);
         }
-        let entries: Vec<&Entry> = entries.iter().collect();
-        self.strangers(&entries, &left);
+
+        self.refuse_unknown_fields(entries, &unused);
         Data::Map(data)
     }
 
+    /// Converts a value for which the schema allows any type. The result carries the type that it
+    /// has.
     fn dynamic(&mut self, body: &Body, position: Option<&Position>) -> Data {
         match dynamic::infer(body) {
             Ok(kind) => {
@@ -340,6 +389,7 @@ impl Conversion<'_> {
         }
     }
 
+    /// Converts each element of a list.
     fn items(
         &mut self,
         items: &[Item],
@@ -347,18 +397,19 @@ impl Conversion<'_> {
     ) -> Vec<Data> {
         let mut data = Vec::with_capacity(items.len());
         for (index, item) in items.iter().enumerate() {
-            let mark = self.path.index(index);
+            let outer = self.path.index(index);
             data.push(match item.body {
                 Body::Open(Open::Nothing) => {
                     self.not_concrete("an element of a list", item.position.as_ref())
                 }
                 _ => convert(self, item),
             });
-            self.path.cut(mark);
+            self.path.cut(outer);
         }
         data
     }
 
+    /// Converts each entry of a map.
     fn entries(
         &mut self,
         entries: &[Entry],
@@ -367,14 +418,14 @@ impl Conversion<'_> {
         let mut data = Vec::with_capacity(entries.len());
         for entry in entries {
             if let Some(body) = &entry.body {
-                let mark = self.path.key(&entry.label);
+                let outer = self.path.key(&entry.label);
                 let position = entry.position.as_ref();
                 let value = match body {
                     Body::Open(Open::Nothing) => self.not_concrete("an entry of a map", position),
                     body => convert(self, body, position),
                 };
                 data.push((&entry.label, value));
-                self.path.cut(mark);
+                self.path.cut(outer);
             }
         }
         Entries::from_iter(data)
@@ -387,7 +438,9 @@ impl Conversion<'_> {
         Data::Null
     }
 
-    fn open(&mut self, open: &Open, position: Option<&Position>) -> Data {
+    /// Converts a value that is not concrete: to unknown if it waits for a node, and otherwise to
+    /// null.
+    fn open_value(&mut self, open: &Open, position: Option<&Position>) -> Data {
         match open {
             Open::Node => Data::Unknown,
             Open::Nothing | Open::Null => Data::Null,
@@ -400,23 +453,25 @@ impl Conversion<'_> {
                 if let Some(position) = position {
                     error.add_label(Label::new(position.clone(), None));
                 }
+
                 let is_own_attribute = on.starts_with(&format!("{}.", self.subject.name));
                 if !tag && !is_own_attribute {
                     error.add_help(format!(
                         "give {on} a value, or mark one as its default with *"
                     ));
                 }
+
                 self.report(error.with_code(codes::NOT_CONCRETE));
                 Data::Null
             }
         }
     }
 
-    fn mismatch(&mut self, wanted: &str, found: &Body, position: Option<&Position>) -> Data {
+    fn wrong_type(&mut self, wanted: &str, found: &Body, position: Option<&Position>) -> Data {
         let mut what = format!("want {wanted}, found {}", found.kind());
         if let Body::Unfit { on, found } = found {
             what = format!("want {wanted}, found {on}, which is a {found}");
-            if let Some(advice) = conversion(wanted, found, on) {
+            if let Some(advice) = conversion_advice(wanted, found, on) {
                 what.push_str(&format!(": write {advice}"));
             }
         }
@@ -425,16 +480,24 @@ impl Conversion<'_> {
     }
 }
 
+fn by_label<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Fields<'a> {
+    entries
+        .into_iter()
+        .map(|entry| (entry.label.as_str(), entry))
+        .collect()
+}
+
 /// Builds a list unchanged, or a set sorted and without duplicates.
 fn collection(set: bool, mut items: Vec<Data>) -> Data {
     if set {
         items.sort();
+        // Two unknown elements may still turn out to differ.
         items.dedup_by(|a, b| a == b && a.is_wholly_known());
     }
     Data::List(items)
 }
 
-fn blocks(count: u64) -> String {
+fn counted_blocks(count: u64) -> String {
     if count == 1 {
         "1 block".into()
     } else {
@@ -443,7 +506,7 @@ fn blocks(count: u64) -> String {
 }
 
 /// Returns advice on converting a value from one type to another.
-fn conversion(wanted: &str, found: &str, on: &str) -> Option<String> {
+fn conversion_advice(wanted: &str, found: &str, on: &str) -> Option<String> {
     Some(match (wanted, found) {
         ("string", "number" | "int" | "bool") => format!("\"\\({on})\""),
         ("number", "string") => format!("strconv.Atoi({on}), with import \"strconv\""),
@@ -453,7 +516,7 @@ fn conversion(wanted: &str, found: &str, on: &str) -> Option<String> {
     })
 }
 
-fn word(kind: &Type) -> String {
+fn type_name(kind: &Type) -> String {
     match kind {
         Type::Bool => "bool".into(),
         Type::Number => "number".into(),

@@ -1,6 +1,16 @@
 //! Finds everything that a specification declares, by searching it for structs with `$kind`.
+//!
+//! `specification/build.rs` calls [`discover`] after each evaluation.
+//!
+//! A resource that is not found gets destroyed, so "not there" and "not known yet" must never be
+//! confused. Wherever a loop, a condition or a label waits for a value, the search notes a [`Gap`],
+//! and the plan leaves the records in it alone.
+//!
+//! Read next: `discover/gaps.rs` recognises the gaps, and `specification/edges.rs` finds what they
+//! wait for.
 
 mod gaps;
+mod kind;
 
 use crate::lifecycle;
 use crate::view::{Path, Shape, View};
@@ -10,84 +20,7 @@ use pravo_cue::eval::vertex::VId;
 use pravo_state::{Address, Diagnostic};
 
 pub(crate) use gaps::Gap;
-
-/// The value of `$kind`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    Resource,
-    Data,
-    Ephemeral,
-    Call,
-    Provider,
-    Output,
-    Env,
-    SecretEnv,
-    SensitiveEnv,
-    RemoteOutputs,
-    /// Remote outputs in a command that reads no state.
-    UnreadOutputs,
-    Policy,
-    /// A call of a Terraform module.
-    Module,
-    /// A part of such a call that is no resource, such as an input.
-    OfCall,
-}
-
-impl Kind {
-    fn parse(text: &str) -> Option<Self> {
-        Some(match text {
-            "resource" => Self::Resource,
-            "data" => Self::Data,
-            "ephemeral" => Self::Ephemeral,
-            "call" => Self::Call,
-            "provider" => Self::Provider,
-            "output" => Self::Output,
-            "env" => Self::Env,
-            "secret_env" => Self::SecretEnv,
-            "remote_outputs" => Self::RemoteOutputs,
-            "policy" => Self::Policy,
-            "module" => Self::Module,
-            _ => return None,
-        })
-    }
-
-    /// Returns its name for messages.
-    pub(crate) fn words(self) -> &'static str {
-        match self {
-            Self::Resource => "a resource",
-            Self::Data => "a data source",
-            Self::Ephemeral => "an ephemeral resource",
-            Self::Call => "a function call",
-            Self::Provider => "a provider",
-            Self::Output => "an output",
-            Self::Env => "an environment variable",
-            Self::SecretEnv => "a secret environment variable",
-            Self::SensitiveEnv => "a sensitive environment variable",
-            Self::RemoteOutputs | Self::UnreadOutputs => "remote outputs",
-            Self::Policy => "a policy",
-            Self::Module => "a call of a module",
-            Self::OfCall => "a value of a module",
-        }
-    }
-
-    /// Returns true for a resource or data source, which has a record.
-    pub(crate) fn is_node(self) -> bool {
-        matches!(self, Self::Resource | Self::Data)
-    }
-
-    /// Returns true for an ephemeral value, which exists only while a command runs.
-    pub(crate) fn is_ephemeral(self) -> bool {
-        matches!(
-            self,
-            Self::SensitiveEnv
-                | Self::SecretEnv
-                | Self::Ephemeral
-                | Self::Call
-                | Self::UnreadOutputs
-                | Self::OfCall
-        )
-    }
-}
+pub(crate) use kind::Kind;
 
 /// A struct with `$kind`.
 #[derive(Clone, Debug)]
@@ -111,6 +44,7 @@ pub(crate) const KIND: &str = "$kind";
 const SETTINGS: &str = "$settings";
 
 /// The declarations of a package.
+#[derive(Default)]
 pub(crate) struct Discovery {
     /// Every struct with `$kind`.
     pub found: Vec<Found>,
@@ -132,67 +66,89 @@ pub(crate) fn discover(view: &mut View) -> Result<Discovery, SpecErrors> {
 
 /// Like [`discover`], but also returns what was found beside the errors.
 pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors) {
-    let (mut found, mut open) = (Vec::new(), Vec::new());
-    let mut errors = SpecErrors::default();
     let root = view.root();
-    let mut gaps = gaps::gaps(view, &[], root);
-    gaps.extend(gaps::whole(view, &[], root, None));
+    let mut discovery = Discovery::default();
+    discovery.gaps.extend(gaps::gaps(view, &[], root));
+    discovery.gaps.extend(gaps::whole(view, &[], root, None));
+
+    // Children go onto the stack in reverse, so that they come off it in printing order.
     let settings = view.ev.string_label(SETTINGS);
-    let mut stack = below(view, &[], view.printed(root));
+    let mut stack = with_paths(view, &[], view.printed(root));
     stack.retain(|(path, _)| path[..] != [settings]);
     stack.reverse();
-    while let Some((path, v)) = stack.pop() {
-        let kind = kind_of(view, &path, v);
-        let whole = gaps::whole(view, &path, v, kind.as_ref().ok().copied().flatten());
-        let mut parts = whole.iter().filter_map(|gap| gap.whole);
-        let left_out = parts.any(|whole| whole.holds && !whole.fixed);
-        gaps.extend(whole);
-        if left_out {
+
+    let mut errors = SpecErrors::default();
+    while let Some((path, value)) = stack.pop() {
+        let kind = kind_of(view, &path, value);
+        let known_kind = kind.as_ref().ok().copied().flatten();
+
+        // A value that is undecided as a whole may still become anything, so it is not searched.
+        let own_gap = gaps::whole(view, &path, value, known_kind);
+        let is_undecided = own_gap
+            .iter()
+            .filter_map(|gap| gap.whole)
+            .any(|whole| whole.holds && !whole.fixed);
+        discovery.gaps.extend(own_gap);
+        if is_undecided {
             continue;
         }
+
         match kind {
-            Ok(Some(kind)) => match read(view, path, v, kind) {
-                Ok(thing) => found.push(thing),
+            Ok(Some(kind)) => match read_declaration(view, path, value, kind) {
+                Ok(declared) => discovery.found.push(declared),
                 Err(error) => errors.append(error),
             },
             Ok(None) => {
-                errors.append(type_that_is_not_there(view, &path, v));
-                gaps.extend(gaps::gaps(view, &path, v));
-                if view.shape(v) == Shape::Open {
-                    open.push(path.clone());
-                }
-                let mut inner = below(view, &path, view.printed(v));
-                inner.retain(|(_, field)| !view.only_refers(v, *field));
-                stack.extend(inner.into_iter().rev());
+                errors.append(missing_type_error(view, &path, value));
+                discovery.note_plain_value(view, &path, value);
+                stack.extend(children_to_search(view, &path, value).into_iter().rev());
             }
             Err(error) => errors.append(error),
         }
     }
-    (Discovery { found, gaps, open }, errors)
+    (discovery, errors)
+}
+
+impl Discovery {
+    /// Notes what is still undecided in a value that has no `$kind`.
+    fn note_plain_value(&mut self, view: &mut View, path: &[Label], value: VId) {
+        self.gaps.extend(gaps::gaps(view, path, value));
+        if view.shape(value) == Shape::Open {
+            self.open.push(path.to_vec());
+        }
+    }
+}
+
+/// Returns the children in printing order, without a `$depends_on`, which declares nothing.
+fn children_to_search(view: &mut View, path: &[Label], value: VId) -> Vec<(Path, VId)> {
+    let mut children = with_paths(view, path, view.printed(value));
+    children.retain(|(_, child)| !view.only_refers(value, *child));
+    children
 }
 
 /// Reports a value that is built from a type which its provider lacks. To CUE that is only a field
 /// that may still be added.
-fn type_that_is_not_there(view: &mut View, path: &[Label], v: VId) -> SpecErrors {
-    if view.shape(v) != Shape::Open || !view.lacks_type(path) {
+fn missing_type_error(view: &mut View, path: &[Label], value: VId) -> SpecErrors {
+    if view.shape(value) != Shape::Open || !view.lacks_type(path) {
         return SpecErrors::default();
     }
-    let error = view.ev.error_of_value(view.ev.deref(v));
-    error.map_or_else(SpecErrors::default, |error| view.errors_of(v, error))
+    let error = view.ev.error_of_value(view.ev.deref(value));
+    error.map_or_else(SpecErrors::default, |error| view.errors_of(value, error))
 }
 
 /// Returns the regular fields or elements of a struct or list, in any order.
-fn children(view: &View, path: &[Label], v: VId) -> Vec<(Path, VId)> {
-    below(view, path, view.children(v))
+fn children(view: &View, path: &[Label], value: VId) -> Vec<(Path, VId)> {
+    with_paths(view, path, view.children(value))
 }
 
-fn below(view: &View, path: &[Label], children: Vec<VId>) -> Vec<(Path, VId)> {
+fn with_paths(view: &View, path: &[Label], children: Vec<VId>) -> Vec<(Path, VId)> {
     let with_path = |child: VId| ([path, &[view.ev.label(child)]].concat(), child);
     children.into_iter().map(with_path).collect()
 }
 
-fn kind_of(view: &mut View, path: &[Label], v: VId) -> Result<Option<Kind>, SpecErrors> {
-    let Some(inner) = view.composite(v) else {
+/// Returns the kind of a declaration, or `None` for any other value.
+fn kind_of(view: &mut View, path: &[Label], value: VId) -> Result<Option<Kind>, SpecErrors> {
+    let Some(inner) = view.composite(value) else {
         return Ok(None);
     };
     let Some(field) = view.named(inner, KIND) else {
@@ -201,18 +157,16 @@ fn kind_of(view: &mut View, path: &[Label], v: VId) -> Result<Option<Kind>, Spec
     let Shape::String(text) = view.shape(field) else {
         return Ok(None);
     };
-    if let Some(kind) = Kind::parse(&text) {
+
+    match Kind::parse(&text) {
         // A sensitive variable is followed like a secret one. Any doubt makes it sensitive.
-        if kind == Kind::Env && may_be_sensitive(view, inner) {
-            return Ok(Some(Kind::SensitiveEnv));
+        Some(Kind::Env) if may_be_sensitive(view, inner) => Ok(Some(Kind::SensitiveEnv)),
+        Some(kind) => Ok(Some(kind)),
+        None => {
+            let message = format!("{}: $kind {text:?} is not known", view.text(path));
+            Err(SpecErrors::at(message, view.position(value).as_ref()))
         }
-        return Ok(Some(kind));
     }
-    let name = view.text(path);
-    Err(SpecErrors::at(
-        format!("{name}: $kind {text:?} is not known"),
-        view.position(v).as_ref(),
-    ))
 }
 
 fn may_be_sensitive(view: &mut View, variable: VId) -> bool {
@@ -223,9 +177,21 @@ fn may_be_sensitive(view: &mut View, variable: VId) -> bool {
     }
 }
 
-fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecErrors> {
-    let position = view.position(v);
-    check(view, &path, v, kind)?;
+fn read_declaration(
+    view: &mut View,
+    path: Path,
+    value: VId,
+    kind: Kind,
+) -> Result<Found, SpecErrors> {
+    let position = view.position(value);
+
+    let mut errors = SpecErrors::default();
+    if kind.is_node() {
+        refuse_unknown_lifecycle_fields(view, &path, value, &mut errors);
+    }
+    refuse_nested_declarations(view, &path, value, kind, &mut errors);
+    errors.into_result()?;
+
     let address = view
         .address(&path)
         .expect("only regular fields and elements are walked");
@@ -238,51 +204,58 @@ fn read(view: &mut View, path: Path, v: VId, kind: Kind) -> Result<Found, SpecEr
     })
 }
 
-/// Checks a found struct for nested declarations and unsupported fields.
-fn check(view: &mut View, path: &[Label], v: VId, kind: Kind) -> Result<(), SpecErrors> {
-    let mut errors = SpecErrors::default();
-    if kind.is_node() {
-        refuse_fields(view, path, v, &mut errors);
-    }
-
-    let mut fields = view.children(v);
+/// Refuses a declaration inside another, such as a resource in the attribute of a resource.
+fn refuse_nested_declarations(
+    view: &mut View,
+    path: &[Label],
+    value: VId,
+    kind: Kind,
+    errors: &mut SpecErrors,
+) {
+    // Fields such as `$depends_on` name other declarations on purpose.
+    let mut fields = view.children(value);
     fields.retain(|field| !view.is_meta_field(*field) && view.composite(*field).is_some());
-    let mut stack = below(view, path, fields);
+
+    let mut stack = with_paths(view, path, fields);
     stack.reverse();
-    while let Some((inner, v)) = stack.pop() {
-        match kind_of(view, &inner, v) {
-            Ok(Some(found)) => {
-                let (words, inner_words) = (kind.words(), found.words());
-                let name = view.text(path);
-                let inner = view.text(&inner);
-                errors.0.push(Diagnostic::error(format!(
-                    "{name} is {words}, so it cannot contain {inner}, which is {inner_words}"
-                )));
-            }
-            Ok(None) => stack.extend(children(view, &inner, v).into_iter().rev()),
+    while let Some((inner_path, inner)) = stack.pop() {
+        match kind_of(view, &inner_path, inner) {
+            Ok(Some(inner_kind)) => errors.0.push(Diagnostic::error(format!(
+                "{} is {}, so it cannot contain {}, which is {}",
+                view.text(path),
+                kind.words(),
+                view.text(&inner_path),
+                inner_kind.words()
+            ))),
+            Ok(None) => stack.extend(children(view, &inner_path, inner).into_iter().rev()),
             Err(error) => errors.append(error),
         }
     }
-    errors.into_result()
 }
 
-/// Rejects those of pravo's fields that it does not implement, so that they are not silently
+/// Refuses the fields of `$lifecycle` that pravo does not implement, so that none is silently
 /// ignored.
-fn refuse_fields(view: &mut View, path: &[Label], v: VId, errors: &mut SpecErrors) {
+fn refuse_unknown_lifecycle_fields(
+    view: &mut View,
+    path: &[Label],
+    node: VId,
+    errors: &mut SpecErrors,
+) {
     let Some(settings) = view
-        .composite(v)
+        .composite(node)
         .and_then(|inner| view.named(inner, "$lifecycle"))
     else {
         return;
     };
+    let path = [path, &[view.ev.label(settings)]].concat();
 
-    let mut refused = children(view, &[path, &[view.ev.label(settings)]].concat(), settings);
-    refused.retain(|(_, field)| !lifecycle::FIELDS.contains(&view.name(*field)));
-    for (path, field) in refused {
-        let name = view.text(&path);
-        errors.append(SpecErrors::at(
-            format!("{name}: this version of pravo does not support this field; remove it"),
-            view.position(field).as_ref(),
-        ));
+    for (field_path, field) in children(view, &path, settings) {
+        if !lifecycle::FIELDS.contains(&view.name(field)) {
+            let name = view.text(&field_path);
+            errors.append(SpecErrors::at(
+                format!("{name}: this version of pravo does not support this field; remove it"),
+                view.position(field).as_ref(),
+            ));
+        }
     }
 }

@@ -1,13 +1,23 @@
-//! Reads the root of a specification from disk and hands it to the evaluator.
+//! Reads the CUE package of a root from disk, and hands it to the evaluator.
+//!
+//! The engine calls [`Specification::load`], mostly through the evaluation cache in `saved.rs`.
+//!
+//! No file may be passed over in silence, because its resources would be planned for destruction.
+//! So a file of another package is an error here, although CUE would skip it. Files are read
+//! through one [`Disk`], which tells the cache what the result depends on.
+//!
+//! Read next: `specification/build.rs` finds the resources in the evaluated package.
 
 mod memory;
 mod plain;
 mod sources;
+mod survey;
 mod tags;
 mod versions;
 
 pub use plain::{Answer, PlainEvaluation};
 pub(crate) use sources::module_sources;
+pub use survey::{module_directory, provider_imports, root_package};
 pub use versions::{Versions, provider_versions};
 
 use crate::codes;
@@ -15,7 +25,7 @@ use crate::error::SpecErrors;
 use crate::explain::Files;
 use crate::explain::load::{self as explain, LOADING, Stage};
 use crate::fingerprint::Fingerprint;
-use crate::generate::{built_in_packages, member_of, source_of_import};
+use crate::generate::{built_in_packages, member_of};
 use crate::modules::Library;
 use crate::specification::{LoadOptions, Specification};
 use crate::view::View;
@@ -29,8 +39,9 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
 use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
 use pravo_state::{Diagnostic, Position};
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::path::Path;
 
 impl Specification {
     /// Loads and evaluates the package in the root, finds its nodes and their edges.
@@ -55,6 +66,8 @@ impl Specification {
         Self::read(disk, options, Some(member_of))
     }
 
+    /// Loads the root. With `member_of`, the file of a provider's type is read only if something
+    /// uses it.
     fn read(
         disk: &Disk,
         options: &LoadOptions,
@@ -62,27 +75,31 @@ impl Specification {
     ) -> Result<Self, SpecErrors> {
         let mut ev = memory::evaluator();
         let library = Library::of(disk, options)?;
-        let loaded = package(&mut ev, disk, options, &library, member_of);
+        let loaded = load_package(&mut ev, disk, options, &library, member_of);
+
+        // A file of another package is reported first, since it is the likely cause of other
+        // errors.
         let heads = match &loaded {
             Ok((_, set)) => set.heads(&options.root),
             Err(_) => pravo_load::heads(disk, &options.root),
         };
-        one_package(&heads)?;
+        require_one_package(&heads)?;
         let (package, set) = loaded?;
+
         let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
         view.expect_answers();
         view.unfinished = options.unfinished;
-        shadowed(&view.ev, &set, view.directory()).into_result()?;
+
+        refuse_shadowed_names(&view, &set)?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
         tags::wrong(&mut view, set.taken()).into_result()?;
 
-        let loader = options
-            .called
-            .as_ref()
-            .filter(|_| !library.modules.is_empty());
+        let calls_modules = !library.modules.is_empty();
         let mut specification =
             Self::of_package(view, fingerprint, options.environment.clone(), library)?;
-        if let Some(loader) = loader {
+
+        // The files that Terraform modules read are known only now that they are evaluated.
+        if calls_modules && let Some(loader) = &options.called {
             loader.add_files(&mut specification.fingerprint);
         }
         Ok(specification)
@@ -97,11 +114,13 @@ pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
     let mut ev = memory::evaluator();
     let disk = Disk::default();
     let library = Library::of(&disk, options)?;
-    let (package, _) = package(&mut ev, &disk, options, &library, Some(member_of))?;
+    let (package, _) = load_package(&mut ev, &disk, options, &library, Some(member_of))?;
+
     let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
     view.expect_answers();
     let root = view.root();
     view.ev.finalize(root);
+
     let config = Config {
         all: true,
         ..Config::default()
@@ -114,7 +133,8 @@ pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
     }
 }
 
-fn package(
+/// Loads the package of the root, with pravo's own packages and those of its Terraform modules.
+fn load_package(
     ev: &mut Evaluator,
     disk: &Disk,
     options: &LoadOptions,
@@ -125,14 +145,14 @@ fn package(
         given: built_in_packages(),
         member_of,
     };
-    generated.given.extend(
-        library
-            .packages()
-            .map(|(path, text)| (path.into(), text.into())),
-    );
+    for (path, text) in library.packages() {
+        generated.given.push((path.into(), text.into()));
+    }
+
     package_with(ev, disk, options, &generated)
 }
 
+/// Reads and compiles the package of the root, with these generated packages.
 fn package_with(
     ev: &mut Evaluator,
     disk: &Disk,
@@ -148,65 +168,27 @@ fn package_with(
         strict: true,
         ..Request::default()
     };
+
     let mut set = pravo_load::load_with(ev, &request, generated, disk)
         .map_err(|reports| explain::errors(ev, &reports, Stage::Reading, &directory))?;
     if set.instances.is_empty() {
         return Err(SpecErrors::under(LOADING, "no CUE files in ."));
     }
+
     match set.build(ev, 0) {
         Ok(package) => Ok((package, set)),
         Err(error) => Err(explain::errors(ev, &error.0, Stage::Building, &directory)),
     }
 }
 
-/// Returns the source of each provider that a root imports, directly or through other packages,
-/// with its import path. It works even if the specification does not load, using what can
-/// be read of files with errors.
-pub fn provider_imports(options: &LoadOptions) -> BTreeMap<String, String> {
-    let imports = options.imports(&Disk::default()).into_iter();
-    imports
-        .filter_map(|path| Some((source_of_import(&path)?, path)))
-        .collect()
-}
-
-impl LoadOptions {
-    /// Returns the CUE modules that the root's module takes from the module cache.
-    pub fn dependencies(&self) -> Vec<pravo_load::CachedModule> {
-        let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
-        match &self.modules {
-            Some(cache) => pravo_load::dependencies(&Disk::default(), &root, cache),
-            None => Vec::new(),
-        }
-    }
-
-    /// Returns the paths that the root imports, directly or not.
-    pub(crate) fn imports(&self, disk: &Disk) -> BTreeSet<String> {
-        let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
-        pravo_load::imports(disk, &root, self.modules.as_deref())
-    }
-}
-
-/// Returns the directory of the module that a root belongs to, or the root itself if there is none.
-pub fn module_directory(root: &Path) -> PathBuf {
-    let absolute = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
-    match pravo_load::module_root(&Disk::default(), &absolute) {
-        Some(directory) if directory != absolute => directory,
-        _ => root.to_owned(),
-    }
-}
-
-/// Returns the name of the package in a root, from the first file that has one.
-pub fn root_package(root: &Path) -> Option<String> {
-    let heads = pravo_load::heads(&Disk::default(), root).into_iter();
-    heads.filter(Head::takes_part).find_map(|head| head.package)
-}
-
 /// Formats the text of a file as `cue fmt` does. A text with errors stays as it is.
 pub fn formatted(text: &str) -> String {
-    let (mut sources, mut names) = (Sources::new(), Names::new());
+    let mut sources = Sources::new();
+    let mut names = Names::new();
     let Ok(file) = sources.add("", text) else {
         return text.to_owned();
     };
+
     let parsed = parse_file(&sources, file, &mut names, &Options::default());
     if parsed.errors.is_empty() {
         format(&parsed.tree, &names, Node::File, Style::default())
@@ -215,29 +197,29 @@ pub fn formatted(text: &str) -> String {
     }
 }
 
-/// Checks that all files of a root have the same package. The most common package counts as the
-/// right one, and the first breaks a tie.
-fn one_package(heads: &[Head]) -> Result<(), SpecErrors> {
-    let mut counts: Vec<(&str, usize)> = Vec::new();
-    let files = || heads.iter().filter(|h| h.takes_part());
-    for name in files().filter_map(|h| h.package.as_deref()) {
-        match counts.iter_mut().find(|(known, _)| *known == name) {
-            Some((_, count)) => *count += 1,
-            None => counts.push((name, 1)),
-        }
-    }
-    let most = counts.iter().map(|(_, count)| *count).max().unwrap_or(0);
-    let main = counts
-        .iter()
-        .find(|(_, count)| *count == most)
-        .map(|(name, _)| *name);
+/// Checks that all files of a root have the same package.
+fn require_one_package(heads: &[Head]) -> Result<(), SpecErrors> {
+    let files = Vec::from_iter(heads.iter().filter(|head| head.takes_part()));
+    let main = most_common_package(&files);
 
-    let mistakes = Vec::from_iter(files().filter_map(|head| wrong_package(head, main)));
+    let mistakes = Vec::from_iter(files.iter().filter_map(|head| wrong_package(head, main)));
     if mistakes.is_empty() {
         return Ok(());
     }
+
     let lines = Vec::from_iter(mistakes.iter().map(|it| it.summary.as_str())).join("\n");
     Err(Diagnostic::group(LOADING, lines, mistakes).into())
+}
+
+/// Returns the package that most files have. The first one wins a tie.
+fn most_common_package<'a>(files: &[&'a Head]) -> Option<&'a str> {
+    let names = files.iter().filter_map(|head| head.package.as_deref());
+
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for name in names.clone() {
+        *counts.entry(name).or_default() += 1;
+    }
+    names.min_by_key(|name| Reverse(counts[name]))
 }
 
 fn wrong_package(head: &Head, main: Option<&str>) -> Option<Diagnostic> {
@@ -247,8 +229,11 @@ fn wrong_package(head: &Head, main: Option<&str>) -> Option<Diagnostic> {
         None if !head.broken => format!("{name} has no package clause"),
         _ => return None,
     };
-    summary.extend(main.map(|main| format!("; the other files are package {main}")));
+    if let Some(main) = main {
+        summary += &format!("; the other files are package {main}");
+    }
 
+    // The error points at the first line that is no comment or attribute.
     let text = String::from_utf8_lossy(&head.bytes);
     let is_code = |line: &str| !line.trim().is_empty() && !line.starts_with(['/', '@']);
     let first = (1..).zip(text.lines()).find(|(_, line)| is_code(line));
@@ -267,51 +252,43 @@ fn wrong_package(head: &Head, main: Option<&str>) -> Option<Diagnostic> {
     )
 }
 
-/// Reports fields that refer to themselves because their labels shadow the intended name.
-fn shadowed(ev: &Evaluator, set: &Set, directory: &str) -> SpecErrors {
-    let files = Files::new(ev, directory);
+/// Refuses fields that refer to themselves because their labels shadow the intended name.
+fn refuse_shadowed_names(view: &View, set: &Set) -> Result<(), SpecErrors> {
+    let files = Files::new(&view.ev, view.directory());
+
     let mut errors = SpecErrors::default();
-    for Shadow {
-        field,
-        label,
-        read,
-        pos,
-    } in set.shadows(ev)
-    {
-        let read = read.as_deref().unwrap_or("…");
-        errors.append(
-            SpecErrors::at(
-                format!(
-                    "{field} refers to itself, as its label hides the {label} further out: put the \
-                 label in quotes: \"{label}\": {read}"
-                ),
-                files.position(pos).as_ref(),
-            )
-            .with_code(codes::SELF_REFERENCE),
+    for shadow in set.shadows(&view.ev) {
+        let Shadow { field, label, .. } = &shadow;
+        let read = shadow.read.as_deref().unwrap_or("…");
+        let message = format!(
+            "{field} refers to itself, as its label hides the {label} further out: put the label \
+             in quotes: \"{label}\": {read}"
         );
+
+        let position = files.position(shadow.pos);
+        errors.append(SpecErrors::at(message, position.as_ref()).with_code(codes::SELF_REFERENCE));
     }
-    errors
+    errors.into_result()
 }
 
 /// Computes the fingerprint of a root. It covers all its files (even those that tags exclude), the
 /// other files that were read in its module, and the module file, but nothing that is generated.
 fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> Fingerprint {
     let module = module_directory(root);
-    let inside = root.strip_prefix(&module).unwrap_or(Path::new(""));
-    let mut files: BTreeMap<String, Vec<u8>> = heads
+    let root_in_module = root.strip_prefix(&module).unwrap_or(Path::new(""));
+
+    let mut files = BTreeMap::new();
+    for head in heads {
+        let path = root_in_module.join(&head.name).display().to_string();
+        files.insert(path, head.bytes.clone());
+    }
+
+    let read_in_module = set
+        .files()
         .iter()
-        .map(|head| {
-            (
-                inside.join(&head.name).display().to_string(),
-                head.bytes.clone(),
-            )
-        })
-        .collect();
-    let read = set.files().iter().map(Path::new);
-    let read = read.filter_map(|file| file.strip_prefix(&module).ok());
-    let mut others: Vec<String> = read.map(|p| p.to_string_lossy().into_owned()).collect();
-    others.push("cue.mod/module.cue".into());
-    for path in others {
+        .filter_map(|file| Path::new(file).strip_prefix(&module).ok())
+        .map(|path| path.to_string_lossy().into_owned());
+    for path in read_in_module.chain(["cue.mod/module.cue".to_owned()]) {
         if path.starts_with("cue.mod/gen/") || files.contains_key(&path) {
             continue;
         }
@@ -319,8 +296,12 @@ fn fingerprint(disk: &Disk, root: &Path, heads: &[Head], set: &Set) -> Fingerpri
             files.insert(path, bytes);
         }
     }
-    let files = files.iter();
-    Fingerprint::of(files.map(|(path, bytes)| (path.as_str(), bytes.as_slice())))
+
+    Fingerprint::of(
+        files
+            .iter()
+            .map(|(path, bytes)| (path.as_str(), bytes.as_slice())),
+    )
 }
 
 #[cfg(test)]

@@ -1,4 +1,14 @@
-//! A loaded, evaluated root.
+//! A root in CUE, loaded and evaluated: what it declares, and what depends on what.
+//!
+//! `load.rs` makes a [`Specification`]. The evaluator actor then owns it, and uses it through the
+//! trait `Language`: it fills in the objects of dependencies, and asks for the configuration of a
+//! node.
+//!
+//! Nodes are numbered in the order of the specification, and ephemeral values after them. The
+//! graph, `links` and `bodies` all go by those numbers. Filling in a value never changes them; only
+//! a new discovery does, and that makes a new specification.
+//!
+//! Read next: `specification/build.rs` builds it, and `specification/values.rs` fills it in.
 
 mod build;
 mod calls;
@@ -58,6 +68,66 @@ use rustc_hash::FxHashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+/// Returns the recorded values of a node with their schema, or `None` if it has no record.
+pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
+
+/// The specification of one root. It owns the evaluator and can move to another thread.
+pub struct Specification {
+    /// The evaluator, with the values that are filled in.
+    pub(crate) view: View,
+    /// Finds the node or provider that a reference leads to.
+    graph: Graph<Label>,
+    pub(crate) fingerprint: Fingerprint,
+    settings: Settings,
+
+    nodes: Vec<Arc<NodeDecl>>,
+    ephemerals: Vec<EphemeralDecl>,
+    /// The number of each node.
+    numbers: FxHashMap<Address, usize>,
+    /// The path and the dependencies of each node and ephemeral value, by its number.
+    links: Vec<Links>,
+    /// The ephemeral values that have to be opened for each reader.
+    needs: Needs,
+    /// The attributes that each edge reads.
+    reads: AttributeReads,
+    /// The open containers, including those that only recorded values decide.
+    open: Vec<OpenContainer>,
+
+    providers: Vec<ProviderDecl>,
+    /// The path of each provider.
+    provider_paths: Vec<Path>,
+    /// For each provider, the nodes that its configuration refers to, sorted.
+    provider_dependencies: Vec<Vec<Address>>,
+
+    outputs: Vec<OutputDecl>,
+    /// The path of each output.
+    output_paths: Vec<Path>,
+    /// The rules of the policies.
+    rules: Rules,
+    /// The calls of Terraform modules, each with an evaluation of its own.
+    calls: calls::Calls,
+    counts: Counts,
+
+    /// Warnings about valid CUE that is probably a mistake.
+    warnings: Vec<Diagnostic>,
+    /// Warnings about resources that look like another name for one, but are copies of it.
+    alias_warnings: Vec<Diagnostic>,
+
+    /// The source of environment variables and remote outputs.
+    environment: Environment,
+    /// The digests of the values that came from there.
+    answers: Answers,
+
+    /// The bodies that were read lately, without the values filled in at their own addresses.
+    bodies: FxHashMap<usize, Body>,
+    /// True if all bodies are kept, and no value has changed since they were read.
+    has_current_bodies: bool,
+    /// Tracks which values are made from secrets.
+    secrets: secrets::Secrets,
+    /// The schemas of the types that were seen.
+    schemas: values::Schemas,
+}
+
 /// The options for loading a root.
 #[derive(Clone, Debug, Default)]
 pub struct LoadOptions {
@@ -80,48 +150,6 @@ pub struct LoadOptions {
     pub called: Option<Arc<crate::modules::Loader>>,
 }
 
-/// Returns the recorded values of a node with their schema, or `None` if it has no record.
-pub type Recorded<'a> = dyn FnMut(&Address) -> Option<(Schema, Data)> + 'a;
-
-/// The specification of one root. It owns the evaluator and can move to another thread.
-pub struct Specification {
-    pub(crate) view: View,
-    graph: Graph<Label>,
-    settings: Settings,
-    providers: Vec<ProviderDecl>,
-    provider_paths: Vec<Path>,
-    /// Per provider, the nodes that its configuration refers to, sorted.
-    provider_dependencies: Vec<Vec<Address>>,
-    needs: Needs,
-    reads: AttributeReads,
-    nodes: Vec<Arc<NodeDecl>>,
-    /// The ephemeral values. They are numbered after the nodes.
-    ephemerals: Vec<EphemeralDecl>,
-    environment: Environment,
-    /// The digests of the values from the environment.
-    answers: Answers,
-    numbers: FxHashMap<Address, usize>,
-    links: Vec<Links>,
-    /// The open containers, including those that only recorded values decide.
-    open: Vec<OpenContainer>,
-    /// Warnings about valid CUE that is probably a mistake.
-    warnings: Vec<Diagnostic>,
-    alias_warnings: Vec<Diagnostic>,
-    outputs: Vec<OutputDecl>,
-    output_paths: Vec<Path>,
-    rules: Rules,
-    counts: Counts,
-    pub(crate) fingerprint: Fingerprint,
-    /// Bodies taken lately, without the values filled at their own addresses.
-    bodies: FxHashMap<usize, Body>,
-    /// All bodies are kept, and no value has changed since they were taken.
-    has_current_bodies: bool,
-    secrets: secrets::Secrets,
-    /// The schemas of the types that were seen.
-    schemas: values::Schemas,
-    calls: calls::Calls,
-}
-
 /// Facts about a node or an ephemeral value beyond its declaration.
 struct Links {
     path: Path,
@@ -131,7 +159,7 @@ struct Links {
     /// True if it is built from another node, so that it may contain attributes computed for that
     /// one.
     copy: bool,
-    /// Its configuration constrains a value that it leaves to the provider.
+    /// True if its configuration constrains a value that it leaves to the provider.
     has_open_constraints: bool,
     /// True if it had values when the nodes were discovered, so that others may exist only because
     /// of them.
@@ -139,6 +167,36 @@ struct Links {
 }
 
 impl Specification {
+    /// Returns the declarations without any values. This is all that the actors need to build their
+    /// graph.
+    pub(crate) fn summary(&self) -> Declarations {
+        let number_of = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
+        let dependencies = self.links[..self.nodes.len()]
+            .iter()
+            .map(|links| links.dependencies.iter().filter_map(number_of).collect())
+            .collect();
+
+        Declarations {
+            settings: self.settings.clone(),
+            providers: self.providers.clone(),
+            provider_dependencies: self.provider_dependencies.clone(),
+            nodes: self.nodes.clone(),
+            dependencies,
+            ephemerals: self.ephemerals().to_vec(),
+            needs: self.needs.clone(),
+            reads: self.reads.clone(),
+            answers: self.answers.clone(),
+            open: self.open.clone(),
+            warnings: self.plan_warnings(),
+            outputs: self.outputs.clone(),
+            counts: self.counts,
+            rules: self.rules.clone(),
+            fingerprint: self.fingerprint.clone(),
+            terraform: None,
+            calls: self.calls.rules.clone(),
+        }
+    }
+
     /// Returns the settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
@@ -204,37 +262,13 @@ impl Specification {
     /// Returns the direct dependencies of a node or a provider instance, sorted. They come from its
     /// references, its provider's configuration and `$depends_on`. An undeclared address has none.
     pub fn dependencies(&self, address: &Address) -> &[Address] {
-        match self.numbers.get(address) {
-            Some(number) => &self.links[*number].dependencies,
-            None => {
-                let provider = self.providers.iter().position(|p| p.address == *address);
-                provider.map_or(&[], |number| &self.provider_dependencies[number])
-            }
+        if let Some(number) = self.numbers.get(address) {
+            return &self.links[*number].dependencies;
         }
-    }
 
-    /// Returns the declarations, without their values.
-    pub(crate) fn summary(&self) -> Declarations {
-        let index = |address: &Address| u32::try_from(*self.numbers.get(address)?).ok();
-        let indexes = |links: &Links| links.dependencies.iter().filter_map(index).collect();
-        Declarations {
-            settings: self.settings.clone(),
-            providers: self.providers.clone(),
-            provider_dependencies: self.provider_dependencies.clone(),
-            nodes: self.nodes.clone(),
-            dependencies: self.links[..self.nodes.len()].iter().map(indexes).collect(),
-            ephemerals: self.ephemerals().to_vec(),
-            needs: self.needs.clone(),
-            reads: self.reads.clone(),
-            answers: self.answers.clone(),
-            open: self.open.clone(),
-            warnings: self.plan_warnings(),
-            outputs: self.outputs.clone(),
-            counts: self.counts,
-            rules: self.rules.clone(),
-            fingerprint: self.fingerprint.clone(),
-            terraform: None,
-            calls: self.calls.rules.clone(),
+        match self.providers.iter().position(|it| it.address == *address) {
+            Some(number) => &self.provider_dependencies[number],
+            None => &[],
         }
     }
 
@@ -247,7 +281,7 @@ impl Specification {
 
     /// Returns the declaration of a provider instance.
     pub fn provider(&self, key: &str) -> Option<&ProviderDecl> {
-        self.providers.iter().find(|p| p.key == key)
+        self.providers.iter().find(|it| it.key == key)
     }
 
     /// Returns the whole path that a hit reads.
@@ -255,6 +289,7 @@ impl Specification {
         [self.graph.node(hit.node), &hit.rest].concat()
     }
 
+    /// Returns the position at which a node or an ephemeral value is declared.
     fn position(&self, number: usize) -> Option<&Position> {
         match number.checked_sub(self.nodes.len()) {
             None => self.nodes[number].position.as_ref(),

@@ -13,14 +13,13 @@ mod focus;
 mod read;
 mod write;
 
-use super::package;
+use super::load_package;
 use crate::body::Body;
 use crate::config::{Subject, convert};
 use crate::fill::{self, Filling, overlay};
 use crate::generate::member_of;
 use crate::modules::Library;
-use crate::specification::text_of;
-use crate::specification::{Environment, LoadOptions, state_location};
+use crate::specification::{Environment, LoadOptions, state_location, text_of};
 use crate::view::{Path, View};
 use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
@@ -205,7 +204,7 @@ impl PlainEvaluation {
         let library = Library::of(disk, options)?;
         // A focus would not lead through the modules.
         let focus = focus.filter(|_| library.modules.is_empty());
-        let (package, _) = package(&mut ev, disk, options, &library, Some(member_of))?;
+        let (package, _) = load_package(&mut ev, disk, options, &library, Some(member_of))?;
         let mut this = Self {
             view: View::new(ev, package, options.root.to_string_lossy().into_owned()),
             environment: options.environment.clone(),

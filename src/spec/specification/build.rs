@@ -1,29 +1,36 @@
 //! Builds a specification from an evaluated package: its declarations, settings and edges.
+//!
+//! `load.rs` calls [`Specification::of_package`]. During a plan, [`Specification::find`] runs again
+//! whenever new values may decide which resources exist.
+//!
+//! One mistake often causes several errors, so the order of the checks matters: the one that names
+//! the cause comes first. A specification that comes out of here has no dependency cycle, and each
+//! of its nodes has exactly one provider instance.
+//!
+//! Read next: `discover.rs` finds the declarations, and `edges.rs` their dependencies.
 
+mod declare;
 pub(super) mod handed_on;
 
-use super::calls::{Calls, Part};
-use super::check;
+pub(super) use declare::built;
+
+use super::calls::Calls;
 use super::edges::Edges;
-use super::environment::{Answers, Environment, nameless};
+use super::environment::{Answers, Environment, check_variable_names};
 use super::undecided::OpenContainers;
-use super::{Links, Specification, doubts, ephemeral, former, policy, settings};
+use super::{Links, Specification, check, doubts, ephemeral, policy, settings};
 use crate::config::{missing_field, missing_fields};
 use crate::discover::{Discovery, Found, Kind, discover};
 use crate::fingerprint::Fingerprint;
 use crate::graph::{Graph, Target};
-use crate::lifecycle::{self, IMPORT};
+use crate::lifecycle::IMPORT;
 use crate::modules::Library;
 use crate::view::{Path, Shape, View};
-use crate::{
-    Age, Counts, Mode, NodeDecl, NodeExtras, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
-};
+use crate::{Counts, SpecErrors};
+use declare::Node;
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::Address;
-use rustc_hash::FxHashMap;
-use std::collections::HashMap;
 use std::sync::Arc;
 
 /// The most discoveries in a row. Each call that exists only because of the outputs of another
@@ -42,14 +49,9 @@ impl Specification {
         environment: Environment,
         library: Arc<Library>,
     ) -> Result<Self, SpecErrors> {
-        Self::find(
-            view,
-            fingerprint,
-            environment,
-            Answers::default(),
-            Calls::new(library),
-        )?
-        .settle()
+        let calls = Calls::new(library);
+        let first = Self::find(view, fingerprint, environment, Answers::default(), calls)?;
+        first.settle()
     }
 
     /// Discovers the specification again and again, until its calls have nothing new.
@@ -74,97 +76,95 @@ impl Specification {
         mut answers: Answers,
         mut calls: Calls,
     ) -> Result<Self, SpecErrors> {
-        let (evaluated, discovery) = evaluated(&mut view, &environment, &mut answers, &mut calls)?;
-        let Discovery { found, gaps, open } = discovery;
-        let mut graph = graph(&found);
+        let (evaluated, discovery) =
+            evaluate_and_discover(&mut view, &environment, &mut answers, &mut calls)?;
+        let Discovery {
+            found,
+            gaps,
+            open: open_values,
+        } = discovery;
+        let mut graph = graph_of(&found);
         let mut edges = Edges::new(&found, gaps, &mut graph, &mut view);
-        edges.check(&view)?;
-        names(&mut view, &found, &edges, evaluated.is_err())?;
+
+        // These three checks explain a failed evaluation better than its own errors do.
+        edges.refuse_cycles(&view)?;
+        check_own_names(&mut view, &found, &edges, evaluated.is_err())?;
         settings::check(&mut view)?;
         evaluated?;
-        let mut wrong = SpecErrors::default();
-        let values = open.iter().map(|path| (&path[..], false));
-        for (path, deep) in values.chain(edges.wrong.iter().map(|path| (&path[..], true))) {
-            wrong.append(check::wrong_names(&mut view, &graph, path, deep));
-        }
-        wrong.into_result()?;
-        edges.decided()?;
 
+        // CUE accepts the following mistakes as values that are not complete yet.
+        check_referenced_names(&mut view, &graph, &open_values, &edges)?;
+        edges.refuse_undecidable_gaps()?;
         let settings = settings::read(&mut view)?;
-        required(&view, &found)?;
-        nameless(&mut view, &found)?;
+        check_required_fields(&view, &found)?;
+        check_variable_names(&mut view, &found)?;
 
-        let mut providers = providers(&mut view, &found)?;
+        // The resources in Terraform modules get their providers, and their edges join those of
+        // CUE.
+        let mut providers = declare::providers(&mut view, &found)?;
         let instances = handed_on::instances(&mut view, &found, &graph, &providers);
         calls.choose_providers(&mut view, &graph, &instances, &mut providers)?;
         calls.join(&mut edges, &providers, &mut graph, &mut view)?;
+
+        // An ephemeral value has no record, so its readers depend on whatever it reads.
         edges.look_past(&found)?;
         calls.declare_rules(&mut view, &edges)?;
 
-        let nodes = nodes(&mut view, &found, &mut graph, &instances, &calls, &edges)?;
-        let outputs = outputs(&mut view, &found, &edges)?;
-        let provider_dependencies = edges
-            .providers
-            .iter()
-            .map(|to| edges.sorted(to.iter().copied()))
-            .collect();
+        let nodes = declare::nodes(&mut view, &found, &mut graph, &instances, &calls, &edges)?;
+        let outputs = declare::outputs(&mut view, &found, &edges)?;
         let mut open =
-            OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open)?;
+            OpenContainers::new(&mut view, &mut graph, &found, &edges).containers(&open_values)?;
         open.extend(calls.containers(&edges));
         let ephemerals =
             ephemeral::declared(&mut view, &found, &graph, &edges, &instances, &calls)?;
 
-        let copies = found
-            .iter()
-            .filter(|f| f.kind.is_node())
-            .zip(&nodes)
-            .filter(|(_, (_, copy))| *copy);
-        let copies: Vec<&Found> = copies.map(|(thing, _)| thing).collect();
-        let warnings = [
-            doubts::about_inputs(&mut view, &found),
-            calls.warnings(&mut view),
-        ]
-        .concat();
-        let alias_warnings = doubts::about_copies(&mut view, &found, &copies);
-        let paths = |kind: &dyn Fn(Kind) -> bool| -> Vec<Path> {
-            let found = found.iter().filter(|f| kind(f.kind));
-            found.map(|f| f.path.clone()).collect()
-        };
+        let mut warnings = doubts::about_inputs(&mut view, &found);
+        warnings.extend(calls.warnings(&mut view));
+        let alias_warnings = doubts::about_copies(&mut view, &found, &copies(&found, &nodes));
+        let rules = policy::declared(&mut view, &found, &mut graph)?;
+
         Ok(Self {
             counts: counts(&found, &nodes, providers.len()),
-            rules: policy::declared(&mut view, &found, &mut graph)?,
-            provider_dependencies,
-            needs: std::mem::take(&mut edges.needs),
-            reads: std::mem::take(&mut edges.reads),
             links: links(&found, &edges, &nodes),
-            provider_paths: paths(&|kind| kind == Kind::Provider),
-            output_paths: paths(&|kind| kind == Kind::Output),
-            numbers: numbers(nodes.iter().map(|(node, _)| node)),
-            nodes: nodes.into_iter().map(|(node, _)| node.into()).collect(),
-            ephemerals,
-            environment,
-            answers,
+            numbers: nodes
+                .iter()
+                .map(|it| it.decl.address.clone())
+                .zip(0..)
+                .collect(),
+            nodes: nodes.into_iter().map(|it| Arc::new(it.decl)).collect(),
+            provider_dependencies: edges.provider_dependencies(),
+            provider_paths: paths_of(&found, Kind::Provider),
+            output_paths: paths_of(&found, Kind::Output),
+            needs: edges.needs,
+            reads: edges.reads,
             view,
             graph,
+            fingerprint,
             settings,
-            providers,
+            ephemerals,
             open,
+            providers,
+            outputs,
+            rules,
+            calls,
             warnings,
             alias_warnings,
-            outputs,
-            fingerprint,
+            environment,
+            answers,
             bodies: Default::default(),
             has_current_bodies: false,
             secrets: Default::default(),
             schemas: Default::default(),
-            calls,
         })
     }
 }
 
-/// Evaluates a package with the environment filled in, and finds its declarations. Nodes come
-/// before ephemeral values.
-fn evaluated(
+/// Evaluates the package and finds its declarations, until nothing more can be filled in. A
+/// variable or a remote output may bring further declarations, which may read further variables.
+///
+/// The errors of the evaluation are returned beside what was found, so that the caller can look for
+/// their cause first. Nodes come before ephemeral values.
+fn evaluate_and_discover(
     view: &mut View,
     environment: &Environment,
     answers: &mut Answers,
@@ -176,27 +176,32 @@ fn evaluated(
             Ok(discovery) => discovery,
             Err(error) => return Err(evaluated.err().unwrap_or(error)),
         };
-        if !environment.reads_outputs {
-            let remote = discovery
-                .found
-                .iter_mut()
-                .filter(|f| f.kind == Kind::RemoteOutputs);
-            remote.for_each(|thing| thing.kind = Kind::UnreadOutputs);
+
+        for declared in &mut discovery.found {
+            if declared.kind == Kind::RemoteOutputs && !environment.reads_outputs {
+                declared.kind = Kind::UnreadOutputs;
+            }
         }
+
+        // Each of these steps returns true if it has changed what the evaluator knows.
+        let found = &discovery.found;
         if assume_new_labels(view, &discovery) {
             view.ev.discard_values();
             continue;
         }
-        let found = &discovery.found;
-        let is_filled = calls.update(view, found)?
-            || evaluated.is_ok()
-                && (environment.fill(view, found, answers)?
-                    || environment.fill_remote(view, found, answers)?);
-        if !is_filled {
-            let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
-            calls.add_parts(view, &mut discovery.found);
-            return Ok((evaluated, discovery));
+        if calls.update(view, found)? {
+            continue;
         }
+        if evaluated.is_ok()
+            && (environment.fill(view, found, answers)?
+                || environment.fill_remote(view, found, answers)?)
+        {
+            continue;
+        }
+
+        let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
+        calls.add_parts(view, &mut discovery.found);
+        return Ok((evaluated, discovery));
     }
 }
 
@@ -206,10 +211,14 @@ fn evaluated(
 fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
     let mut nodes = None;
     let mut is_assumed = false;
+
     for gap in &discovery.gaps {
         if let Some(undecided) = gap.part
             && view.ev.may_name_existing_field(undecided.part)
-            && gap.may_hold_nodes(view, nodes.get_or_insert_with(|| graph(&discovery.found)))
+            && gap.may_hold_nodes(
+                view,
+                nodes.get_or_insert_with(|| graph_of(&discovery.found)),
+            )
         {
             view.ev.assume_new_labels(undecided.part);
             is_assumed = true;
@@ -220,13 +229,36 @@ fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
 
 /// Checks for misleading names: in nodes that refer to themselves, and in all nodes if the
 /// evaluation failed.
-fn names(view: &mut View, found: &[Found], edges: &Edges, failed: bool) -> Result<(), SpecErrors> {
-    let nodes = found.iter().filter(|f| has_value(f.kind)).enumerate();
+fn check_own_names(
+    view: &mut View,
+    found: &[Found],
+    edges: &Edges,
+    failed: bool,
+) -> Result<(), SpecErrors> {
+    let nodes = found.iter().filter(|it| has_value(it.kind)).enumerate();
     let mut errors = SpecErrors::default();
-    for (number, thing) in nodes.filter(|(_, thing)| thing.part.is_none()) {
+
+    for (number, declared) in nodes.filter(|(_, declared)| declared.part.is_none()) {
         if failed || edges.to_themselves.binary_search(&number).is_ok() {
-            errors.append(check::own_names(view, thing));
+            errors.append(check::own_names(view, declared));
         }
+    }
+    errors.into_result()
+}
+
+/// Checks for references to attributes that the type of their node does not have.
+fn check_referenced_names(
+    view: &mut View,
+    graph: &Graph<Label>,
+    open_values: &[Path],
+    edges: &Edges,
+) -> Result<(), SpecErrors> {
+    let mut errors = SpecErrors::default();
+    for path in open_values {
+        errors.append(check::wrong_names(view, graph, path, false));
+    }
+    for path in &edges.wrong {
+        errors.append(check::wrong_names(view, graph, path, true));
     }
     errors.into_result()
 }
@@ -236,47 +268,62 @@ pub(super) fn has_value(kind: Kind) -> bool {
     kind.is_node() || kind.is_ephemeral()
 }
 
-fn numbers<'a>(nodes: impl Iterator<Item = &'a NodeDecl>) -> FxHashMap<Address, usize> {
-    let numbered = nodes.enumerate();
-    numbered.map(|(i, n)| (n.address.clone(), i)).collect()
-}
-
-fn graph(found: &[Found]) -> Graph<Label> {
-    let (mut nodes, mut providers) = (0, 0);
+/// Returns the graph in which references are looked up. Nodes and providers are numbered
+/// separately.
+fn graph_of(found: &[Found]) -> Graph<Label> {
     let mut targets = Vec::new();
-    for thing in found {
-        let target = match thing.kind {
-            kind if has_value(kind) => {
-                nodes += 1;
-                match thing.part {
-                    None => Target::Node(nodes - 1),
-                    Some(part) if part.is_input() => Target::Plain(nodes - 1),
-                    Some(_) => Target::Value(nodes - 1),
-                }
-            }
-            Kind::Provider => {
-                providers += 1;
-                Target::Provider(providers - 1)
-            }
-            _ => continue,
-        };
-        targets.push((thing.path.clone(), target));
+    let mut next_node = 0;
+    let mut next_provider = 0;
+
+    for declared in found {
+        if has_value(declared.kind) {
+            let target = match declared.part {
+                None => Target::Node(next_node),
+                Some(part) if part.is_input() => Target::Plain(next_node),
+                Some(_) => Target::Value(next_node),
+            };
+            targets.push((declared.path.clone(), target));
+            next_node += 1;
+        } else if declared.kind == Kind::Provider {
+            targets.push((declared.path.clone(), Target::Provider(next_provider)));
+            next_provider += 1;
+        }
     }
     Graph::new(&targets)
 }
 
-fn counts(found: &[Found], nodes: &[(NodeDecl, bool)], providers: usize) -> Counts {
+fn paths_of(found: &[Found], kind: Kind) -> Vec<Path> {
+    found
+        .iter()
+        .filter(|it| it.kind == kind)
+        .map(|it| it.path.clone())
+        .collect()
+}
+
+/// Returns the nodes that are built from other nodes.
+fn copies<'a>(found: &'a [Found], nodes: &[Node]) -> Vec<&'a Found> {
+    found
+        .iter()
+        .filter(|it| it.kind.is_node())
+        .zip(nodes)
+        .filter(|(_, node)| node.is_copy)
+        .map(|(declared, _)| declared)
+        .collect()
+}
+
+fn counts(found: &[Found], nodes: &[Node], providers: usize) -> Counts {
     let mut counts = Counts {
         providers,
-        imports: nodes.iter().filter(|(node, _)| node.imports).count(),
+        imports: nodes.iter().filter(|it| it.decl.imports).count(),
         moves: nodes
             .iter()
-            .filter(|(node, _)| !node.extras.from.is_empty())
+            .filter(|it| !it.decl.extras.from.is_empty())
             .count(),
         ..Counts::default()
     };
-    for thing in found {
-        match thing.kind {
+
+    for declared in found {
+        match declared.kind {
             Kind::Resource => counts.managed += 1,
             Kind::Data => counts.data += 1,
             Kind::Ephemeral => counts.ephemeral += 1,
@@ -291,64 +338,67 @@ fn counts(found: &[Found], nodes: &[(NodeDecl, bool)], providers: usize) -> Coun
     counts
 }
 
-fn links(found: &[Found], edges: &Edges, nodes: &[(NodeDecl, bool)]) -> Vec<Links> {
-    let things = found.iter().filter(|f| has_value(f.kind));
-    let dependencies = edges
-        .nodes
+fn links(found: &[Found], edges: &Edges, nodes: &[Node]) -> Vec<Links> {
+    let numbered = found
         .iter()
-        .map(|to| edges.sorted(to.keys().copied()));
-    things
-        .zip(dependencies)
-        .enumerate()
-        .map(|(number, (thing, dependencies))| Links {
-            path: thing.path.clone(),
-            part: thing.part,
-            dependencies,
-            copy: nodes.get(number).is_some_and(|(_, copy)| *copy),
+        .filter(|it| has_value(it.kind))
+        .zip(&edges.nodes)
+        .enumerate();
+    numbered
+        .map(|(number, (declared, dependencies))| Links {
+            path: declared.path.clone(),
+            part: declared.part,
+            dependencies: edges.sorted(dependencies.keys().copied()),
+            copy: nodes.get(number).is_some_and(|it| it.is_copy),
             has_open_constraints: false,
             decides: false,
         })
         .collect()
 }
 
-/// Checks that the found structs and the settings have all their required fields, at any depth.
-fn required(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
-    let mut lines = Vec::new();
-    let finished = |thing: &&Found| !(view.unfinished && thing.kind == Kind::Resource);
-    // The fields that a rule requires are those of a plan.
-    for thing in found
-        .iter()
-        .filter(finished)
-        .filter(|thing| thing.kind != Kind::Policy && thing.part.is_none())
-    {
-        let Some(v) = view.vertex(&thing.path) else {
+/// Checks that the declarations have all their required fields, at any depth.
+fn check_required_fields(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
+    let mut errors = Vec::new();
+    for declared in found {
+        // The fields that a rule requires are those of a plan, and a module checks its own.
+        let is_still_to_write = view.unfinished && declared.kind == Kind::Resource;
+        if is_still_to_write || declared.kind == Kind::Policy || declared.part.is_some() {
+            continue;
+        }
+
+        let Some(value) = view.vertex(&declared.path) else {
             continue;
         };
-        for path in missing(view, &thing.path, v) {
-            lines.push(missing_field(&view.text(&path), thing.position.as_ref()));
+        for path in missing(view, &declared.path, value) {
+            errors.push(missing_field(&view.text(&path), declared.position.as_ref()));
         }
     }
-    if lines.is_empty() {
+
+    if errors.is_empty() {
         return Ok(());
     }
-    Err(missing_fields(lines))
+    Err(missing_fields(errors))
 }
 
+/// Returns the paths of the required fields below a value that nothing sets, or may still set.
 pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
     let mut found = Vec::new();
     let mut stack = vec![(path.to_vec(), top)];
-    while let Some((path, v)) = stack.pop() {
-        let (Shape::Struct(inner) | Shape::List(inner)) = view.shape(v) else {
+
+    while let Some((path, value)) = stack.pop() {
+        let (Shape::Struct(inner) | Shape::List(inner)) = view.shape(value) else {
             continue;
         };
+
         for arc in view.ev.arcs(inner).iter().rev() {
             let label = view.ev.label(*arc);
-            let is_own =
-                || v == top && ["$depends_on", "$lifecycle", IMPORT].contains(&view.name(*arc));
+            let is_meta_argument =
+                || value == top && ["$depends_on", "$lifecycle", IMPORT].contains(&view.name(*arc));
             let below = || [&path[..], &[label]].concat();
+
             match view.ev.arc_type(*arc) {
                 ArcType::Optional => {}
-                _ if !label.is_regular() || is_own() => {}
+                _ if !label.is_regular() || is_meta_argument() => {}
                 ArcType::Required if !view.ev.may_get_field(inner, label) => found.push(below()),
                 ArcType::Member if view.composite(*arc).is_some() => stack.push((below(), *arc)),
                 _ => {}
@@ -358,207 +408,20 @@ pub(super) fn missing(view: &View, path: &[Label], top: VId) -> Vec<Path> {
     found
 }
 
-/// Returns the text of a field, where it is one.
-pub(crate) fn text_of(view: &mut View, v: VId, names: &[&str]) -> Option<String> {
-    let mut v = v;
+/// Returns the string at a path of fields below a value, if there is one.
+pub(crate) fn text_of(view: &mut View, mut value: VId, names: &[&str]) -> Option<String> {
     for name in names {
-        let inner = view.composite(v)?;
-        v = view.named(inner, name)?;
+        let inner = view.composite(value)?;
+        value = view.named(inner, name)?;
     }
-    match view.shape(v) {
+    match view.shape(value) {
         Shape::String(text) => Some(text),
         _ => None,
     }
 }
 
-fn providers(view: &mut View, found: &[Found]) -> Result<Vec<ProviderDecl>, SpecErrors> {
-    let mut providers: Vec<ProviderDecl> = Vec::new();
-    let mut keys: HashMap<String, usize> = HashMap::new();
-    for thing in found.iter().filter(|f| f.kind == Kind::Provider) {
-        let address = thing.address.clone();
-        let v = vertex(view, thing)?;
-        let key = address
-            .as_str()
-            .strip_prefix('$')
-            .unwrap_or(address.as_str());
-        let source = text_of(view, v, &["$source"]).ok_or_else(|| {
-            SpecErrors::at(
-                format!("{address}.$source: want a string"),
-                thing.position.as_ref(),
-            )
-        })?;
-        if let Some(other) = keys.insert(key.to_owned(), providers.len()) {
-            let other = &providers[other].address;
-            return Err(SpecErrors::at(
-                format!("providers {other} and {address} share the key {key}"),
-                thing.position.as_ref(),
-            ));
-        }
-        providers.push(ProviderDecl {
-            key: key.to_owned(),
-            source,
-            version: text_of(view, v, &["$version"]),
-            position: thing.position.clone(),
-            address,
-        });
-    }
-    Ok(providers)
-}
-
-pub(super) fn vertex(view: &View, thing: &Found) -> Result<VId, SpecErrors> {
-    let lost = || SpecErrors::one(format!("{}: not found again", thing.address));
-    view.vertex(&thing.path).ok_or_else(lost)
-}
-
-/// Returns the declarations of the nodes, each with true if it is built from another node.
-fn nodes(
-    view: &mut View,
-    found: &[Found],
-    graph: &mut Graph<Label>,
-    providers: &[ProviderDecl],
-    calls: &Calls,
-    edges: &Edges,
-) -> Result<Vec<(NodeDecl, bool)>, SpecErrors> {
-    let (mut nodes, mut types) = (Vec::new(), FxHashMap::default());
-    let mut errors = check::copied_containers(view, graph, found);
-    for thing in found.iter().filter(|f| f.kind.is_node()) {
-        if let Some(member) = thing.part.and_then(Part::as_node) {
-            let mut node = calls.declaration(member, edges);
-            node.extras.from = former::addresses(view, thing)?;
-            nodes.push((node, false));
-            continue;
-        }
-        match node(view, thing, graph, providers) {
-            Ok((mut node, copy)) => {
-                node.resource_type = Arc::clone(
-                    types
-                        .entry(node.resource_type)
-                        .or_insert_with_key(Arc::clone),
-                );
-                if copy && let Err(error) = check::handed_over(view, graph, thing) {
-                    errors.append(error);
-                }
-                nodes.push((node, copy));
-            }
-            Err(error) => errors.append(error),
-        }
-        if let Err(error) = check::depends_on(view, graph, thing) {
-            errors.append(error);
-        }
-    }
-    errors.into_result().map(|()| nodes)
-}
-
-fn node(
-    view: &mut View,
-    thing: &Found,
-    graph: &Graph<Label>,
-    providers: &[ProviderDecl],
-) -> Result<(NodeDecl, bool), SpecErrors> {
-    let address = &thing.address;
-    let v = vertex(view, thing)?;
-    let fail = |what: String| SpecErrors::at(what, thing.position.as_ref());
-    let (resource_type, copy) = built(view, thing, graph, providers)?;
-    let refresh = match text_of(view, v, &["$lifecycle", "refresh"]) {
-        Some(text) => Some(Age::parse(&text).ok_or_else(|| {
-            fail(format!(
-                "{address}.$lifecycle.refresh: {text:?} is not a refresh age"
-            ))
-        })?),
-        None => None,
-    };
-    let lifecycle = lifecycle::read(view, &thing.path, v)?;
-    let imports = view
-        .composite(v)
-        .is_some_and(|v| view.named(v, IMPORT).is_some());
-    let mode = match thing.kind {
-        Kind::Data => Mode::Data,
-        _ => Mode::Managed,
-    };
-    let node = NodeDecl {
-        address: address.clone(),
-        mode,
-        resource_type: Arc::new(resource_type),
-        imports,
-        position: thing.position.clone(),
-        extras: NodeExtras {
-            refresh,
-            lifecycle,
-            from: former::addresses(view, thing)?,
-            ..NodeExtras::default()
-        }
-        .into(),
-    };
-    Ok((node, copy))
-}
-
-/// Returns the type and provider of a node, and true if it is built from another one.
-pub(super) fn built(
-    view: &mut View,
-    thing: &Found,
-    graph: &Graph<Label>,
-    providers: &[ProviderDecl],
-) -> Result<(ResourceType, bool), SpecErrors> {
-    let address = &thing.address;
-    let v = vertex(view, thing)?;
-    let fail = |what: String| SpecErrors::at(what, thing.position.as_ref());
-    let text = |view: &mut View, name: &str| {
-        text_of(view, v, &[name]).ok_or_else(|| fail(format!("{address}.{name}: want a string")))
-    };
-    let kind = text(view, "$type")?;
-    let source = text(view, "$source")?;
-    let (mut instances, copy) = graph.instances(&thing.path, view);
-    // A node that is chosen from a list or comes out of a function has no reference of its own.
-    if instances.is_empty() {
-        for path in view.instances_of_type(v) {
-            instances.extend(graph.instances_at(&path, view));
-        }
-        instances.sort_unstable();
-        instances.dedup();
-    }
-    let provider_key = match instances[..] {
-        [one] => providers[one].key.as_str().into(),
-        [] => return Err(fail(without_provider(address, &source))),
-        [one, two, ..] => {
-            let (one, two) = (&providers[one].address, &providers[two].address);
-            return Err(fail(format!(
-                "{address} is built from two providers, {one} and {two}; build it from one"
-            )));
-        }
-    };
-    let resource_type = ResourceType {
-        type_name: kind.into(),
-        source: source.into(),
-        provider_key,
-    };
-    Ok((resource_type, copy))
-}
-
-fn without_provider(address: &Address, source: &str) -> String {
-    let kind = source.rsplit('/').next().unwrap_or(source);
-    let package = crate::generate::package_name(kind);
-    format!(
-        "{address} belongs to no provider of this root: it is built from the package itself, or \
-         from a provider at the top of an imported package. Declare ${kind}: {package}.#Provider \
-         here or in the definition that is used, and build it from that"
-    )
-}
-
-fn outputs(view: &mut View, found: &[Found], edges: &Edges) -> Result<Vec<OutputDecl>, SpecErrors> {
-    let mut outputs = Vec::new();
-    let things = found.iter().filter(|f| f.kind == Kind::Output);
-    for (thing, reads) in things.zip(&edges.outputs) {
-        let v = vertex(view, thing)?;
-        let inner = view.composite(v);
-        let flag = inner.and_then(|inner| view.named(inner, "sensitive"));
-        let flag = flag.map(|field| view.shape(field));
-        outputs.push(OutputDecl {
-            address: thing.address.clone(),
-            // An output counts as sensitive unless its flag is definitely false.
-            sensitive: flag != Some(Shape::Bool(false)),
-            dependencies: edges.sorted(reads.iter().copied()),
-            position: thing.position.clone(),
-        });
-    }
-    Ok(outputs)
+/// Returns the value of a declaration.
+pub(super) fn vertex(view: &View, declared: &Found) -> Result<VId, SpecErrors> {
+    let lost = || SpecErrors::one(format!("{}: not found again", declared.address));
+    view.vertex(&declared.path).ok_or_else(lost)
 }

@@ -1,12 +1,23 @@
-//! Computes the dependencies of nodes, outputs and providers, and the gaps that may contain nodes.
+//! Computes the dependencies of nodes, outputs and providers.
+//!
+//! `build.rs` calls [`Edges::new`] with all that discovery has found.
+//!
+//! A missing edge would let a plan skip a resource that a change reaches, so edges come from two
+//! sources: the references in the text, and the values that the evaluator was seen to wait for.
+//! Whoever reads into a gap depends on the nodes that the gap waits for. Until that is resolved,
+//! gaps have numbers too, which follow those of the nodes and ephemeral values.
+//!
+//! Read next: `src/spec/graph.rs` follows a reference to its node, and `edges/gaps.rs` sorts out
+//! the gaps.
+
+mod gaps;
 
 use super::build::has_value;
 use super::calls::Part;
 use super::containers::Containers;
-use crate::body::Open;
 use crate::discover::{Found, Gap, Kind};
 use crate::graph::{Graph, Hit, Reference, References, cycles};
-use crate::reason::{Reasons, depends};
+use crate::reason::Reasons;
 use crate::view::{Path, View};
 use crate::waits::Waits;
 use crate::{AttributeReads, Needs, OpenContainer, SpecErrors, Undecided};
@@ -38,13 +49,16 @@ pub(super) struct Passage {
 }
 
 /// The dependencies of nodes and outputs.
+#[derive(Default)]
 pub(super) struct Edges {
+    /// The address of each node and ephemeral value, by its number.
     pub(super) addresses: Vec<Address>,
     /// For each node, the numbers of its dependencies, each with the position of the first
     /// reference.
     pub(super) nodes: Vec<BTreeMap<usize, Pos>>,
     /// The dependencies of each output.
     pub(super) outputs: Vec<Vec<usize>>,
+    /// The attributes that each edge reads.
     pub(super) reads: AttributeReads,
     /// The dependencies of each provider.
     pub(super) providers: Vec<Vec<usize>>,
@@ -56,13 +70,16 @@ pub(super) struct Edges {
     pub(super) needs: Needs,
     /// The parts of calls that are no resources, by their numbers.
     pub(super) passages: HashMap<usize, Passage>,
+
+    /// The gaps that may hold nodes.
     pub(super) gaps: Vec<Waiting>,
     /// The gaps that look like plain data, and the outer parts of the others. They make no edges.
     pub(super) data_gaps: Vec<Gap>,
     /// The errors of gaps that no apply can decide.
     errors: SpecErrors,
-    /// The texts of these errors.
+    /// The texts of these errors, so that each is reported once.
     refused: HashSet<String>,
+    /// Finds the values that the evaluator waits for.
     waits: Waits,
 }
 
@@ -74,114 +91,142 @@ impl Edges {
         graph: &mut Graph<Label>,
         view: &mut View,
     ) -> Self {
-        let nodes = found.iter().filter(|f| has_value(f.kind));
+        let numbered = found.iter().filter(|it| has_value(it.kind));
         let mut edges = Self {
-            addresses: nodes.map(|f| f.address.clone()).collect(),
-            nodes: Vec::new(),
-            outputs: Vec::new(),
-            providers: Vec::new(),
-            reads: AttributeReads::default(),
-            wrong: Vec::new(),
-            to_themselves: Vec::new(),
-            needs: Needs::default(),
-            passages: HashMap::new(),
-            gaps: Vec::new(),
-            data_gaps: Vec::new(),
-            errors: SpecErrors::default(),
-            refused: HashSet::new(),
-            waits: Waits::default(),
+            addresses: numbered.map(|it| it.address.clone()).collect(),
+            ..Self::default()
         };
-        edges.close(gaps, &mut Reasons { view, graph });
-        let providers = found.iter().filter(|f| f.kind == Kind::Provider);
-        for (number, thing) in providers.enumerate() {
-            let (hits, _) = graph.reads(&thing.path, view);
-            let seen = edges.seen_reads(thing, &hits, graph, view).into_iter();
-            graph.add_provider_reads(number, seen.map(|read| read.path).collect());
-        }
-        let recorded = found.iter().filter(|f| f.kind.is_node()).count();
-        for thing in found {
-            if let Some(part) = thing.part {
-                edges.add_part(thing, part, graph, view);
-            } else if has_value(thing.kind) {
-                edges.add_node(thing, recorded, graph, view);
-            } else if matches!(thing.kind, Kind::Output | Kind::Provider) {
-                let references = view.references(&thing.path);
-                let (_, positions) = edges.follow(thing, references, graph, view);
-                if thing.kind == Kind::Output {
-                    edges.note_output(&thing.address, &positions);
+
+        // References lead through gaps and providers, so the graph has to know about these first.
+        edges.add_gaps(gaps, &mut Reasons { view, graph });
+        edges.add_seen_reads_of_providers(found, graph, view);
+
+        let node_count = found.iter().filter(|it| it.kind.is_node()).count();
+        for declared in found {
+            match (declared.part, declared.kind) {
+                (Some(part), _) => edges.add_part(declared, part, graph, view),
+                (None, kind) if has_value(kind) => {
+                    edges.add_node(declared, node_count, graph, view)
                 }
-                let numbers = edges.with_gaps(positions, None).into_keys().collect();
-                match thing.kind {
-                    Kind::Output => edges.outputs.push(numbers),
-                    _ => edges.providers.push(numbers),
-                }
+                (None, Kind::Output) => edges.add_output(declared, graph, view),
+                (None, Kind::Provider) => edges.add_provider(declared, graph, view),
+                (None, _) => {}
             }
         }
-        edges.record_gaps(graph, view);
+
+        edges.remember_gaps(graph, view);
         edges
     }
 
-    /// Adds the edges of the next node or ephemeral value. The first `recorded` numbers are of
+    /// Tells the graph what each provider waits for beyond its references. Its nodes inherit that.
+    fn add_seen_reads_of_providers(
+        &mut self,
+        found: &[Found],
+        graph: &mut Graph<Label>,
+        view: &mut View,
+    ) {
+        let providers = found.iter().filter(|it| it.kind == Kind::Provider);
+        for (number, provider) in providers.enumerate() {
+            let (hits, _) = graph.reads(&provider.path, view);
+            let seen = self.seen_reads(provider, &hits, graph, view);
+            graph.add_provider_reads(number, seen.into_iter().map(|read| read.path).collect());
+        }
+    }
+
+    /// Adds the edges of the next node or ephemeral value. The first `node_count` numbers are of
     /// nodes.
     fn add_node(
         &mut self,
-        thing: &Found,
-        recorded: usize,
+        declared: &Found,
+        node_count: usize,
         graph: &mut Graph<Label>,
         view: &mut View,
     ) {
         let this = self.nodes.len();
-        let mut references = view.node_references(&thing.path);
+        let mut references = view.node_references(&declared.path);
         references.read.extend(graph.members(references.named));
-        let (hits, mut positions) = self.follow(thing, references.read, graph, view);
+        let (hits, mut dependencies) = self.follow(declared, references.read, graph, view);
+
         // Attributes are not tracked through an ephemeral value or an undecided clause.
-        if hits.iter().all(|hit| hit.node < recorded) {
+        if hits.iter().all(|hit| hit.node < node_count) {
             self.note_attributes(this, &hits, view);
         }
-        if positions.contains_key(&this) {
+
+        // A node may read its own attributes. Only if its provider reads it is that a cycle.
+        if dependencies.contains_key(&this) {
             self.to_themselves.push(this);
         }
         if !hits.iter().any(|hit| hit.node == this && hit.by_provider) {
-            positions.remove(&this);
+            dependencies.remove(&this);
         }
-        let positions = self.with_gaps(positions, Some(this));
-        self.nodes.push(positions);
+
+        let dependencies = self.with_gaps(dependencies, Some(this));
+        self.nodes.push(dependencies);
     }
 
     /// Adds the edges that CUE has for the next part of a call.
-    fn add_part(&mut self, thing: &Found, part: Part, graph: &mut Graph<Label>, view: &mut View) {
-        let references = part.references(thing, graph, view);
-        let positions = references.map(|references| self.follow(thing, references, graph, view).1);
-        let positions = self.with_gaps(positions.unwrap_or_default(), Some(self.nodes.len()));
-        self.nodes.push(positions);
+    fn add_part(
+        &mut self,
+        declared: &Found,
+        part: Part,
+        graph: &mut Graph<Label>,
+        view: &mut View,
+    ) {
+        let references = part.references(declared, graph, view);
+        let dependencies =
+            references.map(|references| self.follow(declared, references, graph, view).1);
+        let dependencies = self.with_gaps(dependencies.unwrap_or_default(), Some(self.nodes.len()));
+        self.nodes.push(dependencies);
     }
 
-    /// Returns what the references of a thing lead to and what it waits for beyond that, as
-    /// [`Graph::lead`] does.
+    fn add_output(&mut self, output: &Found, graph: &mut Graph<Label>, view: &mut View) {
+        let references = view.references(&output.path);
+        let (_, dependencies) = self.follow(output, references, graph, view);
+        self.add_output_to_gaps(&output.address, &dependencies);
+
+        let dependencies = self.with_gaps(dependencies, None);
+        self.outputs.push(dependencies.into_keys().collect());
+    }
+
+    fn add_provider(&mut self, provider: &Found, graph: &mut Graph<Label>, view: &mut View) {
+        let references = view.references(&provider.path);
+        let (_, dependencies) = self.follow(provider, references, graph, view);
+
+        let dependencies = self.with_gaps(dependencies, None);
+        self.providers.push(dependencies.into_keys().collect());
+    }
+
+    /// Returns the parts of nodes that a declaration reads, and those nodes by number, each with
+    /// the position of its first reference.
     fn follow(
         &mut self,
-        thing: &Found,
+        declared: &Found,
         references: Vec<Reference<Label>>,
         graph: &mut Graph<Label>,
         view: &mut View,
     ) -> (Vec<Hit<Label>>, BTreeMap<usize, Pos>) {
-        let (mut hits, positions) = graph.lead(references, view);
-        self.look_at(thing, &hits, &*graph, &*view);
-        let seen = self.seen_reads(thing, &hits, graph, view);
+        let (mut hits, dependencies) = graph.lead(references, view);
+        self.note_unknown_attributes(declared, &hits, &*graph, &*view);
+
+        let seen = self.seen_reads(declared, &hits, graph, view);
         if seen.is_empty() {
-            return (hits, positions);
+            return (hits, dependencies);
         }
-        let (more, mut all_positions) = graph.lead(seen, view);
-        all_positions.extend(positions);
+
+        // Where both sources give an edge, the position in the text wins.
+        let (more, mut all_dependencies) = graph.lead(seen, view);
+        all_dependencies.extend(dependencies);
+
         hits.extend(more);
         hits.sort();
         hits.dedup();
-        (hits, all_positions)
+        (hits, all_dependencies)
     }
 
+    /// Returns what the evaluator waits for in a declaration, beyond what its references lead to.
     fn seen_reads(
         &mut self,
-        thing: &Found,
+        declared: &Found,
         hits: &[Hit<Label>],
         graph: &Graph<Label>,
         view: &mut View,
@@ -193,12 +238,13 @@ impl Edges {
             .flat_map(|gap| &self.gaps[gap].nodes)
             .copied()
             .collect();
+
         self.waits
-            .of_thing(view, graph, &thing.path, hits, &through_gaps)
+            .of_thing(view, graph, &declared.path, hits, &through_gaps)
     }
 
     /// Notes what the gaps wait for: what a later discovery finds there depends on that.
-    fn record_gaps(&self, graph: &Graph<Label>, view: &mut View) {
+    fn remember_gaps(&self, graph: &Graph<Label>, view: &mut View) {
         for waiting in &self.gaps {
             let reads = waiting.nodes.iter().map(|node| graph.node(*node).to_vec());
             view.seen_reads.add_gap(&waiting.gap.path, reads);
@@ -207,155 +253,39 @@ impl Edges {
 
     /// Notes the attributes of the edges whose references all name one. The hits are sorted.
     fn note_attributes(&mut self, reader: usize, hits: &[Hit<Label>], view: &View) {
+        let names_attribute =
+            |hit: &Hit<Label>| !hit.by_provider && !view.attribute_of(hit).is_empty();
+
         for edge in hits.chunk_by(|a, b| a.node == b.node) {
-            if edge
-                .iter()
-                .all(|hit| !hit.by_provider && !view.attribute_of(hit).is_empty())
-            {
-                for hit in edge {
-                    self.reads
-                        .add(reader, hit.node, &view.label(view.attribute_of(hit)[0]));
-                }
+            if !edge.iter().all(names_attribute) {
+                continue;
+            }
+            for hit in edge {
+                let attribute = view.label(view.attribute_of(hit)[0]);
+                self.reads.add(reader, hit.node, &attribute);
             }
         }
     }
 
     /// Notes a declaration that refers to an attribute which no node has.
-    fn look_at(&mut self, thing: &Found, hits: &[Hit<Label>], graph: &Graph<Label>, view: &View) {
+    fn note_unknown_attributes(
+        &mut self,
+        declared: &Found,
+        hits: &[Hit<Label>],
+        graph: &Graph<Label>,
+        view: &View,
+    ) {
         let nodes = hits.iter().filter(|hit| hit.node < graph.nodes());
         let mut lacking = nodes.map(|hit| view.lacking(graph.node(hit.node), &hit.rest));
         if lacking.any(|label| label.is_some()) {
-            self.wrong.push(thing.path.clone());
-        }
-    }
-
-    /// Keeps the gaps that may hold nodes, with what each waits for.
-    fn close(&mut self, gaps: Vec<Gap>, reasons: &mut Reasons<'_>) {
-        let mut open: Vec<Gap> = Vec::new();
-        for gap in gaps {
-            // Whatever a clause could write into a node or a call is an unknown value there.
-            let is_in_call =
-                (1..=gap.path.len()).any(|length| reasons.view.calls.contains(&gap.path[..length]));
-            if is_in_call && gap.whole.is_none() || reasons.graph.is_in_node(&gap.path) {
-                continue;
-            }
-            if !gap.may_hold_nodes(reasons.view, reasons.graph) {
-                // A wrong name is an error in plain data too, because it may have been meant to
-                // declare nodes.
-                let missing = gap
-                    .whole
-                    .is_some_and(|w| reasons.view.ev.is_missing(w.error));
-                if missing && let fails @ Open::Fails(_) = reasons.of_gap(&gap) {
-                    self.refuse(&gap, &fails, reasons.view);
-                }
-                self.data_gaps.push(gap);
-                continue;
-            }
-            if gap.outer < gap.path.len() {
-                self.data_gaps.push(gap.clone());
-            }
-            match reasons.of_gap(&gap) {
-                Open::Node if gap.whole.is_some_and(|whole| whole.fixed) => {
-                    let name = match &gap.path[..] {
-                        [] => "the package".to_owned(),
-                        path => reasons.view.text(path),
-                    };
-                    let error = format!(
-                        "{name}: which attributes it has is known only after an apply; write their names as literals"
-                    );
-                    let error = SpecErrors::at(error, gap.position.as_ref());
-                    self.errors.append(error);
-                }
-                Open::Node => open.push(gap),
-                other => self.refuse(&gap, &other, reasons.view),
-            }
-        }
-        self.look_into(&open, reasons);
-        let mut indexes: HashMap<Path, usize> = HashMap::new();
-        for gap in &open {
-            let next = indexes.len();
-            if *indexes.entry(gap.path.clone()).or_insert(next) == next {
-                reasons.graph.add_gap(&gap.path);
-            }
-        }
-        for gap in open {
-            let references = gap.deciding(reasons.view);
-            let Reasons { view, graph } = reasons;
-            let (hits, mut positions) = graph.lead(references, *view);
-            let seen = self.waits.of_unknown(view, graph, gap.error(), &hits);
-            positions.extend(graph.lead(seen, *view).1);
-            let index = indexes[&gap.path];
-            if index == self.gaps.len() {
-                self.gaps.push(Waiting {
-                    gap,
-                    nodes: BTreeSet::new(),
-                    readers: BTreeSet::new(),
-                    outputs: BTreeSet::new(),
-                });
-            }
-            self.gaps[index].nodes.extend(positions.into_keys());
-        }
-        self.look_through();
-    }
-
-    /// Reports errors in the bodies of waiting conditions now, instead of in the next plan.
-    fn look_into(&mut self, open: &[Gap], reasons: &mut Reasons<'_>) {
-        let mut last = None;
-        for gap in open {
-            // A clause has a gap for each of its fields.
-            let new = last != gap.part;
-            last = gap.part;
-            if new
-                && let Some(part) = gap.part
-                && let Err(errors) = reasons.wrong_bodies(&part).into_result()
-                && self.refused.insert(errors.to_string())
-            {
-                self.errors.append(errors);
-            }
-        }
-    }
-
-    /// Makes a gap that waits for another gap wait for that one's nodes.
-    fn look_through(&mut self) {
-        let count = self.addresses.len();
-        loop {
-            let before: usize = self.gaps.iter().map(|gap| gap.nodes.len()).sum();
-            for at in 0..self.gaps.len() {
-                let others = self.gaps[at].nodes.range(count..);
-                let more = others.flat_map(|other| &self.gaps[other - count].nodes);
-                let more: Vec<usize> = more.copied().collect();
-                self.gaps[at].nodes.extend(more);
-            }
-            if before == self.gaps.iter().map(|gap| gap.nodes.len()).sum::<usize>() {
-                break;
-            }
-        }
-        for gap in &mut self.gaps {
-            gap.nodes.retain(|number| *number < count);
-        }
-    }
-
-    fn refuse(&mut self, gap: &Gap, open: &Open, view: &View) {
-        let what = match &gap.path[..] {
-            [] => "which resources exist".to_owned(),
-            path => format!("{}: which resources exist", view.text(path)),
-        };
-        let errors = match open {
-            Open::Depends { on, tag } => {
-                SpecErrors::at(depends(&what, on, *tag), gap.position.as_ref())
-            }
-            Open::Fails(errors) => errors.clone(),
-            Open::Node | Open::Nothing | Open::Null => return,
-        };
-        if self.refused.insert(errors.to_string()) {
-            self.errors.append(errors);
+            self.wrong.push(declared.path.clone());
         }
     }
 
     /// Adds an output to the readers of the gaps among its references.
-    fn note_output(&mut self, output: &Address, positions: &BTreeMap<usize, Pos>) {
+    fn add_output_to_gaps(&mut self, output: &Address, dependencies: &BTreeMap<usize, Pos>) {
         let first = self.addresses.len();
-        for (number, _) in positions.range(first..) {
+        for (number, _) in dependencies.range(first..) {
             self.gaps[number - first].outputs.insert(output.clone());
         }
     }
@@ -363,22 +293,21 @@ impl Edges {
     /// Replaces each gap by the nodes that it waits for.
     pub(super) fn with_gaps(
         &mut self,
-        mut positions: BTreeMap<usize, Pos>,
+        mut dependencies: BTreeMap<usize, Pos>,
         reader: Option<usize>,
     ) -> BTreeMap<usize, Pos> {
-        for (number, pos) in positions.split_off(&self.addresses.len()) {
+        for (number, pos) in dependencies.split_off(&self.addresses.len()) {
             let gap = &mut self.gaps[number - self.addresses.len()];
             gap.readers.extend(reader);
             for node in &gap.nodes {
-                positions.entry(*node).or_insert(pos);
+                dependencies.entry(*node).or_insert(pos);
             }
         }
-        positions
+        dependencies
     }
 
-    /// # Errors
-    /// Fails if the set of nodes is undecided and no apply can decide it.
-    pub(super) fn decided(&mut self) -> Result<(), SpecErrors> {
+    /// Fails if the set of nodes is undecided, and no apply can decide it.
+    pub(super) fn refuse_undecidable_gaps(&mut self) -> Result<(), SpecErrors> {
         std::mem::take(&mut self.errors).into_result()
     }
 
@@ -402,47 +331,62 @@ impl Edges {
         open
     }
 
+    /// Returns the addresses that these numbers stand for, sorted.
     pub(super) fn sorted(&self, numbers: impl Iterator<Item = usize>) -> Vec<Address> {
         let mut addresses: Vec<Address> = numbers.map(|n| self.addresses[n].clone()).collect();
         addresses.sort();
         addresses
     }
 
-    /// # Errors
-    /// Fails if there is a dependency cycle.
-    pub(super) fn check(&self, view: &View) -> Result<(), SpecErrors> {
+    /// Returns the dependencies of each provider, sorted.
+    pub(super) fn provider_dependencies(&self) -> Vec<Vec<Address>> {
+        self.providers
+            .iter()
+            .map(|numbers| self.sorted(numbers.iter().copied()))
+            .collect()
+    }
+
+    /// Fails with one error for each group of nodes that depend on each other.
+    pub(super) fn refuse_cycles(&self, view: &View) -> Result<(), SpecErrors> {
         let direct: Vec<Vec<usize>> = self
             .nodes
             .iter()
             .map(|edges| edges.keys().copied().collect())
             .collect();
+
         let mut errors = SpecErrors::default();
         for group in cycles(&direct) {
-            let names = self.sorted(group.iter().copied());
-            let names: Vec<&str> = names.iter().map(Address::as_str).collect();
-            let mut error =
-                Diagnostic::error(format!("dependency cycle between {}", names.join(", ")))
-                    .with_code(crate::codes::CYCLE);
-            let mut lines = Vec::new();
-            for from in &group {
-                let inside = self.nodes[*from]
-                    .iter()
-                    .filter(|(to, _)| group.contains(to));
-                for (to, pos) in inside {
-                    let (from, to) = (&self.addresses[*from], &self.addresses[*to]);
-                    let at = view.locate(*pos);
-                    if let Some(at) = &at {
-                        let label = pravo_state::Label::new(at.clone(), None);
-                        error.add_label(label.with_text(format!("{from} reads {to}")));
-                    }
-                    let at = at.map(|p| format!(" ({p})")).unwrap_or_default();
-                    lines.push(format!("  {from} reads {to}{at}"));
-                }
-            }
-            lines.sort();
-            error.detail = lines.join("\n");
-            errors.0.push(error);
+            errors.0.push(self.cycle_error(&group, view));
         }
         errors.into_result()
+    }
+
+    /// Names each edge within the group, with the reference that makes it.
+    fn cycle_error(&self, group: &[usize], view: &View) -> Diagnostic {
+        let addresses = self.sorted(group.iter().copied());
+        let names = Vec::from_iter(addresses.iter().map(Address::as_str)).join(", ");
+        let mut error = Diagnostic::error(format!("dependency cycle between {names}"))
+            .with_code(crate::codes::CYCLE);
+
+        let mut lines = Vec::new();
+        for from in group {
+            for (to, pos) in self.nodes[*from]
+                .iter()
+                .filter(|(to, _)| group.contains(to))
+            {
+                let edge = format!("{} reads {}", self.addresses[*from], self.addresses[*to]);
+                match view.locate(*pos) {
+                    Some(position) => {
+                        lines.push(format!("  {edge} ({position})"));
+                        error.add_label(pravo_state::Label::new(position, None).with_text(edge));
+                    }
+                    None => lines.push(format!("  {edge}")),
+                }
+            }
+        }
+
+        lines.sort();
+        error.detail = lines.join("\n");
+        error
     }
 }

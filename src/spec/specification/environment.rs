@@ -174,7 +174,7 @@ pub(super) fn unset(
 }
 
 /// Fails if the name of any variable is not known.
-pub(super) fn nameless(view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
+pub(super) fn check_variable_names(view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
     let mut errors = SpecErrors::default();
     let variables = |f: &&Found| matches!(f.kind, Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv);
     for thing in found.iter().filter(variables) {

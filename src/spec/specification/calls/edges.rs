@@ -68,7 +68,7 @@ impl Calls {
                 .providers
                 .push(self.numbers_of(provider.call, &own.edges));
         }
-        edges.check(view)?;
+        edges.refuse_cycles(view)?;
 
         self.flow = Flow::new(
             edges
