@@ -1,10 +1,13 @@
-//! The planner: runs plans and applies, starts their nodes, and passes outcomes on along the edges.
+//! The planner: the actor that runs plans and applies, and supervises all other actors.
 //!
-//! The session starts it and is the only one to ask it. If it ends, the run fails; what was written
-//! by then is recorded.
+//! Only the session asks it. Each request becomes a phase, which is one future in [`plan_run`] or
+//! [`apply_run`]. The planner forwards the reports of nodes, and the ends of actors, to the phase's
+//! inbox.
 //!
-//! Each phase ([`plan_run`], [`apply_run`]) is one future of the planner. The planner forwards the
-//! reports of nodes, and the ends of actors, to the inbox of the phase that runs.
+//! One phase runs at a time, and the planner itself never waits, so an interrupt always gets
+//! through. However a phase ends, its ephemeral resources are closed.
+//!
+//! Read next: `planner/plan_run.rs`, and later `planner/apply_run.rs`.
 
 mod apply_run;
 pub(crate) mod context;
@@ -29,69 +32,24 @@ use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Makes a plan.
-#[derive(Message)]
-#[rtype(result = "Result<Plan, RunError>")]
-pub(crate) struct MakePlan(pub(crate) Options);
-
-/// Checks for drift.
-#[derive(Message)]
-#[rtype(result = "Result<Drift, RunError>")]
-pub(crate) struct FindDrift {
-    pub(crate) options: Options,
-    /// If set, only so many records are read, of those that are older than their refresh age.
-    pub(crate) limit: Option<usize>,
-}
-
-/// Imports the object of one declared resource.
-#[derive(Message)]
-#[rtype(result = "Result<Imported, RunError>")]
-pub(crate) struct ImportObject {
-    pub(crate) address: Address,
-    pub(crate) id: String,
-    /// True to generate a configuration from the object.
-    pub(crate) write: bool,
-}
-
-/// Applies a plan.
-#[derive(Message)]
-#[rtype(result = "Result<Outcome, RunError>")]
-pub(crate) struct ApplyPlan {
-    pub(crate) plan: Box<Plan>,
-    pub(crate) lock_timeout: Duration,
-    pub(crate) options: ApplyOptions,
-}
-
-/// Interrupts the run. Nothing new starts, and running work is finished and recorded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]
-#[rtype(result = "()")]
-pub enum Interrupt {
-    /// The calls in progress run to their end.
-    FinishCalls,
-    /// The providers are asked to break off the calls in progress.
-    StopCalls,
-}
-
-/// Stops every provider. Responds when all processes have exited.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(crate) struct Close;
-
 /// A message that the planner forwards to the phase that runs.
 pub(crate) enum PhaseMessage {
     Report(NodeReport),
     Ended(Ended),
 }
 
+/// The end from which a phase reads those messages.
 pub(crate) type Inbox = mpsc::UnboundedReceiver<PhaseMessage>;
 
 /// The number of actor IDs that each phase has for its nodes.
 const IDS_PER_PHASE: ActorId = 1 << 32;
 
+/// The actor. The state of a plan or an apply is in its phase, and not here.
 pub(crate) struct Planner {
     context: Rc<RunContext>,
     /// The inbox of the phase that runs.
     phase: Option<mpsc::UnboundedSender<PhaseMessage>>,
+    /// The first ID for the nodes of the latest phase.
     first_actor: ActorId,
 }
 
@@ -111,20 +69,27 @@ impl Planner {
     ) -> ResponseActFuture<Self, Result<T, RunError>> {
         let (sender, inbox) = mpsc::unbounded_channel();
         self.phase = Some(sender);
+
+        // With IDs of its own, a phase can't mistake a late report for that of one of its nodes.
         self.first_actor += IDS_PER_PHASE;
-        let (context, first_actor) = (Rc::clone(&self.context), self.first_actor);
+        let first_actor = self.first_actor;
+
+        let context = Rc::clone(&self.context);
         let work = async move {
             let result = run(&context, inbox, first_actor).await;
+
             context.nodes.ephemerals.close_all().await;
             context.nodes.providers.stop_temporary().await;
             result
         };
+
         Box::pin(work.into_actor(self).map(|result, planner, _| {
             planner.phase = None;
             result
         }))
     }
 
+    /// Passes a message to the phase that runs, if there is one.
     fn forward(&self, message: PhaseMessage) {
         if let Some(phase) = &self.phase
             && phase.send(message).is_err()
@@ -138,6 +103,11 @@ impl Actor for Planner {
     type Context = Context<Self>;
 }
 
+/// Makes a plan.
+#[derive(Message)]
+#[rtype(result = "Result<Plan, RunError>")]
+pub(crate) struct MakePlan(pub(crate) Options);
+
 impl Handler<MakePlan> for Planner {
     type Result = ResponseActFuture<Self, Result<Plan, RunError>>;
 
@@ -148,24 +118,52 @@ impl Handler<MakePlan> for Planner {
     }
 }
 
+/// Checks for drift.
+#[derive(Message)]
+#[rtype(result = "Result<Drift, RunError>")]
+pub(crate) struct FindDrift {
+    pub(crate) options: Options,
+    /// If set, only so many records are read, of those that are older than their refresh age.
+    pub(crate) limit: Option<usize>,
+}
+
 impl Handler<FindDrift> for Planner {
     type Result = ResponseActFuture<Self, Result<Drift, RunError>>;
 
-    fn handle(&mut self, asked: FindDrift, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, request: FindDrift, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
-            plan_run::find_drift(context, inbox, first_actor, asked).await
+            plan_run::find_drift(context, inbox, first_actor, request).await
         })
     }
+}
+
+/// Imports the object of one declared resource.
+#[derive(Message)]
+#[rtype(result = "Result<Imported, RunError>")]
+pub(crate) struct ImportObject {
+    pub(crate) address: Address,
+    pub(crate) id: String,
+    /// True to generate a configuration from the object.
+    pub(crate) write: bool,
 }
 
 impl Handler<ImportObject> for Planner {
     type Result = ResponseActFuture<Self, Result<Imported, RunError>>;
 
-    fn handle(&mut self, asked: ImportObject, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, request: ImportObject, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
-            plan_run::import(context, inbox, first_actor, &asked).await
+            plan_run::import(context, inbox, first_actor, &request).await
         })
     }
+}
+
+/// Applies a plan.
+#[derive(Message)]
+#[rtype(result = "Result<Outcome, RunError>")]
+pub(crate) struct ApplyPlan {
+    pub(crate) plan: Box<Plan>,
+    pub(crate) lock_timeout: Duration,
+    pub(crate) options: ApplyOptions,
 }
 
 impl Handler<ApplyPlan> for Planner {
@@ -186,6 +184,7 @@ impl Handler<NodeReport> for Planner {
     }
 }
 
+/// Without its locks, an apply must not start anything more.
 impl Handler<LockLost> for Planner {
     type Result = ();
 
@@ -194,6 +193,7 @@ impl Handler<LockLost> for Planner {
     }
 }
 
+/// An actor has ended, in order or not. The phase decides what that means for its nodes.
 impl Handler<Ended> for Planner {
     type Result = ();
 
@@ -201,11 +201,24 @@ impl Handler<Ended> for Planner {
         if ended.panicked {
             tracing::error!(who = ?ended.who, "an actor ended by a panic");
         }
+
+        // The next node that needs this provider starts it again.
         if let Who::Provider(_) = ended.who {
             self.context.nodes.providers.forget_ended();
         }
+
         self.forward(PhaseMessage::Ended(ended));
     }
+}
+
+/// Interrupts the run. Nothing new starts, and running work is finished and recorded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Message)]
+#[rtype(result = "()")]
+pub enum Interrupt {
+    /// The calls in progress run to their end.
+    FinishCalls,
+    /// The providers are asked to break off the calls in progress.
+    StopCalls,
 }
 
 impl Handler<Interrupt> for Planner {
@@ -221,12 +234,19 @@ impl Handler<Interrupt> for Planner {
                 running: cancellation.running(),
             });
         }
+
+        // A gentle interrupt may be followed by a hard one.
         if how == Interrupt::StopCalls && !cancellation.are_calls_stopped() {
             cancellation.stop_calls();
             context.nodes.providers.interrupt();
         }
     }
 }
+
+/// Stops every provider. Responds when all processes have exited.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct Close;
 
 impl Handler<Close> for Planner {
     type Result = ResponseFuture<()>;

@@ -1,4 +1,12 @@
-//! A session runs the actors of one command on their own thread, behind a blocking API.
+//! Runs the actors of one command on a thread of their own, behind a blocking interface.
+//!
+//! The engine's `Run` starts a [`Session`], and calls one method for each plan, apply, import or
+//! drift check. Each call is a message to the planner.
+//!
+//! All actors share that one thread, so they use `Rc` and `Cell` among themselves, and nothing of
+//! that may leave it. However a session ends, its plugin processes end first.
+//!
+//! Read next: `graph.rs` for what the actors know at the start, and `planner.rs` for what they do.
 
 use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
@@ -62,8 +70,10 @@ pub struct Job {
 pub struct Session {
     planner: Addr<Planner>,
     graph: CurrentGraph,
+    /// Runs futures on the thread of the actors.
     arbiter: ArbiterHandle,
     options: Options,
+    /// That thread, for as long as a drop has to wait for it.
     thread: Option<JoinHandle<()>>,
 }
 
@@ -74,32 +84,18 @@ impl Session {
     /// Fails if a provider or type is not installed, there is a dependency cycle, or no thread can
     /// be started.
     pub fn start(mut job: Job) -> Result<Self, RunError> {
-        let (spec, installed) = (job.specification.as_mut(), job.installed.clone());
-        let (values, records) = (job.options.deciding_values.take(), &job.loaded.records);
-        let graph = match values.or(job.options.destroy.then(BTreeMap::new)) {
-            Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values)?,
-            None => ResourceGraph::new(spec, installed, records)?,
-        };
-        let graph = CurrentGraph::new(Arc::new(graph));
-        let (options, shared) = (job.options.clone(), graph.clone());
+        let graph = CurrentGraph::new(Arc::new(build_graph(&mut job)?));
+        let options = job.options.clone();
+
         let (ready, started) = bounded(1);
+        let shared_graph = graph.clone();
         let thread = std::thread::Builder::new()
             .name("engine".to_owned())
-            .spawn(move || {
-                let system = System::new();
-                let arbiter = Arbiter::current();
-                let planner = system.block_on(async move {
-                    Planner::create(|ctx| Planner::new(wire(job, shared, &ctx.address())))
-                });
-                if ready.send((planner, arbiter)).is_ok()
-                    && let Err(error) = system.run()
-                {
-                    tracing::error!(%error, "the engine ended");
-                }
-            });
-        let thread = thread.map_err(|error| {
-            RunError::failed(format!("the engine could not be started: {error}"))
-        })?;
+            .spawn(move || run_actors(job, shared_graph, &ready))
+            .map_err(|error| {
+                RunError::failed(format!("the engine could not be started: {error}"))
+            })?;
+
         let (planner, arbiter) = started
             .recv()
             .map_err(|_| RunError::failed("the engine could not be started"))?;
@@ -110,25 +106,6 @@ impl Session {
             options,
             thread: Some(thread),
         })
-    }
-
-    fn ask<M>(&self, message: M) -> Result<M::Result, RunError>
-    where
-        M: Message + Send + 'static,
-        M::Result: Send,
-        Planner: Handler<M>,
-    {
-        let (answer, answered) = bounded(1);
-        let planner = self.planner.clone();
-        let spawned = self.arbiter.spawn(async move {
-            // The caller is gone only if the whole command has ended.
-            let _ = answer.send(planner.send(message).await);
-        });
-        let gone = || RunError::failed("the engine ended");
-        if !spawned {
-            return Err(gone());
-        }
-        answered.recv().map_err(|_| gone())?.map_err(|_| gone())
     }
 
     /// Makes a plan.
@@ -158,9 +135,9 @@ impl Session {
 
     /// Returns true if a plan may move or import a record.
     pub fn may_move_or_import(&self) -> bool {
+        let may_find_more_nodes = !self.graph.open.containers.is_empty();
         let mut declared = self.graph.nodes.iter().map(|node| &node.decl);
-        !self.graph.open.containers.is_empty()
-            || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
+        may_find_more_nodes || declared.any(|decl| decl.imports || !decl.extras.from.is_empty())
     }
 
     /// Reads every record and plans, to find what changed outside pravo. With a `limit` it reads
@@ -235,13 +212,15 @@ impl Session {
 
     /// Ends every plugin process and the actors.
     pub fn close(mut self) {
-        self.shut();
+        self.stop_and_join();
     }
 
     /// Ends every plugin process and stops the actors, without waiting for their thread to free its
     /// memory. That would take a tenth of a plan's time.
     pub fn close_without_waiting(mut self) {
         self.close_plugins();
+
+        // The session lets go of the graph first, so that the other thread is the one to free it.
         self.thread = None;
         let arbiter = self.arbiter.clone();
         drop(self);
@@ -256,10 +235,31 @@ impl Session {
         }
     }
 
-    fn shut(&mut self) {
+    /// Sends a message to the planner, and blocks until it answers.
+    fn ask<M>(&self, message: M) -> Result<M::Result, RunError>
+    where
+        M: Message + Send + 'static,
+        M::Result: Send,
+        Planner: Handler<M>,
+    {
+        let (sender, answer) = bounded(1);
+        let planner = self.planner.clone();
+        let is_sent = self.arbiter.spawn(async move {
+            // The caller is gone only if the whole command has ended.
+            let _ = sender.send(planner.send(message).await);
+        });
+
+        if is_sent && let Ok(Ok(result)) = answer.recv() {
+            return Ok(result);
+        }
+        Err(RunError::failed("the engine ended"))
+    }
+
+    fn stop_and_join(&mut self) {
         let Some(thread) = self.thread.take() else {
             return;
         };
+
         self.close_plugins();
         self.arbiter.spawn(async { System::current().stop() });
         if thread.join().is_err() {
@@ -270,22 +270,60 @@ impl Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.shut();
+        self.stop_and_join();
+    }
+}
+
+/// Builds the graph that the session starts with.
+fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
+    let spec = job.specification.as_mut();
+    let installed = job.installed.clone();
+    let records = &job.loaded.records;
+
+    // A plan finds out round by round which nodes exist. A saved plan brings the values that
+    // decided that, and a destroy goes by the records.
+    match job.options.deciding_values.take() {
+        Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values),
+        None if job.options.destroy => {
+            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new())
+        }
+        None => ResourceGraph::new(spec, installed, records),
+    }
+}
+
+/// The body of the session's thread. It hands out the planner's address, and runs until it is
+/// stopped.
+fn run_actors(job: Job, graph: CurrentGraph, ready: &Sender<(Addr<Planner>, ArbiterHandle)>) {
+    let system = System::new();
+    let arbiter = Arbiter::current();
+    let planner = system.block_on(async move {
+        Planner::create(|actor| Planner::new(connect_parts(job, graph, &actor.address())))
+    });
+
+    if ready.send((planner, arbiter)).is_ok()
+        && let Err(error) = system.run()
+    {
+        tracing::error!(%error, "the engine ended");
     }
 }
 
 /// Starts the evaluator, and connects the parts of a session with each other and with the planner.
-fn wire(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
+fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
+    // The planner hears of the end of every other actor.
     let supervisor = planner.clone().recipient();
+
     let guard = EndGuard::new(Who::Evaluator, supervisor.clone());
     let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask);
     let evaluator = Evaluator::new(state, guard).start();
+
+    // Whatever a plugin says passes the evaluator, which knows the secrets to mask.
     let plugins = Arc::new(Masking {
         plugins: job.plugins,
         installed: job.installed,
         evaluator: evaluator.clone(),
     });
     let evaluator = EvaluatorClient::new(evaluator, graph.clone());
+
     let cancellation = Rc::new(Cancellation::default());
     let providers = Providers::new(
         graph.clone(),
@@ -307,6 +345,7 @@ fn wire(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
         Rc::clone(&cancellation),
         Arc::clone(&job.clock),
     );
+
     let parallelism = job.options.parallelism.max(1);
     let nodes = Rc::new(NodeContext {
         graph: graph.clone(),
@@ -322,6 +361,7 @@ fn wire(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
         apply_follows: job.options.apply_follows,
         local_exec: job.options.local_exec.clone(),
     });
+
     RunContext {
         nodes,
         graph,

@@ -1,4 +1,14 @@
-//! Runs one plan: first the moves, then the passes over the declared nodes, then the removed nodes.
+//! Runs one plan: the declared nodes, then the removed ones, then the checks on the result.
+//!
+//! The planner calls [`make_plan`] as a phase. The steps are in [`PlanRun::plan_all`], and each of
+//! the submodules adds the methods for one of them.
+//!
+//! A plan changes no object. It does write to the state: what it has read, moves and imports. A
+//! node that fails does not end the plan, so that all errors are reported together, and always in
+//! the same order.
+//!
+//! Read next: `plan_run/propagate.rs` visits the nodes, and `gather.rs` turns the findings into a
+//! plan.
 
 mod active;
 mod confirm;
@@ -20,6 +30,7 @@ pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
 
 use super::findings::Findings;
+use super::removed::{Follows, Removal};
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
@@ -27,6 +38,7 @@ use crate::evaluator::{Configure, Load};
 use crate::graph::ephemerals::Reader;
 use crate::known::Known;
 use crate::loaded::{Loaded, LocksAndOutputs};
+use crate::node::instance;
 use crate::node::plan::{NodeInput, Planned};
 use crate::node::visit::Finding;
 use crate::options::Options;
@@ -47,7 +59,7 @@ use std::sync::Arc;
 const LAST: usize = usize::MAX;
 
 /// The most nodes that are named with the same error of a broken plugin.
-const NAMED: usize = 10;
+const MOST_NAMED: usize = 10;
 
 /// Makes a plan, writes back what it read, and logs that.
 pub(super) async fn make_plan(
@@ -57,12 +69,13 @@ pub(super) async fn make_plan(
     options: Options,
 ) -> Result<Plan, RunError> {
     let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
-    let mode = run
-        .options
-        .trial
-        .then(|| context.nodes.unwritten.begin_trial());
+
+    // A trial keeps its moves and imports in memory.
+    let unwritten = &context.nodes.unwritten;
+    let trial = run.options.trial.then(|| unwritten.begin_trial());
     let plan = run.logged_plan().await;
-    let is_trial = mode.is_some_and(|mode| context.nodes.unwritten.end_trial(mode));
+    let is_trial = trial.is_some_and(|writes| unwritten.end_trial(writes));
+
     Ok(Plan { is_trial, ..plan? })
 }
 
@@ -70,6 +83,7 @@ pub(super) async fn make_plan(
 struct PlanRun<'a> {
     context: &'a RunContext,
     options: Options,
+    /// The actors of the nodes that are waiting or at work.
     active: ActiveNodes<'a>,
     transaction: Addr<Transaction>,
     txn: TransactionId,
@@ -85,10 +99,93 @@ struct PlanRun<'a> {
     losses: HashMap<String, usize>,
     /// The number of messages that were sent along edges.
     messages: u64,
+    /// The records, and all that the nodes have reported so far.
     findings: Findings,
 }
 
 impl<'a> PlanRun<'a> {
+    /// Goes through all steps of a plan.
+    async fn plan_all(&mut self) -> Result<Plan, RunError> {
+        let Options {
+            destroy,
+            drift,
+            refresh,
+            ..
+        } = self.options;
+
+        let mut warnings = Vec::new();
+        if destroy {
+            self.prepare_destroy().await?;
+        } else {
+            warnings = self.plan_declared().await?;
+            self.hold_used_objects().await?;
+            warnings.extend_from_slice(&self.context.graph.warnings);
+        }
+        self.plan_removals().await?;
+
+        let covers_all_nodes = !destroy && self.findings.left_out.is_empty();
+        if covers_all_nodes && refresh == Refresh::All && !self.context.graph.is_terraform() {
+            self.start_all_providers().await?;
+        }
+
+        self.fail_on_node_errors()?;
+        self.refuse_held_replacements()?;
+
+        // Nothing is destroyed on the word of one evaluation: a second, plain one has to agree.
+        if !destroy && !drift {
+            warnings.extend(self.check_conditions().await?);
+            self.confirm_destruction().await?;
+        }
+
+        let mut plan = self.gather_plan(warnings).await?;
+
+        // The same goes for "No changes".
+        if covers_all_nodes && !drift && !plan.has_work() {
+            self.confirm_no_changes().await?;
+        }
+
+        // A plan for a part must not harm what it leaves out.
+        self.refuse_stranded_users(&plan)?;
+        self.refuse_split_namesakes(&plan)?;
+
+        self.mark_unused_answers(&mut plan).await?;
+        Ok(plan)
+    }
+
+    /// Gets the providers ready for a destroy, which plans no declared node.
+    async fn prepare_destroy(&mut self) -> Result<(), RunError> {
+        self.undo_unconfirmed().await?;
+        self.select()?;
+        self.context
+            .evaluator
+            .ask(Load(self.evaluator_input()))
+            .await?;
+
+        let records = self.findings.records.indexed().map(|(_, record)| record);
+        let provider_keys = records
+            .filter(|record| record.mode == Mode::Managed)
+            .map(|record| record.origin.provider_key.to_string())
+            .collect();
+        self.read_provider_inputs(&provider_keys).await;
+        Ok(())
+    }
+
+    /// Turns the findings into a plan, and adds the warnings with their secrets masked.
+    async fn gather_plan(&mut self, warnings: Vec<String>) -> Result<Plan, RunError> {
+        let deciding_values = self.deciding_values();
+        let findings = &mut self.findings;
+        let mut plan =
+            gather::gather(self.context, findings, &self.options, &self.transaction).await?;
+
+        plan.deciding_values = deciding_values;
+        for warning in warnings {
+            let masked = self.context.evaluator.mask(&warning).await;
+            plan.warnings.push(masked);
+        }
+        Ok(plan)
+    }
+
+    /// Takes the records, and starts the transaction of the plan.
     async fn new(
         context: &'a RunContext,
         inbox: Inbox,
@@ -110,11 +207,14 @@ impl<'a> PlanRun<'a> {
             took,
             counts: vec![("records", records.len() as u64)],
         });
+
         let txn = TransactionId::make(context.nodes.clock.as_ref());
         let transaction = context.transaction(&txn, kind);
+
         options.replace = requests::replaced(&options.replace, &context.graph, &records);
         let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = options.replace.iter().map(replace).collect();
+
         Ok(Self {
             context,
             options,
@@ -136,9 +236,10 @@ impl<'a> PlanRun<'a> {
         })
     }
 
+    /// Makes the plan, and logs its result whether it succeeds or not.
     async fn logged_plan(&mut self) -> Result<Plan, RunError> {
         let started = std::time::Instant::now();
-        let planned = self.whole().await;
+        let planned = self.plan_all().await;
         self.context.progress.emit(Event::PhaseCompleted {
             name: "plan",
             took: started.elapsed(),
@@ -147,61 +248,21 @@ impl<'a> PlanRun<'a> {
                 ("actors", self.active.started()),
             ],
         });
+
         let summary = planned.as_ref().map(|plan| plan.summary.recorded());
-        let unlogged = self.log(summary).await;
+        let log_warning = self.log(summary).await;
+
+        // There is no plan to carry the warnings after a failure, so the error does.
         let mut plan = planned.map_err(|mut error| {
             let warnings = self.findings.warnings.values().flatten();
             error.diagnostics.extend(warnings.map(Diagnostic::warning));
             error
         })?;
+
         let is_saved = self.options.save && !self.options.drift;
         plan.warnings
             .extend(self.context.nodes.unwritten.warnings(is_saved));
-        plan.warnings.extend(unlogged);
-        Ok(plan)
-    }
-
-    async fn whole(&mut self) -> Result<Plan, RunError> {
-        let mut warnings = Vec::new();
-        if self.options.destroy {
-            self.undo_unconfirmed().await?;
-            self.select()?;
-            self.context.evaluator.ask(Load(self.input())).await?;
-            let records = self.findings.records.indexed().map(|(_, kept)| kept);
-            let resources = records.filter(|record| record.mode == Mode::Managed);
-            let keys = resources.map(|record| record.origin.provider_key.to_string());
-            self.read_provider_inputs(&keys.collect()).await;
-        } else {
-            warnings = self.declared().await?;
-            self.hold_used_objects().await?;
-            warnings.extend_from_slice(&self.context.graph.warnings);
-        }
-        self.removed().await?;
-        let is_whole = !self.options.destroy && self.findings.left_out.is_empty();
-        if self.options.refresh == Refresh::All && is_whole && !self.context.graph.is_terraform() {
-            self.start_all_providers().await?;
-        }
-        self.finish()?;
-        self.refuse_held_replacements()?;
-        if !self.options.destroy && !self.options.drift {
-            warnings.extend(self.check_conditions().await?);
-            self.confirm_destruction().await?;
-        }
-        let deciding_values = self.deciding_values();
-        let findings = &mut self.findings;
-        let mut plan =
-            gather::gather(self.context, findings, &self.options, &self.transaction).await?;
-        plan.deciding_values = deciding_values;
-        for warning in warnings {
-            plan.warnings
-                .push(self.context.evaluator.mask(&warning).await);
-        }
-        if is_whole && !self.options.drift && !plan.has_work() {
-            self.confirm_no_changes().await?;
-        }
-        self.refuse_stranded_users(&plan)?;
-        self.refuse_split_namesakes(&plan)?;
-        self.mark_unused_answers(&mut plan).await?;
+        plan.warnings.extend(log_warning);
         Ok(plan)
     }
 
@@ -220,12 +281,14 @@ impl<'a> PlanRun<'a> {
                 errors: error
                     .diagnostics
                     .iter()
-                    .map(|d| d.summary.clone())
+                    .map(|it| it.summary.clone())
                     .collect(),
             },
         };
+
         let why = match self.transaction.send(close).await {
-            Ok(closed) => closed.err()?.diagnostics.swap_remove(0).summary,
+            Ok(Ok(_)) => return None,
+            Ok(Err(mut error)) => error.diagnostics.swap_remove(0).summary,
             Err(_) => "its transaction ended".to_owned(),
         };
         Some(format!("the plan is not in the log of the state: {why}"))
@@ -233,15 +296,19 @@ impl<'a> PlanRun<'a> {
 
     /// Returns the locks that stopped applies left.
     fn left_locks(&self) -> HashMap<Address, Lock> {
-        let locks = self.findings.locks.iter();
-        let left = locks.filter(|lock| self.context.locker.trace(lock).is_some());
-        left.map(|lock| (lock.addr.clone(), lock.value.clone()))
+        self.findings
+            .locks
+            .iter()
+            .filter(|lock| self.context.locker.trace(lock).is_some())
+            .map(|lock| (lock.addr.clone(), lock.value.clone()))
             .collect()
     }
 
-    fn input(&self) -> PlanInput {
+    /// Returns what the evaluator has to know to compare nodes with their records.
+    fn evaluator_input(&self) -> PlanInput {
         let reads = &self.findings.reads;
         let drifted = reads.iter().filter(|(_, (_, found))| found.is_drift());
+
         PlanInput {
             records: self.findings.records.clone(),
             left_locks: Arc::new(self.left_locks()),
@@ -255,6 +322,7 @@ impl<'a> PlanRun<'a> {
         }
     }
 
+    /// Returns what a node has to know to plan itself.
     fn node_input(&self, index: usize) -> NodeInput {
         let address = &self.context.graph.nodes[index].decl.address;
         NodeInput {
@@ -269,31 +337,31 @@ impl<'a> PlanRun<'a> {
 
     /// Starts the providers that nothing needed, so that a wrong configuration shows.
     async fn start_all_providers(&mut self) -> Result<(), RunError> {
+        let RunContext {
+            nodes,
+            evaluator,
+            graph,
+            ..
+        } = self.context;
+
         let mut starting = Vec::new();
-        for (key, instance) in &self.context.graph.instances {
-            if let Err(error) = self
-                .context
-                .nodes
-                .ephemerals
-                .provide(Reader::Instance(key))
-                .await
-            {
+        for (key, instance) in &graph.instances {
+            if let Err(error) = nodes.ephemerals.provide(Reader::Instance(key)).await {
                 self.errors.push((LAST, error));
                 continue;
             }
-            match self.context.evaluator.ask(Configure(key.clone())).await? {
-                Ok(now) if now.is_known() => {
-                    let provider = self
-                        .context
-                        .nodes
-                        .providers
-                        .of_instance(&now, &instance.decl.source);
+
+            match evaluator.ask(Configure(key.clone())).await? {
+                Ok(config) if config.is_known() => {
+                    let provider = nodes.providers.of_instance(&config, &instance.decl.source);
                     starting.push((key, provider.acquire()));
                 }
+                // Its configuration waits for the apply.
                 Ok(_) => {}
                 Err(errors) => self.errors.push((LAST, errors.into())),
             }
         }
+
         for (key, started) in starting {
             if let Err(problem) = started.await {
                 self.errors.push((LAST, not_ready(key, problem)));
@@ -303,78 +371,83 @@ impl<'a> PlanRun<'a> {
     }
 
     /// Fails with all errors, in an order that does not depend on who finished first.
-    fn finish(&mut self) -> Result<(), RunError> {
+    fn fail_on_node_errors(&mut self) -> Result<(), RunError> {
         if self.context.cancellation.is_interrupted() {
             return Err(RunError::failed("the plan was interrupted"));
         }
+
         self.errors
             .sort_by_cached_key(|(rank, error)| (*rank, error.to_string()));
         let errors: Vec<RunError> = self.errors.drain(..).map(|(_, error)| error).collect();
-        let is_wrong = errors
+        let is_specification_wrong = errors
             .iter()
             .any(|error| error.error_kind == ErrorKind::Specification);
-        match RunError::all(errors) {
-            None => Ok(()),
-            Some(error) if is_wrong => Err(RunError {
-                error_kind: ErrorKind::Specification,
-                ..error
-            }),
-            Some(error) => Err(error),
+
+        let Some(mut error) = RunError::all(errors) else {
+            return Ok(());
+        };
+        if is_specification_wrong {
+            error.error_kind = ErrorKind::Specification;
         }
+        Err(error)
     }
 
     /// Plans the destruction of undeclared records, or of everything in a destroy.
-    async fn removed(&mut self) -> Result<(), RunError> {
-        let (all, records) = (self.options.destroy, self.findings.records.clone());
-        let mut gone: Vec<Address> = if all {
+    async fn plan_removals(&mut self) -> Result<(), RunError> {
+        let records = self.findings.records.clone();
+        let mut addresses: Vec<Address> = if self.options.destroy {
             records.sorted().map(|stored| stored.addr.clone()).collect()
         } else {
             self.findings.undeclared()
         };
-        gone.retain(|address| !self.findings.left_out.contains(address));
-        let (left, gate) = (self.left_locks(), self.gate(gone.iter().cloned().collect()));
-        let mut missing = BTreeMap::<_, Vec<Address>>::new();
-        for stored in gone.iter().filter_map(|address| records.get(address)) {
-            let removal = removed::Removal {
-                record: stored,
-                lock: left.get(&stored.addr),
-                destroy: all,
+        addresses.retain(|address| !self.findings.left_out.contains(address));
+
+        let left_locks = self.left_locks();
+        let gate = self.gate(addresses.iter().cloned().collect());
+        let mut by_missing_provider = BTreeMap::<_, Vec<Address>>::new();
+
+        for record in addresses.iter().filter_map(|address| records.get(address)) {
+            let removal = Removal {
+                record,
+                lock: left_locks.get(&record.addr),
+                destroy: self.options.destroy,
                 transaction: self.transaction.clone(),
                 txn: self.txn.clone(),
                 refresh: self.options.refresh,
                 now: self.findings.now,
             };
+
             match removed::plan(self.context, &gate, removal).await {
-                removed::Follows::Entry(entry) => {
-                    self.findings.removed(&stored.addr, Planned::Entry(entry))
-                }
-                removed::Follows::Left(entry, why) => {
-                    self.warn_of_forgotten(stored, &why);
-                    if let Err(error) = self.pass_on_protection(&gate, stored, &why) {
+                Follows::Entry(entry) => self.findings.removed(&record.addr, Planned::Entry(entry)),
+                // The record goes, and its object stays.
+                Follows::Left(entry, why) => {
+                    self.warn_of_forgotten(record, &why);
+                    if let Err(error) = self.pass_on_protection(&gate, record, &why) {
                         self.errors.push((LAST, error));
                     }
-                    self.findings.removed(&stored.addr, Planned::Entry(entry));
+                    self.findings.removed(&record.addr, Planned::Entry(entry));
                 }
-                removed::Follows::Work(work) => {
+                // The provider has to be asked, which a node does.
+                Follows::Work(work) => {
                     self.active.plan_record(Role::Record, work);
                     self.receive_records(ActiveNodes::has_capacity).await?;
                 }
-                removed::Follows::Missing => {
-                    let key = (
-                        stored.origin.provider_key.clone(),
-                        stored.origin.provider.clone(),
-                    );
-                    missing.entry(key).or_default().push(stored.addr.clone());
+                Follows::Missing => {
+                    let instance = (&record.origin.provider_key, &record.origin.provider);
+                    by_missing_provider
+                        .entry(instance)
+                        .or_default()
+                        .push(record.addr.clone());
                 }
-                removed::Follows::Failed(error) => self.errors.push((LAST, error)),
+                Follows::Failed(error) => self.errors.push((LAST, error)),
             }
         }
-        for ((key, source), addresses) in missing {
-            self.errors.push((
-                LAST,
-                crate::node::instance::missing(&self.context.graph, &key, &source, &addresses),
-            ));
+
+        for ((key, source), addresses) in by_missing_provider {
+            let error = instance::missing(&self.context.graph, key, source, &addresses);
+            self.errors.push((LAST, error));
         }
+
         self.receive_records(ActiveNodes::is_idle).await?;
         self.guard_old_objects(&gate).await;
         Ok(())
@@ -394,7 +467,7 @@ impl<'a> PlanRun<'a> {
         Ok(())
     }
 
-    /// Records a node's refresh and errors. Returns what its provider planned.
+    /// Notes a node's refresh and its errors. Returns what its provider planned.
     fn take_answer(&mut self, rank: usize, finding: Finding) -> Option<(Address, Planned)> {
         let error = match finding {
             Finding::Decided(_) => return None,
@@ -403,26 +476,30 @@ impl<'a> PlanRun<'a> {
                 self.findings.note_read(&report);
                 match report.result {
                     Ok(planned) => return Some((report.address, planned)),
-                    Err(error) if report.is_lost => self.fold(&report.address, error),
+                    Err(error) if report.is_lost => {
+                        self.merge_repeated_error(&report.address, error)
+                    }
                     Err(error) => error,
                 }
             }
         };
+
         self.errors.push((rank, error));
         None
     }
 
     /// Removes the node's address from an error that a broken plugin has given many others, so that
     /// the rest are shown as one.
-    fn fold(&mut self, address: &Address, mut error: RunError) -> RunError {
+    fn merge_repeated_error(&mut self, address: &Address, mut error: RunError) -> RunError {
         for diagnostic in &mut error.diagnostics {
             if diagnostic.address.as_ref() != Some(address) {
                 continue;
             }
+
             let text = diagnostic.message();
             let count = self.losses.entry(text.to_owned()).or_default();
             *count += 1;
-            if *count > NAMED {
+            if *count > MOST_NAMED {
                 diagnostic.summary = format!("further nodes were not planned: {text}");
             }
         }

@@ -1,12 +1,181 @@
 //! Carries outcomes along edges: between the nodes of a plan, and between the steps of an apply.
 //!
-//! A [`Propagation`] counts for each node how many of its dependencies are still at work. It makes
-//! a [`Message`] for each edge that a change concerns, and hands out the nodes whose dependencies
-//! are done. A node that no message concerns costs a few bytes and is never handed out.
+//! The planner drives a [`Propagation`] in a loop. It takes a node from
+//! [`Propagation::next_visit`], lets it work, and passes the outcome to [`Propagation::finish`],
+//! which returns the messages to deliver.
+//!
+//! In one pass a node is handed out at most once, and only after all its dependencies are finished.
+//! A failure blocks all that depends on it. A node that is not dirty and gets no message is never
+//! handed out, which is why a plan costs what the change reaches.
+//!
+//! Read next: `actors/planner/plan_run/propagate.rs` has that loop for a plan.
 
 use crate::order::edges::Edges;
 use crate::order::{Graph, Order};
 use std::collections::VecDeque;
+
+/// The progress of a plan or an apply along its edges. Nodes are identified by their index.
+pub struct Propagation<'a> {
+    dependencies: &'a Edges,
+    dependents: &'a Edges,
+    nodes: Vec<NodeProgress>,
+    /// The nodes whose dependencies are all finished, and that have not been handed out.
+    ready: VecDeque<usize>,
+    edges_passed: u64,
+}
+
+impl<'a> Propagation<'a> {
+    /// Prepares a plan. No node is visited before [`Propagation::begin`].
+    pub fn of_nodes(graph: &'a Graph) -> Self {
+        Self::new(&graph.upstream, &graph.downstream)
+    }
+
+    /// Begins an apply, which visits all its steps.
+    pub fn of_steps(order: &'a Order) -> Self {
+        let mut propagation = Self::new(&order.before, &order.after);
+        let all = (0..order.steps.len()).map(|step| (step, DirtyReason::Changed));
+        propagation.begin(&Vec::from_iter(all), &[]);
+        propagation
+    }
+
+    fn new(dependencies: &'a Edges, dependents: &'a Edges) -> Self {
+        Self {
+            dependencies,
+            dependents,
+            nodes: vec![NodeProgress::default(); dependencies.len()],
+            ready: VecDeque::new(),
+            edges_passed: 0,
+        }
+    }
+
+    /// Begins a pass over the dirty nodes, those in `again`, and their transitive dependents. Dirty
+    /// nodes are visited in the given order where the edges allow it.
+    ///
+    /// Returns the messages from dependencies that changed in an earlier pass and are not in this
+    /// one.
+    pub fn begin(&mut self, dirty: &[(usize, DirtyReason)], again: &[usize]) -> Vec<Message> {
+        let starts = dirty.iter().map(|(node, _)| node).chain(again);
+        let (members, is_member) = self.with_dependents(starts.copied());
+
+        let mut messages = Vec::new();
+        for to in members {
+            let mut progress = NodeProgress::default();
+            for &from in &self.dependencies[to] {
+                if is_member[from] {
+                    progress.pending += 1;
+                    continue;
+                }
+
+                // This dependency won't be visited again, so its last outcome stands.
+                let sent = self.nodes[from].sent;
+                progress.received = progress.received.max(sent);
+                if sent == Status::Changed {
+                    messages.push(Message::about_all(from, to));
+                }
+            }
+
+            if progress.pending == 0 {
+                self.ready.push_back(to);
+            }
+            self.nodes[to] = progress;
+        }
+
+        for (node, reason) in dirty {
+            self.nodes[*node].dirty = Some(*reason);
+        }
+        messages
+    }
+
+    /// Returns these nodes followed by their transitive dependents, as a list and as a mask.
+    fn with_dependents(&self, starts: impl Iterator<Item = usize>) -> (Vec<usize>, Vec<bool>) {
+        let mut is_member = vec![false; self.nodes.len()];
+        let mut is_new = |node: &usize| !std::mem::replace(&mut is_member[*node], true);
+
+        // The list is also the queue of a breadth-first search.
+        let mut members: Vec<usize> = starts.filter(&mut is_new).collect();
+        let mut next = 0;
+        while let Some(&node) = members.get(next) {
+            members.extend(self.dependents[node].iter().copied().filter(&mut is_new));
+            next += 1;
+        }
+        (members, is_member)
+    }
+
+    /// Returns the next node to visit, or `None` while all wait for visits that are not finished.
+    pub fn next_visit(&mut self) -> Option<(usize, Visit)> {
+        loop {
+            let node = self.ready.pop_front()?;
+            let NodeProgress {
+                received, dirty, ..
+            } = self.nodes[node];
+
+            match (received, dirty) {
+                (Status::Failed, _) => return Some((node, Visit::Blocked)),
+                (Status::Changed, _) | (_, Some(DirtyReason::Changed)) => {
+                    return Some((node, Visit::Work));
+                }
+                (Status::Uncertain, _) | (_, Some(DirtyReason::Unchecked)) => {
+                    return Some((node, Visit::Check));
+                }
+                (Status::Same, None) => self.finish_unchanged(node),
+            }
+        }
+    }
+
+    /// Ends the visit of a node that has nothing new for its dependents.
+    pub fn finish_unchanged(&mut self, node: usize) {
+        self.finish(node, &Outcome::Same, |_, _| false);
+    }
+
+    /// Ends the visit of a node that failed or was blocked, which blocks its dependents.
+    pub fn finish_failed(&mut self, node: usize) {
+        self.finish(node, &Outcome::Failed, |_, _| false);
+    }
+
+    /// Ends the visit of a node. Returns a message for each dependent that the outcome concerns.
+    ///
+    /// `reads` returns true if a dependent reads any of some attributes of the node.
+    pub fn finish(
+        &mut self,
+        from: usize,
+        outcome: &Outcome,
+        reads: impl Fn(usize, &[String]) -> bool,
+    ) -> Vec<Message> {
+        let status = match outcome {
+            Outcome::Same => Status::Same,
+            Outcome::Changed { .. } | Outcome::New => Status::Changed,
+            Outcome::Failed => Status::Failed,
+        };
+        self.nodes[from].sent = status;
+
+        let mut messages = Vec::new();
+        for &to in &self.dependents[from] {
+            self.edges_passed += 1;
+            let message = Message::of_outcome(from, to, outcome, |names| reads(to, names));
+
+            // A change of attributes that the dependent does not read is no change to it.
+            let received = match &message {
+                Some(message) if message.is_uncertain => Status::Uncertain,
+                None if status == Status::Changed => Status::Same,
+                _ => status,
+            };
+
+            let dependent = &mut self.nodes[to];
+            dependent.received = dependent.received.max(received);
+            dependent.pending -= 1;
+            if dependent.pending == 0 {
+                self.ready.push_back(to);
+            }
+            messages.extend(message);
+        }
+        messages
+    }
+
+    /// Returns the number of edges that an outcome has passed, with or without a message.
+    pub fn edges_passed(&self) -> u64 {
+        self.edges_passed
+    }
+}
 
 /// The result of the work on a node, as its dependents see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +211,31 @@ pub struct Message {
 }
 
 impl Message {
+    /// Returns the message that an outcome makes on one edge, if it concerns the dependent.
+    fn of_outcome(
+        from: usize,
+        to: usize,
+        outcome: &Outcome,
+        reads_any: impl Fn(&[String]) -> bool,
+    ) -> Option<Self> {
+        let (names, is_uncertain) = match outcome {
+            Outcome::New => return Some(Self::about_all(from, to)),
+            Outcome::Changed { attributes, .. } if reads_any(attributes) => (attributes, false),
+            Outcome::Changed { uncertain, .. } if reads_any(uncertain) => (uncertain, true),
+            Outcome::Changed { .. } | Outcome::Same | Outcome::Failed => return None,
+        };
+
+        let read = names
+            .iter()
+            .filter(|name| reads_any(std::slice::from_ref(name)));
+        Some(Self {
+            from,
+            to,
+            attributes: Some(read.cloned().collect()),
+            is_uncertain,
+        })
+    }
+
     fn about_all(from: usize, to: usize) -> Self {
         Self {
             from,
@@ -84,183 +278,15 @@ enum Status {
     Failed,
 }
 
+/// The few bytes that are kept for each node.
 #[derive(Clone, Copy, Default)]
-struct Counters {
+struct NodeProgress {
     /// The number of dependencies that are not done yet.
     pending: u32,
+    /// The reason to visit it even without a message.
     dirty: Option<DirtyReason>,
     /// The summary of the outcomes of its dependencies.
     received: Status,
     /// The summary of its own last outcome, for later passes that do not include it.
     sent: Status,
-}
-
-/// The progress of a plan or an apply along its edges. Nodes are identified by their index.
-pub struct Propagation<'a> {
-    dependencies: &'a Edges,
-    dependents: &'a Edges,
-    nodes: Vec<Counters>,
-    ready: VecDeque<usize>,
-    edges_passed: u64,
-}
-
-impl<'a> Propagation<'a> {
-    /// Prepares a plan. No node is visited before [`Propagation::begin`].
-    pub fn of_nodes(graph: &'a Graph) -> Self {
-        Self::new(&graph.upstream, &graph.downstream)
-    }
-
-    /// Begins an apply, which visits all its steps.
-    pub fn of_steps(order: &'a Order) -> Self {
-        let mut propagation = Self::new(&order.before, &order.after);
-        let all = (0..order.steps.len()).map(|step| (step, DirtyReason::Changed));
-        propagation.begin(&Vec::from_iter(all), &[]);
-        propagation
-    }
-
-    fn new(dependencies: &'a Edges, dependents: &'a Edges) -> Self {
-        Self {
-            dependencies,
-            dependents,
-            nodes: vec![Counters::default(); dependencies.len()],
-            ready: VecDeque::new(),
-            edges_passed: 0,
-        }
-    }
-
-    /// Begins a pass over the dirty nodes, those in `again`, and their transitive dependents. Dirty
-    /// nodes are visited in the given order where the edges allow it.
-    ///
-    /// Returns the messages from dependencies that changed in an earlier pass and are not in this
-    /// one.
-    pub fn begin(&mut self, dirty: &[(usize, DirtyReason)], again: &[usize]) -> Vec<Message> {
-        let starts = dirty.iter().map(|(node, _)| node).chain(again);
-        let (members, is_member) = self.with_dependents(starts.copied());
-        let mut messages = Vec::new();
-        for to in members {
-            let mut counters = Counters::default();
-            for &from in &self.dependencies[to] {
-                if is_member[from] {
-                    counters.pending += 1;
-                    continue;
-                }
-                let sent = self.nodes[from].sent;
-                counters.received = counters.received.max(sent);
-                if sent == Status::Changed {
-                    messages.push(Message::about_all(from, to));
-                }
-            }
-            if counters.pending == 0 {
-                self.ready.push_back(to);
-            }
-            self.nodes[to] = counters;
-        }
-        for (node, reason) in dirty {
-            self.nodes[*node].dirty = Some(*reason);
-        }
-        messages
-    }
-
-    /// Returns these nodes followed by their transitive dependents, as a list and as a mask.
-    fn with_dependents(&self, starts: impl Iterator<Item = usize>) -> (Vec<usize>, Vec<bool>) {
-        let mut is_member = vec![false; self.nodes.len()];
-        let mut is_new = |node: &usize| !std::mem::replace(&mut is_member[*node], true);
-        let mut members: Vec<usize> = starts.filter(&mut is_new).collect();
-        let mut next = 0;
-        while let Some(&node) = members.get(next) {
-            members.extend(self.dependents[node].iter().copied().filter(&mut is_new));
-            next += 1;
-        }
-        (members, is_member)
-    }
-
-    /// Returns the next node to visit, or `None` while all wait for visits that are not finished.
-    pub fn next_visit(&mut self) -> Option<(usize, Visit)> {
-        loop {
-            let node = self.ready.pop_front()?;
-            let Counters {
-                received, dirty, ..
-            } = self.nodes[node];
-            match (received, dirty) {
-                (Status::Failed, _) => return Some((node, Visit::Blocked)),
-                (Status::Changed, _) | (_, Some(DirtyReason::Changed)) => {
-                    return Some((node, Visit::Work));
-                }
-                (Status::Uncertain, _) | (_, Some(DirtyReason::Unchecked)) => {
-                    return Some((node, Visit::Check));
-                }
-                (Status::Same, None) => self.finish_unchanged(node),
-            }
-        }
-    }
-
-    /// Ends the visit of a node that has nothing new for its dependents.
-    pub fn finish_unchanged(&mut self, node: usize) {
-        self.finish(node, &Outcome::Same, |_, _| false);
-    }
-
-    /// Ends the visit of a node that failed or was blocked, which blocks its dependents.
-    pub fn finish_failed(&mut self, node: usize) {
-        self.finish(node, &Outcome::Failed, |_, _| false);
-    }
-
-    /// Ends the visit of a node. Returns a message for each dependent that the outcome concerns.
-    ///
-    /// `reads` returns true if a dependent reads any of some attributes of the node.
-    pub fn finish(
-        &mut self,
-        from: usize,
-        outcome: &Outcome,
-        reads: impl Fn(usize, &[String]) -> bool,
-    ) -> Vec<Message> {
-        let status = match outcome {
-            Outcome::Same => Status::Same,
-            Outcome::Changed { .. } | Outcome::New => Status::Changed,
-            Outcome::Failed => Status::Failed,
-        };
-        self.nodes[from].sent = status;
-        let mut messages = Vec::new();
-        for &to in &self.dependents[from] {
-            self.edges_passed += 1;
-            let about = |names: &[String], is_uncertain| {
-                reads(to, names).then(|| {
-                    let read = names
-                        .iter()
-                        .filter(|name| reads(to, std::slice::from_ref(name)));
-                    Message {
-                        from,
-                        to,
-                        attributes: Some(read.cloned().collect()),
-                        is_uncertain,
-                    }
-                })
-            };
-            let message = match outcome {
-                Outcome::New => Some(Message::about_all(from, to)),
-                Outcome::Changed {
-                    attributes,
-                    uncertain,
-                } => about(attributes, false).or_else(|| about(uncertain, true)),
-                Outcome::Same | Outcome::Failed => None,
-            };
-            let received = match &message {
-                Some(message) if message.is_uncertain => Status::Uncertain,
-                None if status == Status::Changed => Status::Same,
-                _ => status,
-            };
-            let dependent = &mut self.nodes[to];
-            dependent.received = dependent.received.max(received);
-            dependent.pending -= 1;
-            if dependent.pending == 0 {
-                self.ready.push_back(to);
-            }
-            messages.extend(message);
-        }
-        messages
-    }
-
-    /// Returns the number of edges that an outcome has passed, with or without a message.
-    pub fn edges_passed(&self) -> u64 {
-        self.edges_passed
-    }
 }

@@ -1,51 +1,55 @@
-//! Decides which nodes a plan has to plan, and which records it has to refresh.
+//! Decides which nodes a plan has to plan, and which records it has to read from their providers.
+//!
+//! The evaluator asks [`causes`] and [`read_cause`] about each node. Both are pure functions, and
+//! their answers are what `pravo why` prints.
+//!
+//! A node without a cause is skipped, and its provider never hears of it. So everything that could
+//! make a provider plan a change has to be a cause here.
+//!
+//! Read next: `propagation.rs` carries the changes on to the dependents.
 
+mod age;
 mod refresh;
 
+pub use age::Age;
 pub use refresh::{Refresh, UnknownRefresh};
 
 use crate::{Path, Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
-use pravo_state::{Address, Lock, Name, ProviderConfig, Record, RecordedLifecycle, Time};
+use pravo_state::{Address, Lock, ProviderConfig, Record, RecordedLifecycle, Time};
 use std::time::Duration;
 
-/// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Age {
-    /// The record is always refreshed.
-    Always,
-    /// The record is never refreshed because of its age.
-    Never,
-    /// The record is refreshed once it is older than this duration. The string is the duration as
-    /// written.
-    Every(Duration, Name),
-}
+/// Returns the reasons why a node must be planned. There are none if its record is up to date.
+/// `drift` is true if a read in this run found a difference.
+///
+/// Changed dependencies or lifecycle settings only need a new record, not the provider
+/// ([`Reason::is_about_record`]). Dependencies are given as a reason only if there is no other.
+pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Reason> {
+    let Some(record) = record else {
+        return vec![Reason::New];
+    };
 
-impl Age {
-    /// Returns the text as it was written.
-    pub fn as_str(&self) -> &str {
-        match self {
-            Self::Always => "always",
-            Self::Never => "never",
-            Self::Every(_, text) => text,
-        }
+    let mut causes = Vec::from_iter(configuration_cause(record, now));
+    if record.tainted && !causes.contains(&Reason::LastApplyUnfinished) {
+        causes.push(Reason::LastApplyUnfinished);
+    }
+    causes.extend(provider_causes(record, now));
+    causes.extend(drift_cause(record, drift));
+    causes.extend(drift_in(record));
+
+    if causes.is_empty() && *record.dependencies != *now.dependencies {
+        causes.push(Reason::DependenciesChanged);
     }
 
-    /// Returns true if a record that was read at this time is too old. One that was never read, or
-    /// was read in the future, is always too old.
-    pub fn is_older(&self, refreshed_at: Option<Time>, now: Time) -> bool {
-        match (self, refreshed_at) {
-            (_, None) | (Self::Always, _) => true,
-            (Self::Never, _) => false,
-            (Self::Every(limit, _), Some(at)) => now.since(at) > *limit || is_ahead(at, now),
-        }
+    causes.extend(lifecycle_causes(record, now));
+    if record.is_taken_over() {
+        // A state file has neither, so recording them is no change that anybody has made.
+        causes.retain(|it| !matches!(it, Reason::LifecycleChanged(..) | Reason::TriggersDiffer));
     }
-}
 
-/// Returns true if a time is further in the future than clock skew can explain.
-fn is_ahead(at: Time, now: Time) -> bool {
-    at.since(now) > Duration::from_secs(60)
+    causes.sort();
+    causes
 }
 
 /// The current facts about a node, from the specification and the installed provider.
@@ -77,87 +81,89 @@ pub struct Present<'a> {
     pub triggers: Option<&'a Triggers>,
 }
 
-/// Returns the reasons why a node must be planned. There are none if its record is up to date.
-/// `drift` is true if a read in this run found a difference.
-///
-/// Changed dependencies or lifecycle settings only need a new record, not the provider
-/// ([`Reason::is_about_record`]). Dependencies are given as a reason only if there is no other.
-pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Reason> {
-    let Some(record) = record else {
-        return vec![Reason::New];
+/// Compares the configuration with the one that was last applied.
+fn configuration_cause(record: &Record, now: &Present<'_>) -> Option<Reason> {
+    let Some(hash) = now.config_hash else {
+        return Some(Reason::InputsUnknown(now.waits_for.to_vec()));
     };
-    let mut causes = Vec::new();
-    let unfinished = match &record.extras.imported {
-        Some(id) => Reason::Imported(id.clone()),
-        None => Reason::LastApplyUnfinished,
-    };
-    let was_is = |was: &str, is: &str| (Box::from(was), Box::from(is));
-    match now.config_hash {
-        None => causes.push(Reason::InputsUnknown(now.waits_for.to_vec())),
-        Some(_) if record.is_taken_over() => causes.push(Reason::Imported(String::new())),
-        Some(_) if record.config_hash.is_empty() => causes.push(unfinished),
-        Some(hash) if hash != record.config_hash => {
-            let (was, is) = was_is(&record.config_hash, hash);
-            causes.push(Reason::SpecificationChanged(was, is));
-        }
-        Some(_) => {}
-    }
-    if record.tainted && !causes.contains(&Reason::LastApplyUnfinished) {
-        causes.push(Reason::LastApplyUnfinished);
-    }
-    if (record.mode, record.origin.type_name.as_str()) != (now.mode, now.type_name) {
-        let (was, is) = was_is(&record.origin.type_name, now.type_name);
-        causes.push(Reason::TypeChanged(was, is));
-    }
-    if record.origin.provider != now.source {
-        let (was, is) = was_is(&record.origin.provider, now.source);
-        causes.push(Reason::SourceChanged(was, is));
-    } else if record.origin.provider_version != now.provider_version && !record.is_from_tfstate() {
-        let (is, was) = was_is(now.provider_version, &record.origin.provider_version);
-        causes.push(Reason::ProviderVersion(is, was));
-    }
-    if record.origin.provider_key != now.provider_key {
-        let (was, is) = was_is(&record.origin.provider_key, now.provider_key);
-        causes.push(Reason::InstanceChanged(was, is));
-    }
-    if record.schema_version != now.schema_version && record.origin.type_name == now.type_name {
-        let (was, is) = (record.schema_version, now.schema_version);
-        causes.push(Reason::SchemaVersion(was, is));
-    }
-    if drift {
-        causes.push(Reason::Drift);
-    } else if let Some(since) = record.extras.drifted_at {
-        causes.push(Reason::DriftEarlier(since.to_string()));
-    } else if record.gone {
-        causes.push(Reason::Drift);
-    }
-    causes.extend(drift_in(record));
-    if causes.is_empty() && *record.dependencies != *now.dependencies {
-        causes.push(Reason::DependenciesChanged);
-    }
-    causes.extend(lifecycle_causes(record, now));
     if record.is_taken_over() {
-        // A state file has neither, so recording them is no change that anybody has made.
-        causes.retain(|it| !matches!(it, Reason::LifecycleChanged(..) | Reason::TriggersDiffer));
+        return Some(Reason::Imported(String::new()));
     }
-    causes.sort();
+
+    // Only a finished apply writes the hash.
+    let recorded = record.config_hash.as_str();
+    if recorded.is_empty() {
+        return Some(match &record.extras.imported {
+            Some(id) => Reason::Imported(id.clone()),
+            None => Reason::LastApplyUnfinished,
+        });
+    }
+
+    (hash != recorded).then(|| Reason::SpecificationChanged(recorded.into(), hash.into()))
+}
+
+/// Compares the type, the provider and the schema with those that wrote the record.
+fn provider_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
+    let type_name = record.origin.type_name.as_str();
+    let source = record.origin.provider.as_str();
+    let version = record.origin.provider_version.as_str();
+    let key = record.origin.provider_key.as_str();
+
+    let mut causes = Vec::new();
+    if record.mode != now.mode || type_name != now.type_name {
+        causes.push(Reason::TypeChanged(type_name.into(), now.type_name.into()));
+    }
+    if type_name == now.type_name && record.schema_version != now.schema_version {
+        causes.push(Reason::SchemaVersion(
+            record.schema_version,
+            now.schema_version,
+        ));
+    }
+
+    // A state file of Terraform does not say which version wrote it.
+    if source != now.source {
+        causes.push(Reason::SourceChanged(source.into(), now.source.into()));
+    } else if version != now.provider_version && !record.is_from_tfstate() {
+        causes.push(Reason::ProviderVersion(
+            now.provider_version.into(),
+            version.into(),
+        ));
+    }
+    if key != now.provider_key {
+        causes.push(Reason::InstanceChanged(key.into(), now.provider_key.into()));
+    }
     causes
+}
+
+/// Returns the drift that this run or an earlier one has found. It stays a cause until an apply.
+fn drift_cause(record: &Record, is_found_now: bool) -> Option<Reason> {
+    if is_found_now {
+        return Some(Reason::Drift);
+    }
+    match record.extras.drifted_at {
+        Some(since) => Some(Reason::DriftEarlier(since.to_string())),
+        None => record.gone.then_some(Reason::Drift),
+    }
 }
 
 /// Returns the causes that come from `$lifecycle` and `$from`.
 fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
-    let home = record.extras.moved_from.first();
-    let mut causes = Vec::from_iter(home.cloned().map(Reason::Moved));
+    let mut causes = Vec::new();
+    if let Some(former) = record.extras.moved_from.first() {
+        causes.push(Reason::Moved(former.clone()));
+    }
+
     let keys = crate::ignored::map_keys(now.ignored);
     if keys != record.extras.ignored_keys {
-        let mut lifted = record.extras.ignored_keys.clone();
-        lifted.retain(|key| !keys.contains(key));
-        causes.push(if lifted.is_empty() {
+        let mut no_longer_ignored = record.extras.ignored_keys.clone();
+        no_longer_ignored.retain(|key| !keys.contains(key));
+        causes.push(if no_longer_ignored.is_empty() {
             Reason::NewlyIgnored
         } else {
-            Reason::NoLongerIgnored(lifted)
+            Reason::NoLongerIgnored(no_longer_ignored)
         });
     }
+
     if let Some(triggers) = now.triggers.filter(|triggers| !triggers.are_of(record)) {
         let changed = triggers.changed(record);
         causes.push(if changed.is_empty() {
@@ -166,6 +172,7 @@ fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
             Reason::Triggered(changed)
         });
     }
+
     if !record.extras.deposed.is_empty() {
         causes.push(Reason::Deposed);
     }
@@ -223,7 +230,8 @@ pub enum ReadCause {
 /// lock of a plan.
 pub fn lock_left(lock: &Lock) -> Option<Reason> {
     let holder = lock.holder.escaped();
-    let (who, host) = (holder.who().to_owned(), holder.host.name().to_owned());
+    let who = holder.who().to_owned();
+    let host = holder.host.name().to_owned();
     let txn = lock.txn.as_ref()?.to_string();
     Some(Reason::LockLeft(Box::new([txn, who, host])))
 }
@@ -231,13 +239,16 @@ pub fn lock_left(lock: &Lock) -> Option<Reason> {
 /// Returns the reason why a record can't be trusted before a refresh: an apply stopped at it, or
 /// its outcome is unknown.
 pub fn doubt(record: &Record, lock: Option<&Lock>) -> Option<Reason> {
-    let left = lock.and_then(lock_left);
-    left.or_else(|| {
-        let is_just_imported =
-            record.is_from_tfstate() && record.revision == 1 || record.is_taken_over();
-        let unknown = record.refreshed_at.is_none() && !is_just_imported;
-        unknown.then_some(Reason::OutcomeUnknown)
-    })
+    if let Some(reason) = lock.and_then(lock_left) {
+        return Some(reason);
+    }
+
+    // An apply clears the time of the last read if it can't tell what happened. A record from a
+    // state file never had one.
+    let is_just_imported =
+        (record.is_from_tfstate() && record.revision == 1) || record.is_taken_over();
+    let is_unknown = record.refreshed_at.is_none() && !is_just_imported;
+    is_unknown.then_some(Reason::OutcomeUnknown)
 }
 
 /// Returns true if the provider instance is configured differently than when the record was
@@ -256,6 +267,8 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     if look.refresh == Refresh::Nothing {
         return None;
     }
+
+    // These hold whatever the age of the record.
     if let Some(doubt) = doubt(record, look.lock) {
         return Some(ReadCause::Forced(doubt));
     }
@@ -267,11 +280,14 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
     if look.refresh == Refresh::All {
         return Some(ReadCause::Forced(Reason::RefreshAll));
     }
-    let older = look.age.is_older(record.refreshed_at, now);
-    let due = look.looked_at || look.own_age || look.refresh == Refresh::Expired;
-    if older && (due || record.gone) {
+
+    // By default, an old record that no change reaches is left unread.
+    let is_too_old = look.age.is_older(record.refreshed_at, now);
+    let age_counts = look.looked_at || look.own_age || look.refresh == Refresh::Expired;
+    if is_too_old && (age_counts || record.gone) {
         return Some(ReadCause::Older);
     }
+
     // The read that found it gone may have looked in the wrong account.
     record.gone.then_some(ReadCause::Forced(Reason::MarkedGone))
 }

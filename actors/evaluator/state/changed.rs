@@ -1,4 +1,13 @@
-//! Finds the changed nodes, from which a plan propagates, in one pass.
+//! Finds the nodes that may have changed. A plan starts from these, and skips all that they don't
+//! reach.
+//!
+//! The evaluator actor calls [`EvalState::find_changed`] before each pass of a plan.
+//!
+//! A node may be left out only if its record is known to be up to date. Any doubt makes it dirty,
+//! which costs time but is never wrong. This is the one step that looks at every node, so it
+//! evaluates as few as it can: the record and the evaluation cache settle most.
+//!
+//! Read next: `src/plan/reach.rs` compares one node with its record.
 
 use super::diff::present;
 use super::{EvalState, NodeDecision, NodeEvalState, PlanInput};
@@ -22,6 +31,7 @@ impl EvalState {
     ) -> Vec<(usize, DirtyReason)> {
         self.take_input(input);
         let graph = Arc::clone(&self.graph);
+
         let mut providers = BTreeMap::new();
         let mut dirty = Vec::new();
         for index in indexes.iter().copied() {
@@ -29,45 +39,56 @@ impl EvalState {
                 inputs: self.inputs(index),
                 ..NodeEvalState::default()
             };
+
+            // Many nodes share a provider instance, so each is looked up once.
             let key = &graph.nodes[index].decl.resource_type.provider_key;
             let provider = providers
                 .entry(key)
                 .or_insert_with(|| self.cached_provider(key));
-            let dirty_reason = self.dirty_reason(index, provider.as_ref());
-            dirty.extend(dirty_reason.map(|dirty_reason| (index, dirty_reason)));
+            if let Some(reason) = self.dirty_reason(index, provider.as_ref()) {
+                dirty.push((index, reason));
+            }
         }
+
         self.check_topmost(indexes, dirty)
     }
 
-    /// Evaluates the dirty nodes that depend on no other dirty node. Returns those that stay dirty.
+    /// Evaluates the unchecked nodes that depend on no dirty node. Returns the nodes that stay
+    /// dirty.
     fn check_topmost(
         &mut self,
         indexes: &[usize],
-        all: Vec<(usize, DirtyReason)>,
+        suspects: Vec<(usize, DirtyReason)>,
     ) -> Vec<(usize, DirtyReason)> {
-        if all
+        if suspects
             .iter()
-            .all(|(_, dirty_reason)| *dirty_reason == DirtyReason::Changed)
+            .all(|(_, reason)| *reason == DirtyReason::Changed)
         {
-            return all;
+            return suspects;
         }
+
         let graph = Arc::clone(&self.graph);
         let mut is_affected = vec![false; graph.nodes.len()];
-        let (mut all, mut dirty) = (all.into_iter().peekable(), Vec::new());
-        for index in indexes.iter().copied() {
-            let is_below = graph
-                .graph
-                .upstream(index)
-                .iter()
-                .any(|up| is_affected[*up]);
-            let dirty_reason = match all.next_if(|(node, _)| *node == index) {
-                Some((_, DirtyReason::Unchecked)) if !is_below => {
-                    (!self.is_skipped_with_known_inputs(index)).then_some(DirtyReason::Changed)
-                }
-                other => other.map(|(_, dirty_reason)| dirty_reason),
+        let mut dirty = Vec::new();
+
+        // The suspects are in the same order as the indexes, so one walk serves both.
+        let mut suspects = suspects.into_iter().peekable();
+        for &index in indexes {
+            let dependencies = graph.graph.upstream(index);
+            is_affected[index] = dependencies.iter().any(|it| is_affected[*it]);
+
+            let Some((_, mut reason)) = suspects.next_if(|(node, _)| *node == index) else {
+                continue;
             };
-            is_affected[index] = is_below || dirty_reason.is_some();
-            dirty.extend(dirty_reason.map(|dirty_reason| (index, dirty_reason)));
+            if reason == DirtyReason::Unchecked && !is_affected[index] {
+                if self.is_skipped_with_known_inputs(index) {
+                    continue;
+                }
+                reason = DirtyReason::Changed;
+            }
+
+            is_affected[index] = true;
+            dirty.push((index, reason));
         }
         dirty
     }
@@ -78,6 +99,7 @@ impl EvalState {
         self.is_skipped_with_known_inputs(index)
     }
 
+    /// Like [`EvalState::is_skipped`], for a node whose `inputs` are up to date.
     fn is_skipped_with_known_inputs(&mut self, index: usize) -> bool {
         let is_skipped = matches!(self.diff_with_known_inputs(index), NodeDecision::Skipped);
         if is_skipped {
@@ -88,18 +110,26 @@ impl EvalState {
 
     /// Returns the reason why a node is dirty, without evaluating it.
     fn dirty_reason(&self, index: usize, provider: Option<&Configured>) -> Option<DirtyReason> {
-        match self.record(index) {
-            Some(record) if !self.has_cause(index, record, provider) => {
-                let is_cached = provider.is_some() && self.is_cached_node(index, record);
-                (!is_cached).then_some(DirtyReason::Unchecked)
-            }
-            _ => Some(DirtyReason::Changed),
+        let Some(record) = self.record(index) else {
+            return Some(DirtyReason::Changed);
+        };
+        if self.has_cause(index, record, provider) {
+            return Some(DirtyReason::Changed);
         }
+
+        // Only the configuration is left to compare, and the cache may know that it is as recorded.
+        if provider.is_some() && self.is_cached_node(index, record) {
+            return None;
+        }
+        Some(DirtyReason::Unchecked)
     }
 
     /// Returns true if a node needs work even though its configuration may be unchanged.
     fn has_cause(&self, index: usize, record: &Record, provider: Option<&Configured>) -> bool {
-        let (input, address) = (&self.input, &record.addr);
+        let input = &self.input;
+        let address = &record.addr;
+
+        // The recorded hash stands in for the present one, which leaves only the other causes.
         let present = present(
             &self.graph,
             index,
@@ -107,13 +137,15 @@ impl EvalState {
             Some(&record.config_hash),
             &[],
         );
+
         let config = provider.map(|provider| &provider.summary);
-        let read = match present.mode {
+        let read_cause = match present.mode {
             Mode::Data => self.data_read(index, config),
             Mode::Managed => self.resource_read(index, record, &[], config),
         };
+
         input.full
-            || read.is_some()
+            || read_cause.is_some()
             || self.must_plan(record, config)
             || input.requests.contains_key(address)
             || input.answers.contains_key(address)

@@ -128,7 +128,10 @@ impl PlanRun<'_> {
 
     async fn import(&mut self, index: usize, asked: &ImportObject) -> Result<Imported, RunError> {
         if !self.context.graph.has_answers {
-            self.context.evaluator.ask(Load(self.input())).await?;
+            self.context
+                .evaluator
+                .ask(Load(self.evaluator_input()))
+                .await?;
         }
         let graph = Arc::clone(&self.context.graph);
         let node = &graph.nodes[index];

@@ -1,5 +1,13 @@
-//! Propagates the changes of a plan: one pass from all changed nodes, then one from the
-//! dependencies that a read found changed, until a pass finds none.
+//! Visits the nodes that the changes of a plan reach, each after its dependencies.
+//!
+//! `rounds.rs` calls [`PlanRun::propagate`] once for each round. [`Propagation`] says which node is
+//! next; this file starts the actors, and collects what they find.
+//!
+//! A planned node relies on the records of its dependencies, so those are read too if they are due.
+//! If one has drifted, whatever was planned from it is forgotten, and another pass starts there. No
+//! record is read twice, so the passes come to an end.
+//!
+//! Read next: `actors/node.rs` for the visit of one node.
 
 use super::PlanRun;
 use super::active::Role;
@@ -10,9 +18,9 @@ use crate::node::plan::{Aim, Planned};
 use crate::node::visit::Finding;
 use crate::run::RunError;
 use pravo_plan::Refresh;
-use pravo_plan::propagation::{Message, Outcome, Propagation, Visit};
+use pravo_plan::propagation::{DirtyReason, Message, Outcome, Propagation, Visit};
 use pravo_plan::reach::{Look, read_cause};
-use pravo_state::Mode;
+use pravo_state::{Address, Mode};
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
@@ -26,108 +34,81 @@ pub(super) enum Ending {
     Outdated,
 }
 
-/// The work of one pass that waits for a free slot.
-struct Queue {
-    /// The nodes that are ready from the start, in the order of the changed nodes.
-    first: VecDeque<usize>,
-    /// The others follow in the order of the specification, in which they lie in memory too.
-    later: BinaryHeap<Reverse<usize>>,
-    has_begun: bool,
-    /// Inputs of planned nodes, whose records may be due.
-    inputs: VecDeque<usize>,
-    /// For each node, true if it has ever been in `inputs`.
-    seen: Vec<bool>,
-}
-
-impl Queue {
-    fn new(nodes: usize) -> Self {
-        Self {
-            first: VecDeque::new(),
-            later: BinaryHeap::new(),
-            has_begun: false,
-            inputs: VecDeque::new(),
-            seen: vec![false; nodes],
-        }
-    }
-
-    fn add_visit(&mut self, index: usize) {
-        if self.has_begun {
-            self.later.push(Reverse(index));
-        } else {
-            self.first.push_back(index);
-        }
-    }
-
-    fn next_visit(&mut self) -> Option<usize> {
-        self.has_begun = true;
-        self.first.pop_front().or_else(|| Some(self.later.pop()?.0))
-    }
-
-    fn add_inputs(&mut self, indexes: &[usize]) {
-        let is_new = |index: &usize| !std::mem::replace(&mut self.seen[*index], true);
-        self.inputs.extend(indexes.iter().copied().filter(is_new));
-    }
-}
-
 impl PlanRun<'_> {
     /// Plans the nodes of `scope` that no earlier round has planned. It includes all dependencies.
     pub(super) async fn propagate(&mut self, scope: &[bool]) -> Result<Ending, RunError> {
         let graph = &self.context.graph;
         let mut propagation = Propagation::of_nodes(&graph.graph);
-        let mut indexes = graph.sorted.clone();
-        indexes.retain(|index| scope[*index] && !self.answered[*index]);
-        let (mut changed, earlier_messages) = (Vec::new(), self.messages);
+        let earlier_messages = self.messages;
+
+        // The candidates are in the order of their dependencies.
+        let mut candidates = graph.sorted.clone();
+        candidates.retain(|index| scope[*index] && !self.answered[*index]);
+        let mut drifted = Vec::new();
+
         loop {
-            indexes.retain(|index| !self.is_left_out(*index));
-            let mut dirty = self
-                .context
-                .evaluator
-                .ask(FindChanged(self.input(), indexes))
-                .await?;
-            if self.options.refresh == Refresh::Expired {
-                dirty.sort_by_cached_key(|(index, _)| {
-                    let record = self.findings.records.get(graph.graph.address(*index));
-                    record.and_then(|record| record.refreshed_at)
-                });
-            }
-            if self.findings.dirty.is_none() {
-                let unseen = self
-                    .findings
-                    .left_out
-                    .iter()
-                    .filter_map(|at| graph.index(at));
-                let all = dirty.iter().map(|(index, _)| *index).chain(unseen);
-                self.findings.dirty = Some(all.collect());
-            }
-            let messages = propagation.begin(&dirty, &changed);
+            let dirty = self.find_dirty(candidates).await?;
+            let messages = propagation.begin(&dirty, &drifted);
             self.deliver(messages, scope);
+
             let pass = self.run_pass(&mut propagation, scope).await;
             self.active.stop_waiting();
-            changed = pass?;
+            drifted = pass?;
             self.messages = earlier_messages + propagation.edges_passed();
-            if changed.is_empty() || self.context.cancellation.is_set() {
+
+            if drifted.is_empty() || self.context.cancellation.is_set() {
                 return Ok(Ending::Done);
             }
-            if changed.iter().any(|index| self.answered[*index]) {
+            if drifted.iter().any(|index| self.answered[*index]) {
                 return Ok(Ending::Outdated);
             }
-            // No record is read twice, so this ends.
-            let again = graph.graph.reachable(changed.iter().copied());
-            self.errors.retain(|(index, _)| !again[*index]);
-            indexes = graph
-                .sorted
-                .iter()
-                .copied()
-                .filter(|index| again[*index] && scope[*index])
-                .collect();
-            self.findings.forget(graph, &indexes);
+
+            // All that depends on a drifted record was planned from wrong values.
+            let is_outdated = graph.graph.reachable(drifted.iter().copied());
+            candidates = graph.sorted.clone();
+            candidates.retain(|index| scope[*index] && is_outdated[*index]);
+            self.errors.retain(|(index, _)| !is_outdated[*index]);
+            self.findings.forget(graph, &candidates);
         }
     }
 
+    /// Returns the candidates that may differ from their records, in the order in which to visit
+    /// them.
+    async fn find_dirty(
+        &mut self,
+        mut candidates: Vec<usize>,
+    ) -> Result<Vec<(usize, DirtyReason)>, RunError> {
+        let graph = &self.context.graph;
+        candidates.retain(|index| !self.is_left_out(*index));
+
+        let question = FindChanged(self.evaluator_input(), candidates);
+        let mut dirty = self.context.evaluator.ask(question).await?;
+
+        // The oldest records are read first.
+        if self.options.refresh == Refresh::Expired {
+            dirty.sort_by_cached_key(|(index, _)| {
+                let record = self.findings.records.get(graph.graph.address(*index));
+                record.and_then(|record| record.refreshed_at)
+            });
+        }
+
+        // The findings keep the first answer. A node that is left out may have changed too.
+        if self.findings.dirty.is_none() {
+            let left_out = self
+                .findings
+                .left_out
+                .iter()
+                .filter_map(|address| graph.index(address));
+            let all = dirty.iter().map(|(index, _)| *index).chain(left_out);
+            self.findings.dirty = Some(all.collect());
+        }
+        Ok(dirty)
+    }
+
+    /// Returns true if `-only` or `-except` keeps a node out of the plan.
     pub(super) fn is_left_out(&self, index: usize) -> bool {
-        self.findings
-            .left_out
-            .contains(self.context.graph.graph.address(index))
+        let address = self.context.graph.graph.address(index);
+        self.findings.left_out.contains(address)
     }
 
     /// Runs one pass to its end. Returns the dependencies that were not as recorded.
@@ -137,26 +118,31 @@ impl PlanRun<'_> {
         scope: &[bool],
     ) -> Result<Vec<usize>, RunError> {
         let graph = &self.context.graph;
-        let (mut queue, mut changed) = (Queue::new(graph.nodes.len()), Vec::new());
+        let mut queue = Queue::new(graph.nodes.len());
+        let mut drifted = Vec::new();
+
         loop {
             self.queue_ready(propagation, scope, &mut queue).await?;
             self.start_waiting(&mut queue).await;
             if self.active.is_idle() {
-                return Ok(changed);
+                return Ok(drifted);
             }
+
             match self.active.next_report().await? {
                 (Role::Visit(index), report) => {
                     self.pass_on(propagation, index, &report.outcome, scope);
-                    if self.take_finding(index, report.finding)? {
+                    let relies_on_inputs = self.take_finding(index, report.finding)?;
+                    if relies_on_inputs {
                         queue.add_inputs(graph.graph.upstream(index));
                     }
                 }
                 (Role::Input(index), report) => {
-                    let is_planned = matches!(&report.finding, Finding::Asked(r) if r.planned);
+                    let is_planned = matches!(&report.finding, Finding::Asked(it) if it.planned);
                     self.take_answer(index, report.finding);
+
                     let read = self.findings.reads.get(graph.graph.address(index));
                     if is_planned || read.is_some_and(|(_, found)| found.is_news()) {
-                        changed.push(index);
+                        drifted.push(index);
                     }
                 }
                 (Role::Record, _) => unreachable!("records are worked on after the passes"),
@@ -209,6 +195,8 @@ impl PlanRun<'_> {
             if unchecked.is_empty() {
                 return Ok(());
             }
+
+            // Most of these are unchanged, so one question for all saves an actor for each.
             let outcomes = self.context.evaluator.ask(Check(unchecked.clone())).await?;
             for ((index, _), outcome) in unchecked.into_iter().zip(outcomes) {
                 match outcome {
@@ -219,6 +207,8 @@ impl PlanRun<'_> {
         }
     }
 
+    /// Starts actors while there is room. Reads of inputs come first, as they may outdate other
+    /// work.
     async fn start_waiting(&mut self, queue: &mut Queue) {
         while self.active.has_capacity() && !self.context.cancellation.is_set() {
             if let Some(index) = queue.inputs.pop_front() {
@@ -242,6 +232,8 @@ impl PlanRun<'_> {
         if node.decl.mode == Mode::Data || self.findings.is_read(address) {
             return None;
         }
+
+        // Without a cause, the record is recent enough.
         let look = Look {
             refresh: self.options.refresh,
             age: &node.age,
@@ -251,36 +243,29 @@ impl PlanRun<'_> {
             provider_config: None,
         };
         read_cause(self.findings.records.at(index)?, &look, self.findings.now)?;
+
+        // A provider that can't be configured is no error here, since its node is not planned.
         let key = &node.decl.resource_type.provider_key;
-        self.context
-            .nodes
-            .ephemerals
-            .provide(Reader::Instance(key))
-            .await
-            .ok()?;
-        let provider = self
-            .context
-            .evaluator
-            .ask(Configure(key.to_string()))
-            .await
-            .ok()?
-            .ok()?;
-        let aim = if self.findings.held.contains(address) {
-            Aim::Read
-        } else {
-            Aim::Input
-        };
-        provider.is_known().then(|| aim(provider))
+        let ephemerals = &self.context.nodes.ephemerals;
+        ephemerals.provide(Reader::Instance(key)).await.ok()?;
+
+        match self.context.evaluator.ask(Configure(key.to_string())).await {
+            Ok(Ok(provider)) if !provider.is_known() => None,
+            Ok(Ok(provider)) if self.findings.held.contains(address) => Some(Aim::Read(provider)),
+            Ok(Ok(provider)) => Some(Aim::Input(provider)),
+            _ => None,
+        }
     }
 
-    /// Notes what a node found. Returns true if the plan looks at its inputs.
+    /// Notes what a node found. Returns true if its plan relies on the records of its dependencies.
     fn take_finding(&mut self, index: usize, finding: Finding) -> Result<bool, RunError> {
         let graph = &self.context.graph;
         let decl = &graph.nodes[index].decl;
-        let looks = match &finding {
+        let relies_on_inputs = match &finding {
             Finding::Asked(report) => report.planned,
             other => matches!(other, Finding::Decided(NodeDecision::Deferred { .. })),
         };
+
         match finding {
             Finding::Decided(NodeDecision::Held) => {
                 self.findings.held.insert(decl.address.clone());
@@ -294,23 +279,83 @@ impl PlanRun<'_> {
             Finding::Decided(NodeDecision::Deferred { planned, causes }) => {
                 self.findings.deferred(graph, index, planned, causes)
             }
-            other => match self.take_answer(index, other) {
-                Some((_, Planned::Same { reasons, .. })) => {
-                    self.findings.same.insert(index, reasons);
+            other => {
+                if let Some((address, planned)) = self.take_answer(index, other) {
+                    self.note_planned(index, address, planned);
                 }
-                Some((address, Planned::Entry(entry))) => {
-                    if let (Mode::Data, Some(hash)) = (decl.mode, &entry.planned_state.config_hash)
-                    {
-                        self.answers.insert(
-                            address,
-                            (hash.to_string(), Arc::clone(&entry.planned_state.planned)),
-                        );
-                    }
-                    self.findings.entries.insert(index, entry);
-                }
-                None => {}
-            },
+            }
         }
-        Ok(looks)
+        Ok(relies_on_inputs)
+    }
+
+    /// Notes what the provider of a node has planned or read.
+    fn note_planned(&mut self, index: usize, address: Address, planned: Planned) {
+        let entry = match planned {
+            Planned::Entry(entry) => entry,
+            Planned::Same { reasons, .. } => {
+                self.findings.same.insert(index, reasons);
+                return;
+            }
+        };
+
+        // A later pass takes this answer again, if the data source is asked the same.
+        let state = &entry.planned_state;
+        if self.context.graph.nodes[index].decl.mode == Mode::Data
+            && let Some(hash) = &state.config_hash
+        {
+            self.answers
+                .insert(address, (hash.to_string(), Arc::clone(&state.planned)));
+        }
+        self.findings.entries.insert(index, entry);
+    }
+}
+
+/// The work of one pass that waits for a free slot.
+struct Queue {
+    /// The nodes that are ready from the start, in the order of the changed nodes.
+    first: VecDeque<usize>,
+    /// The others follow in the order of the specification, in which they lie in memory too.
+    later: BinaryHeap<Reverse<usize>>,
+    /// True once a node has been taken.
+    has_begun: bool,
+    /// Inputs of planned nodes, whose records may be due.
+    inputs: VecDeque<usize>,
+    /// For each node, true if it has ever been in `inputs`.
+    seen: Vec<bool>,
+}
+
+impl Queue {
+    fn new(nodes: usize) -> Self {
+        Self {
+            first: VecDeque::new(),
+            later: BinaryHeap::new(),
+            has_begun: false,
+            inputs: VecDeque::new(),
+            seen: vec![false; nodes],
+        }
+    }
+
+    fn add_visit(&mut self, index: usize) {
+        if self.has_begun {
+            self.later.push(Reverse(index));
+        } else {
+            self.first.push_back(index);
+        }
+    }
+
+    fn next_visit(&mut self) -> Option<usize> {
+        self.has_begun = true;
+        self.first
+            .pop_front()
+            .or_else(|| self.later.pop().map(|Reverse(index)| index))
+    }
+
+    fn add_inputs(&mut self, indexes: &[usize]) {
+        for &index in indexes {
+            if !self.seen[index] {
+                self.seen[index] = true;
+                self.inputs.push_back(index);
+            }
+        }
     }
 }

@@ -102,7 +102,10 @@ impl PlanRun<'_> {
     }
 
     async fn refresh_expired(&mut self, limit: usize) -> Result<Report, RunError> {
-        self.context.evaluator.ask(Load(self.input())).await?;
+        self.context
+            .evaluator
+            .ask(Load(self.evaluator_input()))
+            .await?;
         gather::stopped_creates(self.context, &mut self.findings).await;
         let records = self.findings.records.clone();
         let mut due: Vec<_> = records
@@ -124,7 +127,7 @@ impl PlanRun<'_> {
             self.receive_records(ActiveNodes::has_capacity).await?;
         }
         self.receive_records(ActiveNodes::is_idle).await?;
-        self.finish()?;
+        self.fail_on_node_errors()?;
         Ok(self.marks(due.len() - self.findings.reads.len()))
     }
 

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 impl PlanRun<'_> {
     /// Plans all declared nodes. Returns warnings about the containers that stay undecided.
-    pub(super) async fn declared(&mut self) -> Result<Vec<String>, RunError> {
+    pub(super) async fn plan_declared(&mut self) -> Result<Vec<String>, RunError> {
         loop {
             self.decide_nodes().await?;
             let warnings = self.check_stuck_containers()?;
@@ -41,7 +41,7 @@ impl PlanRun<'_> {
                 round = 0;
                 continue;
             }
-            self.finish()?;
+            self.fail_on_node_errors()?;
             let discovered = self.context.evaluator.ask(Discover(scope)).await??;
             self.continue_with(discovered);
             round += 1;
