@@ -1,12 +1,14 @@
 //! The actor of one resource or data source.
 //!
-//! In a plan it starts with the first message along one of its edges, or when it has changed
-//! itself. In an apply it lives through all steps of its change. It asks the evaluator, its
-//! provider, its lock and the transaction, and reports to the planner, which passes the outcome on
-//! along the edges.
+//! The planner starts a node only when it has work. In a plan that is when it has changed itself,
+//! or at the first message along one of its edges. In an apply it lives through all steps of its
+//! change. It asks the evaluator, its provider, its lock and the transaction, and never another
+//! node.
 //!
-//! If it ends in the middle of its work, the node has failed: its dependents are blocked, and
-//! everything else goes on.
+//! Each piece of work ends in exactly one report to the planner. If the actor ends before that, its
+//! guard says so, and the node has failed: its dependents are blocked, and everything else goes on.
+//!
+//! Read next: `node/visit.rs` for a plan, and `node/apply.rs` for an apply.
 
 pub(crate) mod apply;
 pub(crate) mod ask;
@@ -30,23 +32,28 @@ use std::rc::Rc;
 /// The log target of the messages along edges, and of the nodes that they start.
 const LOG: &str = "pravo::graph";
 
+/// The actor. Its handlers only start the work, which runs as a future beside its mailbox.
+pub(crate) struct Node {
+    address: Address,
+    /// Tells its reports from those of an earlier actor at the same address.
+    id: ActorId,
+    state: NodeState,
+    context: Rc<NodeContext>,
+    planner: Recipient<NodeReport>,
+    /// Tells the planner if the actor ends in the middle of its work.
+    guard: EndGuard,
+}
+
+/// The stages in the life of a node.
 pub(crate) enum NodeState {
     /// In a plan: it waits for its dependencies, and keeps the messages of those that changed.
     Waiting(Vec<DependencyChanged>),
     /// In an apply: it holds its planned change and its record until its next step.
     Planned(Box<ApplyWork>),
+    /// It owes the planner a report.
     Working,
     /// The node has sent its planned change to the planner.
     Done,
-}
-
-pub(crate) struct Node {
-    address: Address,
-    id: ActorId,
-    state: NodeState,
-    context: Rc<NodeContext>,
-    planner: Recipient<NodeReport>,
-    guard: EndGuard,
 }
 
 impl Node {
@@ -60,27 +67,41 @@ impl Node {
         guard: EndGuard,
     ) -> Addr<Self> {
         tracing::debug!(target: LOG, node = %address, "node started");
+
         let node = Self {
-            guard,
-            planner,
-            context,
             address,
             id,
             state,
+            context,
+            planner,
+            guard,
         };
         node.start()
     }
 
+    /// Marks the node as working, and returns the stage that it was in.
     fn begin_work(&mut self) -> NodeState {
         std::mem::replace(&mut self.state, NodeState::Working)
     }
 
-    fn plan(&self, work: impl Future<Output = visit::Report> + 'static, ctx: &mut Context<Self>) {
-        ctx.spawn(Box::pin(work).into_actor(self).map(|report, node, _| {
-            node.state = NodeState::Done;
-            node.planner
-                .do_send(NodeReport::Planned(node.id, Box::new(report)));
+    /// Runs the work of a plan, and reports its result.
+    fn spawn_visit(
+        &self,
+        visit: impl Future<Output = visit::Report> + 'static,
+        ctx: &mut Context<Self>,
+    ) {
+        let visit = Box::pin(visit).into_actor(self);
+        ctx.spawn(visit.map(|report, node, _| {
+            node.end_work(
+                NodeState::Done,
+                NodeReport::Planned(node.id, Box::new(report)),
+            );
         }));
+    }
+
+    fn end_work(&mut self, next: NodeState, report: NodeReport) {
+        self.state = next;
+        self.planner.do_send(report);
     }
 }
 
@@ -88,12 +109,14 @@ impl Actor for Node {
     type Context = Context<Self>;
 
     fn stopped(&mut self, _: &mut Self::Context) {
+        // An end between two pieces of work is in order.
         if !matches!(self.state, NodeState::Working) {
             self.guard.dismiss();
         }
     }
 }
 
+/// A dependency has changed. The node only notes that, as others may still be at work.
 impl Handler<DependencyChanged> for Node {
     type Result = ();
 
@@ -105,12 +128,14 @@ impl Handler<DependencyChanged> for Node {
             attributes = %message.attributes.as_ref().map_or("*".to_owned(), |all| all.join(",")),
             "DependencyChanged"
         );
+
         if let NodeState::Waiting(received) = &mut self.state {
             received.push(message);
         }
     }
 }
 
+/// All dependencies are planned, so the node plans itself.
 impl Handler<PlanNode> for Node {
     type Result = ();
 
@@ -119,25 +144,29 @@ impl Handler<PlanNode> for Node {
             unreachable!("an actor is asked for one plan");
         };
         tracing::debug!(target: LOG, node = %self.address, messages = received.len(), "PlanNode");
-        let (context, reached) = (Rc::clone(&self.context), !received.is_empty());
-        self.plan(
-            async move { visit::declared(&context, input, reached).await },
-            ctx,
-        );
+
+        let context = Rc::clone(&self.context);
+        let is_reached = !received.is_empty();
+        let visit = async move { visit::declared(&context, input, is_reached).await };
+        self.spawn_visit(visit, ctx);
     }
 }
 
+/// The node only reads its record again, or plans its delete.
 impl Handler<PlanRecord> for Node {
     type Result = ();
 
     fn handle(&mut self, PlanRecord(work): PlanRecord, ctx: &mut Self::Context) {
         self.begin_work();
         tracing::debug!(target: LOG, node = %self.address, "PlanRecord");
+
         let context = Rc::clone(&self.context);
-        self.plan(async move { visit::record(&context, *work).await }, ctx);
+        let visit = async move { visit::record(&context, *work).await };
+        self.spawn_visit(visit, ctx);
     }
 }
 
+/// The node takes one step of its change. A replacement has more than one.
 impl Handler<ApplyStep> for Node {
     type Result = ();
 
@@ -146,19 +175,19 @@ impl Handler<ApplyStep> for Node {
             unreachable!("a step begins after the one before it has reported");
         };
         tracing::debug!(target: LOG, node = %self.address, ?part, "ApplyStep");
-        let (context, address) = (Rc::clone(&self.context), self.address.clone());
+
+        // The step takes the work along, and brings it back for the next one.
+        let context = Rc::clone(&self.context);
+        let address = self.address.clone();
         let step = async move {
             let report = apply::run(&context, &address, &mut work, part).await;
             (work, report)
         };
-        ctx.spawn(
-            Box::pin(step)
-                .into_actor(self)
-                .map(|(work, report), node, _| {
-                    node.state = NodeState::Planned(work);
-                    node.planner
-                        .do_send(NodeReport::Applied(node.id, Box::new(report)));
-                }),
-        );
+
+        let step = Box::pin(step).into_actor(self);
+        ctx.spawn(step.map(|(work, report), node, _| {
+            let report = NodeReport::Applied(node.id, Box::new(report));
+            node.end_work(NodeState::Planned(work), report);
+        }));
     }
 }

@@ -1,5 +1,14 @@
-//! Plans one node with its provider: refreshes the record if that is due, asks for a plan, and
-//! chooses the action.
+//! Plans one node with its provider: reads the object if that is due, and asks what has to change.
+//!
+//! `visit.rs` calls [`run`] with an [`Aim`]: to plan a declared node, to plan a delete, or only to
+//! read.
+//!
+//! Provider calls are made only under one of the `-parallelism` permits. What a read has found is
+//! written to the state even if planning fails afterwards, so drift is never seen and then
+//! forgotten.
+//!
+//! Read next: `plan/read.rs` reads the object, and `ask.rs` makes the calls and checks their
+//! answers.
 
 mod import;
 mod look_up;
@@ -14,9 +23,8 @@ use super::stored;
 use crate::diagnostics::{about, not_ready};
 use crate::evaluator::EvaluateConfig;
 use crate::evaluator::state::Task;
-use crate::graph::Typed;
-use crate::graph::Wanted;
 use crate::graph::ephemerals::Reader;
+use crate::graph::{Typed, Wanted};
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
@@ -30,47 +38,35 @@ use pravo_store::Versioned;
 use read::Prior;
 use std::sync::Arc;
 
-/// The result of refreshing a record.
-#[derive(Default)]
-struct Refreshed {
-    found: Option<Found>,
-    /// The object, where it was imported.
-    imported: Option<Object>,
-    /// The configuration that was generated from it.
-    written: Option<Data>,
-    kept: Option<Arc<Versioned<Record>>>,
-    /// The entry for the log, while `kept` is still to be written.
-    unwritten: Option<pravo_state::Action>,
-    warnings: Vec<String>,
-    unrecorded: Option<String>,
-    is_lost: bool,
-    /// The provider plans to change the object.
-    plans_change: bool,
-}
-
-pub(crate) async fn run(context: &NodeContext, work: PlanWork) -> Report {
-    let (mut refreshed, mut work) = (Refreshed::default(), work);
+/// Does the provider's part in planning one node.
+pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> Report {
+    let mut refreshed = Refreshed::default();
     let mut result = match context.permits.acquire().await {
         Ok(_permit) if !context.cancellation.is_set() => {
-            work_on(context, &mut work, &mut refreshed).await
+            ask_provider(context, &mut work, &mut refreshed).await
         }
         _ => Err(RunError::failed(format!(
             "{}: not planned; the run was stopped",
             work.address
         ))),
     };
+
+    // The permit is free again, so a slow backend holds up no provider call.
     let written = refreshed.write_back(context, &work, result.as_ref().ok());
     result = written.await.and(result);
     if let Err(error) = &mut result {
         context.evaluator.add_positions(&work.address, error).await;
     }
-    let drift = work.mode == Mode::Managed && refreshed.found.is_some_and(Found::is_drift);
-    let cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
+
+    let has_drifted = work.mode == Mode::Managed && refreshed.found.is_some_and(Found::is_drift);
+    let had_cause =
+        matches!(&work.aim, Aim::Declared(task) if has_drifted || !task.causes.is_empty());
+    let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
+
     Report {
         address: work.address,
-        read: refreshed.found.map(|found| (cause, found)),
-        planned: refreshed.plans_change
-            || matches!(&work.aim, Aim::Declared(task) if drift || !task.causes.is_empty()),
+        read: refreshed.found.map(|found| (read_cause, found)),
+        planned: refreshed.plans_change || had_cause,
         imported: refreshed.imported.is_some(),
         written: refreshed.written,
         kept: refreshed.kept,
@@ -81,7 +77,30 @@ pub(crate) async fn run(context: &NodeContext, work: PlanWork) -> Report {
     }
 }
 
-async fn work_on(
+/// The findings along the way, which count whether or not the node gets a plan.
+#[derive(Default)]
+struct Refreshed {
+    /// The difference between the object and its record, if the object was read.
+    found: Option<Found>,
+    /// The object, where it was imported.
+    imported: Option<Object>,
+    /// The configuration that was generated from it.
+    written: Option<Data>,
+    /// The record as the read leaves it.
+    kept: Option<Arc<Versioned<Record>>>,
+    /// The entry for the log, while `kept` is still to be written.
+    unwritten: Option<pravo_state::Action>,
+    warnings: Vec<String>,
+    /// The reason why that record could not be written.
+    unrecorded: Option<String>,
+    /// True if the plugin ended or stopped answering.
+    is_lost: bool,
+    /// True if the provider plans to change the object.
+    plans_change: bool,
+}
+
+/// Starts the provider if needed, and does what the aim asks for.
+async fn ask_provider(
     context: &NodeContext,
     work: &mut PlanWork,
     refreshed: &mut Refreshed,
@@ -90,25 +109,28 @@ async fn work_on(
         Ok(plugin) => plugin,
         Err(problem) => return without_plugin(work, problem, refreshed),
     };
+
     // Rare paths are boxed here and below, because the future of every node is as large as its
     // largest path.
     if matches!(&work.aim, Aim::Declared(task) if task.import.is_some()) {
         Box::pin(import::import(context, work, &plugin, refreshed)).await?;
     }
+
     let work = &*work;
-    let named = context.graph.named(&work.source);
+
     let asked = Asked {
         plugin: &plugin,
         type_name: &work.type_name,
         typed: &work.typed,
-        named,
+        named: context.graph.named(&work.source),
     };
+
     let result = match (&work.aim, work.mode) {
         (Aim::Declared(task), Mode::Data) => {
             Box::pin(look_up::look_up(context, work, task, &asked, refreshed)).await
         }
         (Aim::Declared(task), Mode::Managed) => {
-            declared(context, work, task, &asked, refreshed).await
+            plan_declared(context, work, task, &asked, refreshed).await
         }
         (Aim::Read(_), _) => read_only(context, work, &asked, None, refreshed).await,
         (Aim::Input(_), _) => {
@@ -116,32 +138,134 @@ async fn work_on(
             read_only(context, work, &asked, config.as_ref(), refreshed).await
         }
         (Aim::Delete { causes, .. }, _) => {
-            Box::pin(delete(context, work, &asked, causes, refreshed)).await
+            Box::pin(plan_delete(context, work, &asked, causes, refreshed)).await
         }
     };
+
     refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
-    result.map_err(
-        |problem| match (annotate(context, work, problem), &work.aim) {
-            (error, Aim::Delete { .. }) if !refreshed.is_lost => {
-                error.with_way_to_forget(&work.address)
-            }
-            (error, _) => error,
-        },
-    )
+    result.map_err(|problem| {
+        let error = error_of(context, work, problem);
+
+        // If a provider refuses a delete, removing the record may be the only way out.
+        if matches!(work.aim, Aim::Delete { .. }) && !refreshed.is_lost {
+            return error.with_way_to_forget(&work.address);
+        }
+        error
+    })
 }
 
-/// Evaluates the configuration of a declared node.
-async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data>, RunError> {
-    let Some(index) = work.index else {
-        return Ok(None);
+/// Plans a declared resource. Its provider is asked if there is a cause, and also whenever this
+/// plan has read the object: a provider may plan a change for reasons that no record shows.
+async fn plan_declared(
+    context: &NodeContext,
+    work: &PlanWork,
+    task: &Task,
+    asked: &Asked<'_>,
+    refreshed: &mut Refreshed,
+) -> Result<Planned, Problem> {
+    let prior = match refreshed.imported.clone() {
+        Some(object) => Prior::from(object),
+        None => Prior::load(context, work, asked).await?,
     };
-    context.ephemerals.provide(Reader::Node(index)).await?;
-    Ok(Some(
-        context
-            .evaluator
-            .ask(EvaluateConfig(work.address.clone()))
-            .await??,
-    ))
+
+    let has_cause = !task.causes.iter().all(Reason::is_about_record);
+    let is_read = work.found(prior.found()).is_some();
+    if has_cause && !context.graph.is_terraform_address(&work.address) {
+        warn_of_terraform_references(context, &work.address, &task.config).await;
+    }
+
+    let proposed = if has_cause || is_read || work.has_other_provider_config() {
+        let wanted = Wanted {
+            config: &task.config,
+            ignored: ignored(context, work),
+            anew: task.causes.iter().any(Reason::forces_replacement),
+        };
+        let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
+        asked.propose(&prior.object, tainted, wanted).await
+    } else {
+        Ok(no_change(&prior.object))
+    };
+
+    // The read is recorded before an error of the plan is returned.
+    prior
+        .record(context, work, proposed.as_ref().ok(), refreshed)
+        .await?;
+    let prior = prior.object;
+    let mut proposal = proposed?;
+
+    refreshed.plans_change = proposal.action != Action::NoOp;
+    let must_record = refreshed.plans_change
+        || work.has_other_secret_origins()
+        || refreshed
+            .found
+            .is_some_and(|found| found.is_drift() || found == Found::UnderOtherConfig);
+    if !has_cause && !must_record {
+        proposal = no_change(&prior);
+    }
+    context
+        .progress
+        .warn(&work.address, proposal.warnings.clone());
+
+    // A node that was only read, or only planned for `-full`, gets no entry.
+    let mut reasons = reasons(work, &task.causes, refreshed);
+    if !must_record && matches!(task.causes[..], [] | [Reason::Full]) {
+        if task.causes.is_empty() {
+            reasons.push(Reason::Skipped);
+        }
+        let is_news = refreshed.found.is_some_and(Found::is_news);
+        let news = is_news.then(|| Arc::new(prior.data));
+        return Ok(Planned::Same { reasons, news });
+    }
+
+    let found = work.found(refreshed.found);
+    let entry = entry(work, task, &prior, proposal, reasons, found);
+    Ok(Planned::Entry(Box::new(entry)))
+}
+
+/// Plans the delete of a record. If its object is gone already, the record is only forgotten.
+async fn plan_delete(
+    context: &NodeContext,
+    work: &PlanWork,
+    asked: &Asked<'_>,
+    causes: &[Reason],
+    refreshed: &mut Refreshed,
+) -> Result<Planned, Problem> {
+    let prior = Prior::load(context, work, asked).await?;
+    prior.record(context, work, None, refreshed).await?;
+    let prior = prior.object;
+    let reasons = reasons(work, causes, refreshed);
+
+    let gone = prior.data.is_null();
+    let before = Arc::new(prior.data.clone());
+    let proposal = if gone {
+        Proposal {
+            action: Action::Forget,
+            ..no_change(&prior)
+        }
+    } else {
+        asked.propose_delete(&prior).await?
+    };
+    context
+        .progress
+        .warn(&work.address, proposal.warnings.clone());
+
+    Ok(Planned::Entry(Box::new(Entry {
+        action: proposal.action,
+        before: (!gone).then(|| Arc::clone(&before)),
+        after: None,
+        reasons,
+        extras: Rare::default(),
+        read: None,
+        gone,
+        drifted: refreshed.found.is_some_and(Found::is_drift),
+        planned_state: Box::new(PlannedState {
+            prior: before,
+            private: prior.private.into(),
+            planned_private: proposal.private.into(),
+            schema_version: work.typed.schema.version,
+            ..PlannedState::default()
+        }),
+    })))
 }
 
 /// Reads a record without making an entry of the plan. With a configuration it also finds out if
@@ -154,9 +278,12 @@ async fn read_only(
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
     let prior = Prior::load(context, work, asked).await?;
+
     let mut proposed = Ok(None);
     // Drift is planned by the next pass in any case.
-    if let Some(config) = config.filter(|_| !prior.found().is_some_and(Found::is_drift)) {
+    if let Some(config) = config
+        && !prior.found().is_some_and(Found::is_drift)
+    {
         let wanted = Wanted {
             config,
             ignored: ignored(context, work),
@@ -164,13 +291,27 @@ async fn read_only(
         };
         proposed = asked.propose(&prior.object, false, wanted).await.map(Some);
     }
+
     let proposal = proposed.as_ref().ok().and_then(Option::as_ref);
     prior.record(context, work, proposal, refreshed).await?;
     refreshed.plans_change = proposed?.is_some_and(|proposal| proposal.action != Action::NoOp);
+
     Ok(Planned::Same {
         reasons: Vec::new(),
         news: None,
     })
+}
+
+/// Evaluates the configuration of a declared node.
+async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data>, RunError> {
+    let Some(index) = work.index else {
+        return Ok(None);
+    };
+    context.ephemerals.provide(Reader::Node(index)).await?;
+
+    let question = EvaluateConfig(work.address.clone());
+    let config = context.evaluator.ask(question).await??;
+    Ok(Some(config))
 }
 
 /// Handles a provider that can't be used. It may have rejected a configuration that is not fully
@@ -180,30 +321,34 @@ fn without_plugin(
     problem: Problem,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, RunError> {
-    let now = work.aim.provider();
-    let mut error = not_ready(&now.key, problem);
-    if !now.is_known() {
+    let provider = work.aim.provider();
+    let mut error = not_ready(&provider.key, problem);
+    if !provider.is_known() {
         for diagnostic in &mut error.diagnostics {
             diagnostic.detail = "  its configuration is known only after other changes of this \
                                  plan; apply those first"
                 .to_owned();
         }
     }
+
+    // Only a new resource whose provider waits for the apply can do without it.
     let Aim::Declared(task) = &work.aim else {
         return Err(error);
     };
-    if now.is_known() || work.record.is_some() {
+    if provider.is_known() || work.record.is_some() {
         return Err(error);
     }
+
     refreshed.warnings.push(format!(
         "provider {} can't be configured before other changes are applied; its new resources are planned without it",
-        now.key
+        provider.key
     ));
+
     let block = &work.typed.schema.block;
     let proposal = Proposal {
         action: Action::Create,
         planned: proposed_new(block, &Data::Unknown, &task.config),
-        ..kept_as_it_is(&Object::default())
+        ..no_change(&Object::default())
     };
     let reasons = task.causes.clone();
     let entry = entry(work, task, &Object::default(), proposal, reasons, None);
@@ -211,15 +356,16 @@ fn without_plugin(
 }
 
 /// Adds the node's address to a provider's errors. Warnings are emitted at once.
-fn annotate(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
+fn error_of(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
     let (errors, warnings): (Vec<_>, Vec<_>) = problem
         .diagnostics()
         .into_iter()
-        .partition(|d| d.severity == Severity::Error);
+        .partition(|it| it.severity == Severity::Error);
     context.progress.warn(&work.address, warnings);
+
     let diagnostics = errors
         .into_iter()
-        .map(|d| about(&work.address, d))
+        .map(|it| about(&work.address, it))
         .collect();
     RunError {
         error_kind: ErrorKind::Failed,
@@ -228,16 +374,17 @@ fn annotate(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunErro
 }
 
 /// Warns of references in Terraform's syntax, with their source positions.
-async fn warn_about_foreign(context: &NodeContext, address: &Address, config: &Data) {
+async fn warn_of_terraform_references(context: &NodeContext, address: &Address, config: &Data) {
     let is_node = |address: &Address| context.graph.index(address).is_some();
     let mut warnings = foreign_references(config, &is_node);
+
     for warning in &mut warnings {
-        let path = warning.attribute.as_deref().and_then(AttributePath::parse);
-        if let Some(position) = context
-            .evaluator
-            .position_of(address, path.unwrap_or_default())
-            .await
-        {
+        let path = warning
+            .attribute
+            .as_deref()
+            .and_then(AttributePath::parse)
+            .unwrap_or_default();
+        if let Some(position) = context.evaluator.position_of(address, path).await {
             warning.detail = format!("  {position}");
             warning.add_label(pravo_state::Label::new(position, None));
         }
@@ -260,10 +407,12 @@ fn ignored<'a>(context: &'a NodeContext, work: &PlanWork) -> &'a [Path] {
     node.map_or(&[], |node| &node.ignored)
 }
 
-/// Lists the causes, then what the read says, then the consequences.
+/// Lists the reasons of a node: its causes, and what the read has added to them.
 fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Reason> {
     let mut reasons = Vec::with_capacity(causes.len() + 1);
     reasons.extend_from_slice(causes);
+
+    // The drift that this plan has found takes the place of what the record said.
     if let Some(kept) = &refreshed.kept
         && refreshed.found.is_some_and(Found::is_drift)
     {
@@ -275,83 +424,31 @@ fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Rea
         reasons.retain(|reason| !matches!(reason, Reason::DriftEarlier(_)));
         reasons.push(Reason::Drift);
     }
+
     if work.has_other_provider_config() {
         reasons.push(Reason::ProviderConfigChanged);
     } else if refreshed.plans_change && !drift && causes.iter().all(Reason::is_about_record) {
         reasons.push(Reason::ProviderPlansChange);
     }
-    let (provider, earlier) = (work.aim.provider(), work.earlier.as_ref());
-    match work.aim.read_cause().or(earlier.map(|(cause, _)| cause)) {
+
+    // The object was read now or in an earlier pass, or there is a reason why it was not.
+    let provider = work.aim.provider();
+    let earlier_cause = work.earlier.as_ref().map(|(cause, _)| cause);
+    match work.aim.read_cause().or(earlier_cause) {
         Some(ReadCause::Forced(reason)) => reasons.push(reason.clone()),
         Some(ReadCause::Older) => reasons.push(Reason::Refreshed(drift)),
         None if work.record.is_none() => {}
         None if provider.is_known() => reasons.push(Reason::RefreshSkipped),
         None => reasons.push(Reason::ProviderWaits(provider.key.clone())),
     }
+
     reasons.sort();
     reasons.dedup();
     reasons
 }
 
-/// Plans a declared resource. Its provider is asked if there is a cause, and also whenever this
-/// plan has read the object: a provider may plan a change for reasons that no record shows.
-async fn declared(
-    context: &NodeContext,
-    work: &PlanWork,
-    task: &Task,
-    asked: &Asked<'_>,
-    refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
-    let prior = match refreshed.imported.clone() {
-        Some(object) => Prior::from(object),
-        None => Prior::load(context, work, asked).await?,
-    };
-    let has_cause = !task.causes.iter().all(Reason::is_about_record);
-    let is_read = work.found(prior.found()).is_some();
-    if has_cause && !context.graph.is_terraform_address(&work.address) {
-        warn_about_foreign(context, &work.address, &task.config).await;
-    }
-    let proposed = if has_cause || is_read || work.has_other_provider_config() {
-        let wanted = Wanted {
-            config: &task.config,
-            ignored: ignored(context, work),
-            anew: task.causes.iter().any(Reason::forces_replacement),
-        };
-        let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
-        asked.propose(&prior.object, tainted, wanted).await
-    } else {
-        Ok(kept_as_it_is(&prior.object))
-    };
-    prior
-        .record(context, work, proposed.as_ref().ok(), refreshed)
-        .await?;
-    let (prior, mut proposal) = (prior.object, proposed?);
-    refreshed.plans_change = proposal.action != Action::NoOp;
-    let must_record = refreshed.plans_change
-        || work.has_other_secret_origins()
-        || refreshed
-            .found
-            .is_some_and(|found| found.is_drift() || found == Found::UnderOtherConfig);
-    if !has_cause && !must_record {
-        proposal = kept_as_it_is(&prior);
-    }
-    context
-        .progress
-        .warn(&work.address, proposal.warnings.clone());
-    let mut reasons = reasons(work, &task.causes, refreshed);
-    if !must_record && matches!(task.causes[..], [] | [Reason::Full]) {
-        reasons.extend(task.causes.is_empty().then_some(Reason::Skipped));
-        let is_news = refreshed.found.is_some_and(Found::is_news);
-        let news = is_news.then(|| Arc::new(prior.data));
-        return Ok(Planned::Same { reasons, news });
-    }
-    let found = work.found(refreshed.found);
-    Ok(Planned::Entry(Box::new(entry(
-        work, task, &prior, proposal, reasons, found,
-    ))))
-}
-
-fn kept_as_it_is(prior: &Object) -> Proposal {
+/// Returns the proposal to leave an object as it is.
+fn no_change(prior: &Object) -> Proposal {
     Proposal {
         action: Action::NoOp,
         planned: prior.data.clone(),
@@ -362,6 +459,7 @@ fn kept_as_it_is(prior: &Object) -> Proposal {
     }
 }
 
+/// Makes the entry of a declared resource from what its provider has proposed.
 fn entry(
     work: &PlanWork,
     task: &Task,
@@ -373,22 +471,30 @@ fn entry(
     let record = work.record.as_ref();
     let tainted = record.is_some_and(|record| record.tainted);
     if let Some(record) = record {
-        let (prior, planned) = (&prior.data, &proposal.planned);
-        reasons.extend(stored::reasons(record, &task.config, prior, planned));
+        reasons.extend(stored::reasons(
+            record,
+            &task.config,
+            &prior.data,
+            &proposal.planned,
+        ));
     }
     if !proposal.requires_replace.is_empty() {
         reasons.push(Reason::RequiresReplace(proposal.requires_replace.clone()));
     }
+
     let block = &work.typed.schema.block;
     let write_only_set = if block.has_write_only() {
-        pravo_plan::normal::without_write_only(block, task.config.clone()).1
+        let (_, paths) = pravo_plan::normal::without_write_only(block, task.config.clone());
+        paths
     } else {
         Vec::new()
     };
+
     let before = (!prior.data.is_null()).then(|| Arc::new(prior.data.clone()));
     let planned = Arc::new(proposal.planned);
     let gone = record.is_some() && prior.data.is_null();
-    let marked = record.is_some_and(|record| record.is_marked());
+    let drifted_earlier = record.is_some_and(|record| record.is_marked());
+
     Entry {
         action: proposal.action,
         before: before.clone(),
@@ -401,7 +507,7 @@ fn entry(
         }),
         read: None,
         gone,
-        drifted: marked || found.is_some_and(Found::is_drift),
+        drifted: drifted_earlier || found.is_some_and(Found::is_drift),
         planned_state: Box::new(PlannedState {
             prior: before.unwrap_or_default(),
             planned,
@@ -412,46 +518,4 @@ fn entry(
             config_hash: task.hash.as_deref().map(Box::from),
         }),
     }
-}
-
-async fn delete(
-    context: &NodeContext,
-    work: &PlanWork,
-    asked: &Asked<'_>,
-    causes: &[Reason],
-    refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
-    let prior = Prior::load(context, work, asked).await?;
-    prior.record(context, work, None, refreshed).await?;
-    let (prior, reasons) = (prior.object, reasons(work, causes, refreshed));
-    let gone = prior.data.is_null();
-    let before = Arc::new(prior.data.clone());
-    let proposal = if gone {
-        Proposal {
-            action: Action::Forget,
-            ..kept_as_it_is(&prior)
-        }
-    } else {
-        asked.propose_delete(&prior).await?
-    };
-    context
-        .progress
-        .warn(&work.address, proposal.warnings.clone());
-    Ok(Planned::Entry(Box::new(Entry {
-        action: proposal.action,
-        before: (!gone).then(|| Arc::clone(&before)),
-        after: None,
-        reasons,
-        extras: Rare::default(),
-        read: None,
-        gone,
-        drifted: refreshed.found.is_some_and(Found::is_drift),
-        planned_state: Box::new(PlannedState {
-            prior: before,
-            private: prior.private.into(),
-            planned_private: proposal.private.into(),
-            schema_version: work.typed.schema.version,
-            ..PlannedState::default()
-        }),
-    })))
 }

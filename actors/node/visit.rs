@@ -1,5 +1,11 @@
-//! Plans a node: evaluates its configuration, asks its provider if that differs from its record,
-//! and works out the outcome for its dependents.
+//! The visit of one node in a plan: compare, ask the provider if needed, and publish the result.
+//!
+//! The node's actor calls [`declared`] once all its dependencies are planned.
+//!
+//! The evaluator gets the node's planned values before the planner gets its report, also after a
+//! failure. So no dependent is ever evaluated with values that are out of date.
+//!
+//! Read next: `actors/evaluator/state/diff.rs` compares the node, and `plan.rs` asks its provider.
 
 use super::plan::{self, Aim, NodeInput, PlanWork, Planned};
 use crate::evaluator::state::{NodeDecision, PublishedValue};
@@ -10,6 +16,94 @@ use crate::run::RunError;
 use pravo_plan::propagation::Outcome;
 use pravo_state::Data;
 use std::sync::Arc;
+
+/// Plans a declared node. `reached` is true if something that it reads has changed.
+pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: bool) -> Report {
+    let index = input.index;
+
+    let finding = match compare_with_record(context, index).await {
+        // Only the provider can say what has to happen.
+        Ok(NodeDecision::Reach(task)) => {
+            let work = input.work(context, Aim::Declared(task));
+            let mut report = plan::run(context, work).await;
+            excuse_failed_check(context, index, &mut report);
+
+            check_constraints(context, index, Finding::Asked(Box::new(report))).await
+        }
+        Ok(decision) => Finding::Decided(decision),
+        Err(error) => Finding::Failed(error),
+    };
+
+    // The evaluator answers with the attributes that have changed for the dependents.
+    let publish = PublishPlanned {
+        index,
+        published: finding.published(),
+        reached,
+    };
+    match context.evaluator.ask(publish).await {
+        Ok(outcome) => Report { finding, outcome },
+        Err(error) => Report::failed(error),
+    }
+}
+
+/// Reads a record or plans its delete.
+pub(super) async fn record(context: &NodeContext, work: PlanWork) -> Report {
+    Report {
+        finding: Finding::Asked(Box::new(plan::run(context, work).await)),
+        outcome: Outcome::Same,
+    }
+}
+
+/// Asks the evaluator if the node differs from its record. Where the configuration reads ephemeral
+/// resources or provider functions, it gets their values first, and asks again.
+async fn compare_with_record(
+    context: &NodeContext,
+    index: usize,
+) -> Result<NodeDecision, RunError> {
+    loop {
+        match context.evaluator.ask(DiffNode(index)).await? {
+            NodeDecision::Needs => {
+                let _permit = context.permits.acquire().await;
+                context.ephemerals.provide(Reader::Node(index)).await?;
+            }
+            NodeDecision::Failed(errors) => return Err(errors.into()),
+            decision => return Ok(decision),
+        }
+    }
+}
+
+/// Turns the error of a data source in a Terraform `check` block into a warning and an unknown
+/// value.
+fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::Report) {
+    if let Err(error) = &report.result
+        && context.graph.nodes[index].decl.extras.may_fail
+    {
+        context
+            .progress
+            .warn_of_failed_check(&report.address, error);
+        report.result = Ok(Planned::Same {
+            reasons: Vec::new(),
+            news: Some(Data::Unknown.into()),
+        });
+    }
+}
+
+/// Fails a node whose provider picked a value that its constraints do not allow.
+async fn check_constraints(context: &NodeContext, index: usize, mut finding: Finding) -> Finding {
+    let object = match finding.published() {
+        PublishedValue::Planned { object, .. } => Some(object),
+        PublishedValue::Same => None,
+        PublishedValue::Failed | PublishedValue::Held => return finding,
+    };
+
+    let checked = context.evaluator.ask(CheckAnswer(index, object)).await;
+    if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
+        && let Finding::Asked(report) = &mut finding
+    {
+        report.result = Err(error);
+    }
+    finding
+}
 
 /// The result of visiting a node.
 pub(crate) enum Finding {
@@ -37,102 +131,33 @@ impl Report {
     }
 }
 
-/// Reads a record or plans its delete.
-pub(super) async fn record(context: &NodeContext, work: PlanWork) -> Report {
-    Report {
-        finding: Finding::Asked(Box::new(plan::run(context, work).await)),
-        outcome: Outcome::Same,
-    }
-}
-
-/// Plans a declared node. `reached` is true if something that it reads has changed.
-pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: bool) -> Report {
-    let index = input.index;
-    let finding = match diff(context, index).await {
-        Ok(NodeDecision::Reach(task)) => {
-            let work = input.work(context, Aim::Declared(task));
-            let mut report = plan::run(context, work).await;
-            if let Err(error) = &report.result
-                && context.graph.nodes[index].decl.extras.may_fail
-            {
-                context
-                    .progress
-                    .warn_of_failed_check(&report.address, error);
-                report.result = Ok(Planned::Same {
-                    reasons: Vec::new(),
-                    news: Some(Data::Unknown.into()),
-                });
-            }
-            let finding = Finding::Asked(Box::new(report));
-            check_answer(context, index, finding).await
-        }
-        Ok(decision) => Finding::Decided(decision),
-        Err(error) => Finding::Failed(error),
-    };
-    let published = finding.published();
-    match context
-        .evaluator
-        .ask(PublishPlanned {
-            index,
-            published,
-            reached,
-        })
-        .await
-    {
-        Ok(outcome) => Report { finding, outcome },
-        Err(error) => Report::failed(error),
-    }
-}
-
-/// Fails a node whose provider picked a value that its constraints do not allow.
-async fn check_answer(context: &NodeContext, index: usize, mut finding: Finding) -> Finding {
-    let object = match finding.published() {
-        PublishedValue::Planned { object, .. } => Some(object),
-        PublishedValue::Same => None,
-        PublishedValue::Failed | PublishedValue::Held => return finding,
-    };
-    let checked = context.evaluator.ask(CheckAnswer(index, object)).await;
-    if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
-        && let Finding::Asked(report) = &mut finding
-    {
-        report.result = Err(error);
-    }
-    finding
-}
-
-/// Asks for the decision, after opening the ephemeral resources and calling the functions that it
-/// needs.
-async fn diff(context: &NodeContext, index: usize) -> Result<NodeDecision, RunError> {
-    loop {
-        match context.evaluator.ask(DiffNode(index)).await? {
-            NodeDecision::Needs => {
-                let _permit = context.permits.acquire().await;
-                context.ephemerals.provide(Reader::Node(index)).await?;
-            }
-            NodeDecision::Failed(errors) => return Err(errors.into()),
-            decision => return Ok(decision),
-        }
-    }
-}
-
 impl Finding {
     /// Returns the values that the node publishes to its dependents.
     fn published(&self) -> PublishedValue {
-        let (object, pending) = match self {
-            Self::Failed(_) => return PublishedValue::Failed,
-            Self::Decided(NodeDecision::Held) => return PublishedValue::Held,
-            Self::Decided(NodeDecision::Answered { answer, .. }) => (Some(answer), false),
-            Self::Decided(NodeDecision::Deferred { planned, .. }) => (Some(planned), true),
-            Self::Decided(_) => (None, false),
-            Self::Asked(report) => match &report.result {
-                Err(_) => return PublishedValue::Failed,
-                Ok(Planned::Same { news, .. }) => (news.as_ref(), false),
-                Ok(Planned::Entry(entry)) => (entry.after.as_ref(), entry.is_pending()),
+        // An object is pending if an apply still has to make it so.
+        let planned = |object: Option<&Arc<Data>>, pending| match object {
+            Some(object) => PublishedValue::Planned {
+                object: Arc::clone(object),
+                pending,
             },
+            None => PublishedValue::Same,
         };
-        object.map_or(PublishedValue::Same, |object| PublishedValue::Planned {
-            object: Arc::clone(object),
-            pending,
-        })
+
+        match self {
+            Self::Failed(_) => PublishedValue::Failed,
+            Self::Decided(decision) => match decision {
+                NodeDecision::Held => PublishedValue::Held,
+                NodeDecision::Answered { answer, .. } => planned(Some(answer), false),
+                NodeDecision::Deferred {
+                    planned: object, ..
+                } => planned(Some(object), true),
+                _ => PublishedValue::Same,
+            },
+            Self::Asked(report) => match &report.result {
+                Ok(Planned::Entry(entry)) => planned(entry.after.as_ref(), entry.is_pending()),
+                Ok(Planned::Same { news, .. }) => planned(news.as_ref(), false),
+                Err(_) => PublishedValue::Failed,
+            },
+        }
     }
 }

@@ -1,4 +1,14 @@
 //! Collects the facts that may prevent destroying an object, and passes them to [`decide`].
+//!
+//! A plan makes a [`Gate`] for its deletes and replacements. The apply makes another from the
+//! records that it has read under its locks, and asks again.
+//!
+//! The gate decides nothing itself. It has to find every way in which the specification or another
+//! record may still mean the same object. Most plans destroy nothing, so each index is built at its
+//! first use.
+//!
+//! Read next: `src/plan/decide/destroy.rs` has the rules, and `same.rs` beside it compares two
+//! objects.
 
 use crate::graph::ResourceGraph;
 use crate::known::Known;
@@ -10,21 +20,25 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+/// The addresses of records, by the [`same::key`] of their objects, which is mostly the `id`.
+type ByKey = HashMap<String, Vec<Address>>;
+
 /// The parts of the specification and the records that matter for deletes.
 pub(super) struct Gate {
     graph: Arc<ResourceGraph>,
     records: Known,
     is_destroy: bool,
     /// The records that the plan removes.
-    going: BTreeSet<Address>,
+    removed: BTreeSet<Address>,
     /// For each address, a record that has come to depend on it since the plan was made.
     pub(super) new_dependents: BTreeMap<Address, Address>,
+
     /// The indexes of the nodes whose `$from` names an address.
     successors: OnceCell<HashMap<Address, Vec<usize>>>,
     /// The records that may hold one object, by type and [`same::key`].
-    alike: OnceCell<HashMap<Name, HashMap<String, Vec<Address>>>>,
+    alike: OnceCell<HashMap<Name, ByKey>>,
     /// The records whose import no apply has confirmed, by the `id` of their object.
-    new_imports: OnceCell<HashMap<String, Vec<Address>>>,
+    new_imports: OnceCell<ByKey>,
 }
 
 impl Gate {
@@ -32,13 +46,13 @@ impl Gate {
         graph: &Arc<ResourceGraph>,
         records: Known,
         is_destroy: bool,
-        going: BTreeSet<Address>,
+        removed: BTreeSet<Address>,
     ) -> Self {
         Self {
             graph: Arc::clone(graph),
             records,
             is_destroy,
-            going,
+            removed,
             new_dependents: BTreeMap::new(),
             successors: OnceCell::new(),
             alike: OnceCell::new(),
@@ -67,63 +81,77 @@ impl Gate {
 
     fn ask(&self, record: &Record, cause: Cause) -> DestroyDecision {
         let graph = &self.graph;
-        let indexes = self.nodes_naming(record);
-        let mut written = Vec::from_iter(
-            indexes
-                .iter()
-                .map(|index| graph.recorded_lifecycle(Some(*index), record)),
-        );
+        let naming_nodes = self.nodes_naming(record);
+
+        // Each node that names the record has a say. Without one, a block of Terraform may.
+        let mut written: Vec<_> = naming_nodes
+            .iter()
+            .map(|index| graph.recorded_lifecycle(Some(*index), record))
+            .collect();
         if written.is_empty() {
             written.extend(graph.lifecycle_of_block(record));
         }
-        let mut named_by = indexes.iter().map(|index| graph.graph.address(*index));
-        let unread = graph.unread_protection.as_ref().filter(|unread| {
-            cause == Cause::Destroy && (unread.is_broken || graph.open.keeps(record))
-        });
-        let stays =
-            |other: &&Record| !self.going.contains(&other.addr) || self.is_kept(other, record);
-        let twin = self.twins(record).find(stays).map(|other| &other.addr);
-        let importer = || self.importer(record).filter(|_| cause == Cause::Removed);
+
+        let named_by = naming_nodes
+            .iter()
+            .map(|index| graph.graph.address(*index))
+            .find(|address| **address != record.addr);
+
         decide(&Request {
             record,
             cause,
             written,
-            named_by: named_by.find(|address| **address != record.addr),
-            unread_protection: unread.map(|unread| unread.place.as_str()),
-            also_held_by: twin.or_else(importer),
+            named_by,
+            unread_protection: self.unread_protection(record, cause),
+            also_held_by: self.other_holder(record, cause),
             new_dependent: self.new_dependents.get(&record.addr),
         })
+    }
+
+    /// Returns the position of a `prevent_destroy` that may mean the record and was not evaluated.
+    /// Only a destroy goes ahead with such a specification.
+    fn unread_protection(&self, record: &Record, cause: Cause) -> Option<&str> {
+        let unread = self.graph.unread_protection.as_ref()?;
+        let may_apply =
+            cause == Cause::Destroy && (unread.is_broken || self.graph.open.keeps(record));
+        may_apply.then_some(unread.place.as_str())
+    }
+
+    /// Returns another record that holds the same object, and wants it to stay.
+    fn other_holder<'a>(&'a self, record: &'a Record, cause: Cause) -> Option<&'a Address> {
+        for twin in self.twins(record) {
+            if !self.removed.contains(&twin.addr) || self.is_kept(twin, record) {
+                return Some(&twin.addr);
+            }
+        }
+
+        match cause {
+            Cause::Removed => self.importer(record),
+            Cause::Destroy | Cause::Replaced | Cause::Deposed => None,
+        }
     }
 
     /// Returns true if `$lifecycle` keeps the object of a record. The old half of a move that was
     /// killed has `destroy: false` too, but does not mean its `twin`.
     fn is_kept(&self, record: &Record, twin: &Record) -> bool {
-        let recorded_lifecycle = self
-            .graph
-            .recorded_lifecycle(self.graph.index(&record.addr), record);
-        (recorded_lifecycle.forget || recorded_lifecycle.prevent_destroy)
-            && !same::is_copy(record, twin)
+        let index = self.graph.index(&record.addr);
+        let lifecycle = self.graph.recorded_lifecycle(index, record);
+        (lifecycle.forget || lifecycle.prevent_destroy) && !same::is_copy(record, twin)
     }
 
     /// Returns the indexes of the nodes that name a record: by its address, with `$from`, or by an
     /// address that it had before a move that this specification does not ask for.
     pub(super) fn nodes_naming(&self, record: &Record) -> Vec<usize> {
         let graph = &self.graph;
-        let successors = self.successors.get_or_init(|| {
-            let mut successors = HashMap::<_, Vec<_>>::new();
-            for (index, node) in graph.nodes.iter().enumerate() {
-                for from in &node.decl.extras.from {
-                    successors.entry(from.clone()).or_default().push(index);
-                }
-            }
-            successors
-        });
+        let successors = self.successors.get_or_init(|| index_successors(graph));
         let naming = |address| {
             let successors = successors.get(address).into_iter().flatten().copied();
             graph.index(address).into_iter().chain(successors)
         };
+
         let mut indexes: Vec<usize> = naming(&record.addr).collect();
         if !graph.asks_for_move(record) {
+            // A node that has a record of its own by now does not mean this one.
             let former = record.extras.moved_from.iter().flat_map(naming);
             indexes.extend(former.filter(|index| self.records.at(*index).is_none()));
         }
@@ -132,95 +160,134 @@ impl Gate {
 
     /// Returns the other records that hold the object of a record.
     pub(super) fn twins<'a>(&'a self, record: &'a Record) -> impl Iterator<Item = &'a Record> {
-        let of_kind = self.alike().get(&record.origin.type_name);
-        let alike = of_kind.and_then(|of_kind| of_kind.get(&same::key(record)));
-        let others = alike.into_iter().flatten().filter(|at| **at != record.addr);
-        let others = others.filter_map(|address| Some(&self.records.get(address)?.value));
-        others.filter(move |other| {
+        let candidates = self
+            .alike
+            .get_or_init(|| index_alike(&self.records))
+            .get(&record.origin.type_name)
+            .and_then(|by_key| by_key.get(&same::key(record)));
+
+        let is_twin = move |other: &&Record| {
             let typed = self.graph.type_of(record);
             same::has_same_provider_name(record, other)
                 && typed.is_some_and(|typed| same::is_held_twice(&typed.block, record, other))
-        })
+        };
+        candidates
+            .into_iter()
+            .flatten()
+            .filter(|address| **address != record.addr)
+            .filter_map(|address| Some(&self.records.get(address)?.value))
+            .filter(is_twin)
     }
 
     /// Returns the resource of another type that is importing an object with the `id` of a record.
     /// Types of one provider often share ids, so an import that is confirmed does not count.
     fn importer(&self, record: &Record) -> Option<&Address> {
-        let by_id = self.new_imports.get_or_init(|| {
-            let mut by_id = HashMap::<_, Vec<_>>::new();
-            for (index, other) in self.records.indexed() {
-                if index.is_some() && other.extras.imported.is_some() && !other.is_from_tfstate() {
-                    let addresses = by_id.entry(same::key(other)).or_default();
-                    addresses.push(other.addr.clone());
-                }
-            }
-            by_id
-        });
-        let is_other_type = |other: &Record| {
-            other.origin.type_name != record.origin.type_name
-                && same::has_same_provider_name(record, other)
-        };
-        let found = (!by_id.is_empty()).then(|| by_id.get(&same::key(record)))??;
-        let mut found = found.iter();
-        found.find(|at| self.records.get(at).is_some_and(|it| is_other_type(it)))
-    }
+        let by_id = self
+            .new_imports
+            .get_or_init(|| index_new_imports(&self.records));
+        if by_id.is_empty() {
+            return None;
+        }
+        let importers = by_id.get(&same::key(record))?;
 
-    /// Only an import or a move gives an object a second record, so other types are left out.
-    fn alike(&self) -> &HashMap<Name, HashMap<String, Vec<Address>>> {
-        self.alike.get_or_init(|| {
-            let records = self.records.indexed().map(|(_, stored)| &stored.value);
-            let resources: Vec<&Record> = records.filter(|r| r.mode == Mode::Managed).collect();
-            let kinds: HashSet<&Name> = resources
-                .iter()
-                .filter(|record| same::is_imported(record) || !record.extras.moved_from.is_empty())
-                .map(|record| &record.origin.type_name)
-                .collect();
-            let mut alike = HashMap::<Name, HashMap<_, Vec<_>>>::new();
-            for record in resources
-                .iter()
-                .filter(|r| kinds.contains(&r.origin.type_name))
-            {
-                let of_kind = alike.entry(record.origin.type_name.clone()).or_default();
-                let addresses = of_kind.entry(same::key(record)).or_default();
-                addresses.push(record.addr.clone());
-            }
-            alike
+        importers.iter().find(|address| {
+            self.records.get(address).is_some_and(|other| {
+                other.origin.type_name != record.origin.type_name
+                    && same::has_same_provider_name(record, other)
+            })
         })
     }
 
     /// Returns the error about a delete that is refused, with the way out.
     pub(super) fn refusal(&self, record: &Record, objection: &Objection) -> RunError {
-        let address = &record.addr;
-        let mut diagnostic = Diagnostic::error(match objection {
+        let summary = match objection {
             // This message names no address, so it is the same for every record and is shown once.
-            Objection::UnreadProtection(index) => format!(
-                "nothing is destroyed, because it is not known what the $lifecycle at {index} \
+            Objection::UnreadProtection(position) => format!(
+                "nothing is destroyed, because it is not known what the $lifecycle at {position} \
                  protects"
             ),
-            _ => format!("{address}: would be destroyed, but {objection}"),
-        });
-        let advice = match objection {
-            Objection::Protected if self.graph.is_terraform_address(address) => {
-                match self.graph.lifecycle_of_block(record) {
-                    Some(_) => "take prevent_destroy out of its block to allow that".to_owned(),
-                    None => "if it has a new name, add a moved block; to destroy it, add a \
-                         removed block with lifecycle { destroy = true }"
-                        .to_owned(),
-                }
-            }
-            Objection::Protected if self.nodes_naming(record).is_empty() => {
-                "if it has a new name, give that to its record with \"pravo state mv\"\n  to \
-                 destroy it, put the resource back with $lifecycle: prevent_destroy: false, apply, \
-                 then remove it"
-                    .to_owned()
-            }
-            _ => advice(address, objection),
+            _ => format!("{}: would be destroyed, but {objection}", record.addr),
         };
-        diagnostic = diagnostic
+        let help = match objection {
+            Objection::Protected => self.how_to_unprotect(record),
+            _ => advice(&record.addr, objection),
+        };
+
+        let diagnostic = Diagnostic::error(summary)
             .with_code(crate::codes::PROTECTED)
-            .with_help(advice);
+            .with_help(help);
         RunError::of(ErrorKind::Failed, diagnostic)
     }
+
+    /// The way out depends on the language, and on whether the resource is still written anywhere.
+    fn how_to_unprotect(&self, record: &Record) -> String {
+        let is_terraform = self.graph.is_terraform_address(&record.addr);
+
+        let help = if is_terraform && self.graph.lifecycle_of_block(record).is_some() {
+            "take prevent_destroy out of its block to allow that"
+        } else if is_terraform {
+            "if it has a new name, add a moved block; to destroy it, add a removed block with \
+             lifecycle { destroy = true }"
+        } else if self.nodes_naming(record).is_empty() {
+            "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy \
+             it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
+             remove it"
+        } else {
+            return advice(&record.addr, &Objection::Protected);
+        };
+        help.to_owned()
+    }
+}
+
+fn index_successors(graph: &ResourceGraph) -> HashMap<Address, Vec<usize>> {
+    let mut successors = HashMap::<_, Vec<_>>::new();
+    for (index, node) in graph.nodes.iter().enumerate() {
+        for former in &node.decl.extras.from {
+            successors.entry(former.clone()).or_default().push(index);
+        }
+    }
+    successors
+}
+
+fn index_alike(records: &Known) -> HashMap<Name, ByKey> {
+    let resources: Vec<&Record> = records
+        .indexed()
+        .map(|(_, stored)| &stored.value)
+        .filter(|record| record.mode == Mode::Managed)
+        .collect();
+
+    // Only an import or a move gives an object a second record, so all other types are left out.
+    let types: HashSet<&Name> = resources
+        .iter()
+        .filter(|record| same::is_imported(record) || !record.extras.moved_from.is_empty())
+        .map(|record| &record.origin.type_name)
+        .collect();
+
+    let mut by_type = HashMap::<Name, ByKey>::new();
+    for record in resources {
+        if types.contains(&record.origin.type_name) {
+            let by_key = by_type.entry(record.origin.type_name.clone()).or_default();
+            by_key
+                .entry(same::key(record))
+                .or_default()
+                .push(record.addr.clone());
+        }
+    }
+    by_type
+}
+
+fn index_new_imports(records: &Known) -> ByKey {
+    let mut by_key = ByKey::new();
+    for (index, record) in records.indexed() {
+        let is_declared = index.is_some();
+        if is_declared && record.extras.imported.is_some() && !record.is_from_tfstate() {
+            by_key
+                .entry(same::key(record))
+                .or_default()
+                .push(record.addr.clone());
+        }
+    }
+    by_key
 }
 
 /// Returns advice on how to resolve an objection.

@@ -1,91 +1,116 @@
-//! Assembles the plan from its findings.
+//! Assembles the plan from what the nodes have found.
+//!
+//! `plan_run.rs` calls [`gather`] once all nodes are done. Each submodule supplies one part of the
+//! plan.
+//!
+//! Nodes finish in any order, and the plan must not show which: everything here goes by the order
+//! of the specification, or by address. The plan also names the revision of every record that it
+//! changes or reads, which is how an apply finds out that it is stale.
+//!
+//! Read next: `src/plan/plan.rs` describes the result, and `src/render/plan.rs` prints it.
 
 mod announce;
+mod change;
 pub(super) mod commands;
 mod expected;
 mod needs;
+mod outputs;
 mod recorded;
 mod renamed;
 mod sensitive;
 mod summary;
 
 pub(super) use announce::{stopped_creates, under_other_config, warnings};
+pub(super) use change::declared_change;
+pub(super) use outputs::recorded_outputs;
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
-use crate::evaluator::EvaluateOutputs;
-use crate::graph::ephemerals::Reader;
 use crate::graph::{ResourceGraph, open};
 use crate::options::Options;
-
-use crate::node::plan::{Entry, shown_id};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use actix::Addr;
-use pravo_plan::outputs::output_changes;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{
-    Action, Change, ChangeExtras, Header, LeftAlone, Order, OutputAction, OutputValue, Plan,
-    PlanMode, PlanProvider, PlannedState, Reason, Refresh, reach,
+    Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
+    reach,
 };
-use pravo_spec::OutputDecl;
-use pravo_state::{Address, Lock, Outputs, Record, Revision, json};
-use pravo_store::{LockError, Versioned};
+use pravo_state::{Address, Revision};
+use pravo_store::LockError;
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
+/// Returns the plan. Its callers add the changes of policies, and what only a saved plan needs to
+/// find its nodes.
 pub(super) async fn gather(
     context: &RunContext,
     findings: &mut Findings,
-    input: &Options,
+    options: &Options,
     transaction: &Addr<Transaction>,
 ) -> Result<Plan, RunError> {
     let graph = &*context.graph;
     clear_left_locks(context, findings, transaction).await?;
-    if input.refresh == Refresh::Nothing {
+    if options.refresh == Refresh::Nothing {
         announce::unread(context, findings);
     }
-    let mut outputs = outputs(context, findings, input.destroy).await?;
-    let held = findings.held.difference(&findings.left_out);
-    let mut held: Vec<Address> = held.cloned().collect();
-    let (held_nodes, mut containers) = (held.len(), Vec::new());
-    if !input.destroy {
-        held.extend(hold_outputs(graph, findings, &mut outputs));
+
+    // Nodes and outputs that wait for an undecided part are held for the next apply.
+    let mut outputs = outputs::changes(context, findings, options.destroy).await?;
+    let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
+    let held_nodes = held.len();
+    let mut containers = Vec::new();
+    if !options.destroy {
+        held.extend(outputs::hold(graph, findings, &mut outputs));
         containers = graph.open.with_work(&findings.left_out, &held);
     }
-    let open: Vec<String> = containers.iter().map(|c| open::describe(c)).collect();
-    let expected = expected::list(graph, findings, input);
-    let (mut entries, blast_radius) = entries(graph, findings);
+    let open: Vec<String> = containers.iter().map(|it| open::describe(it)).collect();
+
+    // The revisions are listed first, because the entries are then taken out of the findings.
+    let expected = expected::list(graph, findings, options);
+    let (mut entries, blast_radius) = take_entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
-    if !input.drift {
+
+    // A drift check is never applied, so neither reservations nor provisioners concern it.
+    if !options.drift {
         refuse_reserved(context, findings, &entries.changes)?;
         commands::add(context, &findings.records, &mut entries).await?;
     }
-    let renamed = renamed::note(graph, findings, &mut entries);
+    let rename_warnings = renamed::note(graph, findings, &mut entries);
     let (changes, planned_states) = entries.into_parts();
-    let mut summary = summary::count(graph, findings, &changes, held_nodes, input);
+
+    let mut summary = summary::count(graph, findings, &changes, held_nodes, options);
     summary.left = summary::left(&held, &containers);
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = context.nodes.ephemerals.counts();
-    let left_alone = if input.lists_all() {
+
+    let left_alone = if options.lists_all() {
         left_alone(graph, findings, &expected.expects)
     } else {
         Vec::new()
     };
-    let trace = |lock: &Versioned<Lock>| context.locker.trace(lock).cloned();
+    let stopped = findings
+        .locks
+        .iter()
+        .filter_map(|lock| context.locker.trace(lock).cloned())
+        .collect();
+
     let mut warnings = open.clone();
     warnings.extend(announce::partial(findings));
-    warnings.extend(announce::nothing_declared(graph, &changes, input));
-    warnings.extend(renamed.into_iter().filter(|_| !input.drift));
-    warnings.extend(under_other_config(findings).filter(|_| input.drift));
+    warnings.extend(announce::nothing_declared(graph, &changes, options));
+    if options.drift {
+        warnings.extend(under_other_config(findings));
+    } else {
+        warnings.extend(rename_warnings);
+    }
     warnings.extend(announce::left_behind(&changes));
     warnings.extend(announce::held(&held));
     warnings.extend(announce::warnings(findings));
+
     let mut plan = Plan {
-        header: header(context, findings, input),
+        header: header(context, findings, options),
         providers: providers(context, findings, &changes),
         left_alone,
         order: expected.order,
@@ -106,40 +131,18 @@ pub(super) async fn gather(
         needs: BTreeMap::new(),
         policies: Vec::new(),
         unused_answers: Vec::new(),
-        stopped: findings.locks.iter().filter_map(trace).collect(),
+        stopped,
     };
-    if input.save {
+
+    // Only a saved plan can be applied in parts.
+    if options.save {
         plan.needs = needs::find(graph, findings, &plan);
     }
     Ok(plan)
 }
 
-/// Keeps the outputs that wait for an open container from being deleted, and returns those of them
-/// that are recorded, or declared and selected.
-fn hold_outputs(
-    graph: &ResourceGraph,
-    findings: &Findings,
-    outputs: &mut BTreeMap<String, pravo_plan::OutputChange>,
-) -> Vec<Address> {
-    let waiting = &graph.open.outputs;
-    let mut held = BTreeSet::new();
-    outputs.retain(|name, change| {
-        let is_deleted = change.action == OutputAction::Delete;
-        if is_deleted && graph.open.contains(name) {
-            held.extend(Address::parse(name));
-            return false;
-        }
-        !(is_deleted && waiting.contains(name))
-    });
-    let is_held = |output: &&OutputDecl| {
-        let mut read = output.dependencies.iter();
-        waiting.contains(output.address.as_str()) && !read.any(|a| findings.left_out.contains(a))
-    };
-    let declared = graph.outputs.iter().filter(is_held);
-    held.extend(declared.map(|output| output.address.clone()));
-    held.into_iter().collect()
-}
-
+/// Warns of creates that a stopped apply may have made, and clears those of its locks that hide
+/// none.
 async fn clear_left_locks(
     context: &RunContext,
     findings: &mut Findings,
@@ -149,12 +152,10 @@ async fn clear_left_locks(
     if context.nodes.unwritten.writes_nothing() {
         return Ok(());
     }
+
     for lock in finished {
-        if transaction
-            .send(ClearLock(lock.addr.clone(), Some(lock)))
-            .await
-            .is_err()
-        {
+        let clear = ClearLock(lock.addr.clone(), Some(lock));
+        if transaction.send(clear).await.is_err() {
             return Err(RunError::failed("the transaction ended"));
         }
     }
@@ -196,32 +197,39 @@ impl Entries {
     }
 }
 
-/// Makes the entries of the plan, and counts their blast radius.
-fn entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usize) {
+/// Takes the entries out of the findings, declared nodes first. Also returns their blast radius.
+fn take_entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usize) {
     let mut all = Entries::default();
-    match findings.entries.indexes().count() + findings.gone.len() {
-        0 => return (all, 0),
-        count => all.reserve(count),
+    let count = findings.entries.indexes().count() + findings.gone.len();
+    if count == 0 {
+        return (all, 0);
     }
+    all.reserve(count);
+
     for (index, entry) in findings.entries.take() {
         let (change, state) = declared_change(graph, findings, index, *entry);
         all.push(Some(index), change, state);
     }
+
     let gone = std::mem::take(&mut findings.gone);
     let edges = RecordedEdges::new(graph, findings);
     for (address, entry) in gone {
         let index = graph.index(&address);
-        let (change, state) = gone_change(graph, findings, &edges, index, address, entry);
+        let (change, state) =
+            change::removed_change(graph, findings, &edges, index, address, entry);
         all.push(index, change, state);
     }
+
     let changed = all.indexed().filter(|(_, change)| change.is_change());
     let blast_radius = edges.blast_radius(changed.map(|(index, change)| (index, &change.address)));
     recorded::note_indirect_users(&findings.records, &mut all.changes);
     (all, blast_radius)
 }
 
-fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header {
+fn header(context: &RunContext, findings: &Findings, options: &Options) -> Header {
     let holder = context.locker.holder();
+    let lineage = context.locker.state().lineage().unwrap_or_default();
+
     Header {
         created: findings.now.to_string(),
         command: holder.command.clone(),
@@ -230,266 +238,51 @@ fn header(context: &RunContext, findings: &Findings, input: &Options) -> Header 
         actor: holder.actor.clone(),
         reason: holder.reason.clone(),
         commit: holder.commit.clone(),
-        lineage: context
-            .locker
-            .state()
-            .lineage()
-            .unwrap_or_default()
-            .to_owned(),
-        tags: input.tags.clone(),
-        inject_vars: input.inject_vars,
+        lineage: lineage.to_owned(),
+        tags: options.tags.clone(),
+        inject_vars: options.inject_vars,
         is_terraform: context.graph.is_terraform(),
         fingerprint: context.graph.fingerprint.clone(),
-        mode: if input.destroy {
+        mode: if options.destroy {
             PlanMode::Destroy
         } else {
             PlanMode::Apply
         },
-        refresh: input.refresh.as_str().to_owned(),
+        refresh: options.refresh.as_str().to_owned(),
     }
 }
 
 /// Returns the instances that were started or that a change needs, declared or not.
 fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> Vec<PlanProvider> {
-    let (graph, started) = (&context.graph, context.nodes.providers.used_instances());
-    let removed = changes
-        .iter()
-        .filter(|change| change.action == Action::Delete);
-    let records = removed.filter_map(|change| findings.records.get(&change.address));
-    let mut sources: BTreeMap<_, _> = records
-        .map(|r| (&*r.origin.provider_key, &*r.origin.provider))
-        .collect();
-    let runs = changes.chunk_by(|one, next| one.provider == next.provider);
-    let keys = runs.map(|run| run[0].provider.as_str());
-    let keys = keys.chain(started.iter().map(String::as_str));
-    sources.extend(keys.filter_map(|key| Some((key, &*graph.instances.get(key)?.decl.source))));
+    let graph = &context.graph;
+    let mut sources = BTreeMap::new();
+
+    // The instance of a deleted record may no longer be declared, so the record has to name its
+    // source.
+    for change in changes.iter().filter(|it| it.action == Action::Delete) {
+        if let Some(record) = findings.records.get(&change.address) {
+            sources.insert(&*record.origin.provider_key, &*record.origin.provider);
+        }
+    }
+
+    // Neighbouring changes mostly share their instance, so one of each run is enough.
+    let started = context.nodes.providers.used_instances();
+    let keys = changes
+        .chunk_by(|one, next| one.provider == next.provider)
+        .map(|run| run[0].provider.as_str())
+        .chain(started.iter().map(String::as_str));
+    for key in keys {
+        if let Some(instance) = graph.instances.get(key) {
+            sources.insert(key, &instance.decl.source);
+        }
+    }
+
     let provider = |(key, source): (&str, &str)| PlanProvider {
         key: key.to_owned(),
         source: source.to_owned(),
         version: graph.version(source).to_owned(),
     };
     sources.into_iter().map(provider).collect()
-}
-
-async fn outputs(
-    context: &RunContext,
-    findings: &Findings,
-    destroy: bool,
-) -> Result<BTreeMap<String, pravo_plan::OutputChange>, RunError> {
-    let recorded = recorded_outputs(findings.outputs.as_ref())?;
-    // A partial plan changes only the outputs that follow from its part.
-    let is_partial = !findings.left_out.is_empty();
-    let mut wanted = if is_partial {
-        recorded.clone()
-    } else {
-        BTreeMap::new()
-    };
-    let outputs = &context.graph.outputs;
-    if destroy {
-        let is_gone = |address: &Address| findings.gone.contains_key(address);
-        for output in outputs
-            .iter()
-            .filter(|output| output.dependencies.iter().any(is_gone))
-        {
-            wanted.remove(output.address.as_str());
-        }
-        return Ok(output_changes(&recorded, &wanted));
-    }
-    let mut chosen = BTreeSet::new();
-    for (index, output) in outputs.iter().enumerate() {
-        if !output
-            .dependencies
-            .iter()
-            .any(|node| findings.left_out.contains(node))
-        {
-            context
-                .nodes
-                .ephemerals
-                .provide(Reader::Output(index))
-                .await?;
-            chosen.insert(output.address.as_str());
-            if !context.graph.open.outputs.contains(output.address.as_str()) {
-                wanted.remove(output.address.as_str());
-            }
-        }
-    }
-    for (name, value) in context
-        .evaluator
-        .ask(EvaluateOutputs(recorded.clone()))
-        .await?
-    {
-        if chosen.contains(name.as_str()) {
-            wanted.insert(name, value?);
-        }
-    }
-    Ok(output_changes(&recorded, &wanted))
-}
-
-/// Returns the recorded outputs as plain data.
-pub(super) fn recorded_outputs(
-    outputs: Option<&Outputs>,
-) -> Result<BTreeMap<String, OutputValue>, RunError> {
-    let mut recorded = BTreeMap::new();
-    for (name, output) in outputs.map(|o| &o.0).into_iter().flatten() {
-        let value = json::from_plain(&output.value).map_err(|problem| {
-            RunError::failed(format!("the recorded output {name}: {problem}"))
-        })?;
-        recorded.insert(
-            name.clone(),
-            OutputValue {
-                value,
-                sensitive: output.sensitive,
-            },
-        );
-    }
-    Ok(recorded)
-}
-
-pub(super) fn declared_change(
-    graph: &ResourceGraph,
-    findings: &Findings,
-    index: usize,
-    entry: Entry,
-) -> (Change, Box<PlannedState>) {
-    let record = findings.records.at(index).map(|stored| &stored.value);
-    let node = &graph.nodes[index];
-    let address = node.decl.address.clone();
-    let mut dependents: Vec<Address> = graph
-        .graph
-        .downstream(index)
-        .iter()
-        .map(|down| graph.graph.address(*down).clone())
-        .collect();
-    dependents.sort();
-    let order = order(graph, findings, index, entry.action);
-    let has_old_objects = match (entry.action, order) {
-        (Action::Replace, Order::DeleteFirst) => false,
-        (Action::Replace, Order::CreateFirst) => true,
-        _ => record.is_some_and(|record| !record.extras.deposed.is_empty()),
-    };
-    let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
-    let change = Change {
-        mode: node.decl.mode,
-        type_name: node.decl.resource_type.type_name.clone(),
-        action: entry.action,
-        provider: node.decl.resource_type.provider_key.clone(),
-        reasons: entry.reasons,
-        before: entry.before,
-        after: entry.after,
-        schema: Arc::clone(&node.typed.block),
-        read: entry.read,
-        refreshed: findings.is_read(&address),
-        drifted: entry.drifted,
-        gone: entry.gone,
-        removed: false,
-        dependencies: node.dependencies.clone(),
-        dependents,
-        order,
-        extras: ChangeExtras {
-            requires_replace: entry.extras.requires_replace.clone(),
-            write_only_set: entry.extras.write_only_set.clone(),
-            sensitive_before: sensitive::recorded(record),
-            deposed: deposed(graph, findings, record.filter(|_| !keeps_deposed)),
-            keeps_deposed,
-            spared: findings.spared_keys(&address).to_vec(),
-            imported: record.and_then(|r| r.extras.imported.clone()),
-            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
-            ..Default::default()
-        }
-        .into(),
-        address,
-    };
-    (change, entry.planned_state)
-}
-
-/// Lists the deposed objects of a node that are destroyed, each by its `id`.
-fn deposed(
-    graph: &ResourceGraph,
-    findings: &Findings,
-    record: Option<&Record>,
-) -> Vec<Option<String>> {
-    let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
-        return Vec::new();
-    };
-    let spared = findings.spared_keys(&record.addr);
-    let objects = record.extras.deposed.iter();
-    let objects = objects
-        .filter(|old| !spared.contains(&old.key))
-        .map(|old| record.of_deposed(old));
-    let id = |old: Record| {
-        let typed = graph.type_of(&old)?;
-        shown_id(typed, &typed.object(&old).ok()?)
-    };
-    objects.map(id).collect()
-}
-
-/// Chooses what happens to the old object of a replaced node.
-fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> Order {
-    match findings.spared.get(graph.graph.address(index)) {
-        _ if action != Action::Replace => Order::DeleteFirst,
-        Some(spared) if spared.object => Order::LeaveOld,
-        _ if graph.renewed[index] => Order::CreateFirst,
-        _ => Order::DeleteFirst,
-    }
-}
-
-fn gone_change(
-    graph: &ResourceGraph,
-    findings: &Findings,
-    edges: &RecordedEdges<'_>,
-    index: Option<usize>,
-    address: Address,
-    entry: Entry,
-) -> (Change, Box<PlannedState>) {
-    let record = findings
-        .records
-        .of(index, &address)
-        .map(|stored| &stored.value);
-    let typed = record.and_then(|record| graph.type_of(record));
-    let mut dependents: Vec<Address> = edges
-        .dependents((index, &address))
-        .map(|(_, below)| below.clone())
-        .collect();
-    dependents.sort();
-    dependents.dedup();
-    let change = Change {
-        mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
-        type_name: record
-            .map(|record| record.origin.type_name.clone())
-            .unwrap_or_default(),
-        action: entry.action,
-        provider: record
-            .map(|record| record.origin.provider_key.clone())
-            .unwrap_or_default(),
-        reasons: entry.reasons,
-        before: entry.before,
-        after: None,
-        schema: typed.map(|t| Arc::clone(&t.block)).unwrap_or_default(),
-        read: None,
-        refreshed: findings.is_read(&address),
-        drifted: entry.drifted,
-        gone: entry.gone,
-        removed: true,
-        dependencies: record
-            .map(|record| Arc::from(&*record.dependencies))
-            .unwrap_or_default(),
-        dependents,
-        order: Order::DeleteFirst,
-        extras: ChangeExtras {
-            sensitive_before: sensitive::recorded(record),
-            deposed: match entry.action {
-                Action::Forget if !entry.gone => Vec::new(),
-                _ => deposed(graph, findings, record),
-            },
-            spared: findings.spared_keys(&address).to_vec(),
-            imported: record.and_then(|record| record.extras.imported.clone()),
-            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
-            ..Default::default()
-        }
-        .into(),
-        address,
-    };
-    (change, entry.planned_state)
 }
 
 /// Fails if the plan changes a node that another actor has reserved.
@@ -501,26 +294,26 @@ fn refuse_reserved(
     if findings.locks.is_empty() {
         return Ok(());
     }
+
     let changed: BTreeSet<&Address> = changes
         .iter()
-        .filter(|c| c.needs_consent() || c.deferred())
-        .map(|c| &c.address)
+        .filter(|it| it.needs_consent() || it.deferred())
+        .map(|it| &it.address)
         .collect();
-    let mut locks = findings.locks.iter();
-    match locks
-        .find(|lock| changed.contains(&lock.addr) && context.locker.is_reserved_by_other(lock))
-    {
-        None => Ok(()),
-        Some(first) => {
-            let lock = Box::new(first.value.clone());
-            Err(RunError::rejected(
-                "plan",
-                &LockError::Held { lock, others: 0 },
-            ))
+
+    for lock in &findings.locks {
+        if changed.contains(&lock.addr) && context.locker.is_reserved_by_other(lock) {
+            let refusal = LockError::Held {
+                lock: Box::new(lock.value.clone()),
+                others: 0,
+            };
+            return Err(RunError::rejected("plan", &refusal));
         }
     }
+    Ok(())
 }
 
+/// Lists the nodes without a change, each with its reasons, for `pravo why`.
 fn left_alone(
     graph: &ResourceGraph,
     findings: &Findings,
@@ -532,6 +325,7 @@ fn left_alone(
         if changed.contains_key(address) {
             continue;
         }
+
         let reasons = match findings.same.get(&index) {
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
             _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
@@ -546,6 +340,7 @@ fn left_alone(
             reasons,
         });
     }
+
     let undeclared = findings.records.undeclared();
     let held = undeclared.filter(|record| findings.held.contains(&record.addr));
     left.extend(held.map(|record| LeftAlone {
@@ -558,6 +353,7 @@ fn left_alone(
     left
 }
 
+/// Says of a skipped node why its record was read, or why not.
 fn skipped_reasons(findings: &Findings, address: &Address, age: &pravo_plan::Age) -> Vec<Reason> {
     match (findings.reads.get(address), findings.records.get(address)) {
         (Some((ReadCause::Older, found)), _) => {

@@ -1,5 +1,15 @@
-//! The actor that owns the process of a plugin. It starts, configures, replaces, interrupts and
-//! ends the process, and every call goes through it.
+//! The actor that owns the process of one provider instance.
+//!
+//! A node calls [`ProviderRef::acquire`], which starts and configures the process if it is the
+//! first. It then makes its calls through the [`ProviderHandle`], side by side with those of other
+//! nodes.
+//!
+//! A handle always reaches the process that it was given for. So when a plugin has leaked too much
+//! memory and is replaced, the old process lives until its last handle is dropped. A failed start
+//! is remembered, and every node gets that same error.
+//!
+//! Read next: `registry.rs` keeps one such actor for each instance, and `calls.rs` has the
+//! requests.
 
 use super::calls::Request;
 use crate::plugin::{Plugin, Plugins, Problem};
@@ -28,38 +38,6 @@ pub(super) struct Instance {
     pub(super) config: Arc<Data>,
 }
 
-/// Identifies a process in calls, and keeps it running after another has replaced it.
-type Lease = Arc<ProcessInfo>;
-
-struct ProcessInfo {
-    source: String,
-    /// Known once the process is configured.
-    plans_destroy: OnceLock<bool>,
-}
-
-/// Asks for the current process. The first request starts it, and the first one with an instance
-/// configures it.
-#[derive(Message)]
-#[rtype(result = "Result<Lease, Problem>")]
-struct Acquire(Option<Instance>);
-
-/// Makes one call of a process.
-struct Call<R>(Lease, R);
-
-impl<R: Request> Message for Call<R> {
-    type Result = Result<R::Response, CallError>;
-}
-
-/// Asks the processes to cancel their running calls. It is sent once, on an interrupt.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(super) struct Interrupt;
-
-/// Ends the processes. Responds when they are gone.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(super) struct Stop;
-
 /// The address of a provider whose process may not run yet.
 #[derive(Clone)]
 pub(crate) struct ProviderRef {
@@ -71,12 +49,11 @@ pub(crate) struct ProviderRef {
 impl ProviderRef {
     /// Returns a handle of the running process. The request is sent before the future is polled.
     pub(crate) fn acquire(&self) -> impl Future<Output = Result<ProviderHandle, Problem>> + use<> {
-        let (addr, lease) = (
-            self.addr.clone(),
-            self.addr.send(Acquire(self.instance.clone())),
-        );
+        let addr = self.addr.clone();
+        let response = addr.send(Acquire(self.instance.clone()));
+
         async move {
-            let lease = lease.await.map_err(|_| ended_early())??;
+            let lease = response.await.map_err(|_| ended_early())??;
             Ok(ProviderHandle { addr, lease })
         }
     }
@@ -90,6 +67,7 @@ pub(crate) struct ProviderHandle {
 }
 
 impl ProviderHandle {
+    /// Makes one call. If the actor has ended, the plugin counts as lost.
     pub(crate) async fn call<R: Request>(&self, request: R) -> Result<R::Response, CallError> {
         let response = self.addr.send(Call(Arc::clone(&self.lease), request)).await;
         response.unwrap_or_else(|_| Err(lost(&self.lease)))
@@ -106,37 +84,135 @@ impl ProviderHandle {
     }
 }
 
-struct Process {
-    plugin: Arc<dyn Plugin>,
-    lease: Lease,
-    /// Its memory in bytes when it became ready.
-    first_memory: Option<u64>,
-}
-
-impl Process {
-    fn is_configured(&self) -> bool {
-        self.lease.plans_destroy.get().is_some()
-    }
-}
-
-/// A plugin that is ready, with the warnings about its configuration if it got one.
-type Started = Result<(Arc<dyn Plugin>, Option<Vec<Diagnostic>>), Problem>;
-
+/// The actor.
 pub(super) struct Provider {
     source: String,
     version: String,
+    /// The configuration, once a resource has asked for the process. Functions need none.
     instance: Option<Instance>,
     plugins: Arc<dyn Plugins>,
     events: Sender<Event>,
+
     /// The current process or why there is none; `None` before the first start has ended.
     current: Option<Result<Process, Problem>>,
     /// The processes that were replaced, but that nodes may still use.
     retired: Vec<Process>,
     /// The number of nodes that the current process has served since it was measured.
     served: usize,
+
     is_starting: bool,
+    /// The nodes that wait for the start that is under way.
     waiting: Vec<oneshot::Sender<Result<Lease, Problem>>>,
     _guard: EndGuard,
+}
+
+impl Actor for Provider {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(MAILBOX_CAPACITY);
+    }
+}
+
+/// Asks for the current process. The first request starts it, and the first one with an instance
+/// configures it.
+#[derive(Message)]
+#[rtype(result = "Result<Lease, Problem>")]
+struct Acquire(Option<Instance>);
+
+impl Handler<Acquire> for Provider {
+    type Result = Response<Result<Lease, Problem>>;
+
+    fn handle(&mut self, Acquire(instance): Acquire, ctx: &mut Self::Context) -> Self::Result {
+        if self.instance.is_none() {
+            self.instance = instance;
+        }
+
+        let Some(ready) = self.ready() else {
+            if !self.is_starting {
+                self.start_process(ctx);
+            }
+            return Response::fut(self.wait_for_start());
+        };
+
+        // This node still gets the old process, so nobody waits for the new one.
+        if self.count_node_and_check_growth() {
+            self.start_process(ctx);
+        }
+        self.close_unused(ctx);
+        Response::reply(ready)
+    }
+}
+
+/// Makes one call of a process.
+struct Call<R>(Lease, R);
+
+impl<R: Request> Message for Call<R> {
+    type Result = Result<R::Response, CallError>;
+}
+
+impl<R: Request> Handler<Call<R>> for Provider {
+    type Result = ResponseFuture<Result<R::Response, CallError>>;
+
+    fn handle(&mut self, Call(lease, request): Call<R>, _: &mut Self::Context) -> Self::Result {
+        let process = self
+            .processes()
+            .find(|process| Arc::ptr_eq(&process.lease, &lease));
+        let plugin = process.map(|process| Arc::clone(&process.plugin));
+
+        Box::pin(async move {
+            let plugin = plugin.ok_or_else(|| lost(&lease))?;
+            request.send_to(plugin.as_ref()).await
+        })
+    }
+}
+
+/// Asks the processes to cancel their running calls. It is sent once, on an interrupt.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(super) struct Interrupt;
+
+impl Handler<Interrupt> for Provider {
+    type Result = ResponseFuture<()>;
+
+    fn handle(&mut self, _: Interrupt, _: &mut Self::Context) -> Self::Result {
+        let configured = self.processes().filter(|process| process.is_configured());
+        let plugins = Vec::from_iter(configured.map(|process| Arc::clone(&process.plugin)));
+
+        Box::pin(async move {
+            for plugin in plugins {
+                if let Err(error) = plugin.stop().await {
+                    tracing::info!(%error, "could not ask a plugin to stop");
+                }
+            }
+        })
+    }
+}
+
+/// Ends the processes. Responds when they are gone.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(super) struct Stop;
+
+impl Handler<Stop> for Provider {
+    type Result = ResponseActFuture<Self, ()>;
+
+    fn handle(&mut self, _: Stop, _: &mut Self::Context) -> Self::Result {
+        let starting = self.is_starting.then(|| self.wait_for_start());
+        let started = async move {
+            if let Some(starting) = starting {
+                // The process is stopped whether or not it started successfully.
+                let _ = starting.await;
+            }
+        };
+
+        Box::pin(started.into_actor(self).then(|(), provider, _| {
+            let stopped = Err(Problem::refused("the provider is stopped"));
+            let mut processes = std::mem::take(&mut provider.retired);
+            processes.extend(provider.current.replace(stopped).and_then(Result::ok));
+            close(processes).into_actor(provider)
+        }))
+    }
 }
 
 impl Provider {
@@ -183,25 +259,21 @@ impl Provider {
     /// Configures the process that functions have started, or starts another one.
     fn start_process(&mut self, ctx: &mut Context<Self>) {
         self.is_starting = true;
-        let unconfigured = self.running().filter(|process| !process.is_configured());
-        let unconfigured = unconfigured.map(|process| Arc::clone(&process.plugin));
-        let (source, plugins) = (self.source.clone(), Arc::clone(&self.plugins));
+
+        let unconfigured = self
+            .running()
+            .filter(|process| !process.is_configured())
+            .map(|process| Arc::clone(&process.plugin));
+        let plugins = Arc::clone(&self.plugins);
+        let source = self.source.clone();
         let instance = self.instance.clone();
+
         let work = async move {
             let plugin = match unconfigured {
                 Some(plugin) => plugin,
                 None => plugins.launch(&source).await?,
             };
-            let Some(instance) = instance else {
-                return Ok((plugin, None));
-            };
-            match plugin.configure(&instance.config).await {
-                Ok(warnings) => Ok((plugin, Some(warnings))),
-                Err(error) => {
-                    plugin.close().await;
-                    Err(error.into())
-                }
-            }
+            configure(plugin, instance).await
         };
         ctx.spawn(work.into_actor(self).map(|started, provider, ctx| {
             provider.take_started(started);
@@ -209,13 +281,13 @@ impl Provider {
         }));
     }
 
-    fn take_started(&mut self, started: Started) {
+    /// Makes a plugin that has started the current process, or remembers why it has not.
+    fn take_started(&mut self, started: Result<Started, Problem>) {
         self.is_starting = false;
         self.served = 0;
-        let is_replacement = self
-            .running()
-            .is_some_and(|process| process.is_configured());
-        let (plugin, warnings) = match started {
+        let is_replacement = self.running().is_some_and(Process::is_configured);
+
+        let Started { plugin, warnings } = match started {
             Ok(started) => started,
             Err(problem) if is_replacement => {
                 // The old process stays in use.
@@ -231,6 +303,9 @@ impl Provider {
                 return;
             }
         };
+
+        // A process that has only been configured now keeps its lease, which function calls may
+        // hold.
         let lease = match self.current.take().and_then(Result::ok) {
             Some(unconfigured) if !is_replacement => unconfigured.lease,
             former => {
@@ -249,18 +324,27 @@ impl Provider {
             first_memory: plugin.memory(),
             plugin,
         }));
-        if let (Some(instance), Some(warnings)) = (&self.instance, warnings) {
-            self.emit(Event::ProviderStarted {
-                key: instance.key.clone(),
-                source: self.source.clone(),
-                version: self.version.clone(),
+
+        if let Some(instance) = &self.instance
+            && let Some(warnings) = warnings
+        {
+            // The first process has given the same warnings.
+            let new_warnings = if is_replacement { Vec::new() } else { warnings };
+            self.announce_start(instance, new_warnings);
+        }
+    }
+
+    fn announce_start(&self, instance: &Instance, warnings: Vec<Diagnostic>) {
+        self.emit(Event::ProviderStarted {
+            key: instance.key.clone(),
+            source: self.source.clone(),
+            version: self.version.clone(),
+        });
+        for diagnostic in warnings {
+            self.emit(Event::Diagnosed {
+                addr: None,
+                diagnostic,
             });
-            for diagnostic in warnings.into_iter().filter(|_| !is_replacement) {
-                self.emit(Event::Diagnosed {
-                    addr: None,
-                    diagnostic,
-                });
-            }
         }
     }
 
@@ -269,6 +353,7 @@ impl Provider {
             // An instance has asked for the process while it started for a function.
             return self.start_process(ctx);
         };
+
         for waiting in self.waiting.drain(..) {
             // A node that is gone needs no process.
             let _ = waiting.send(ready.clone());
@@ -276,23 +361,27 @@ impl Provider {
     }
 
     /// Waits for the end of the start that is under way.
-    fn wait(&mut self) -> impl Future<Output = Result<Lease, Problem>> + use<> {
+    fn wait_for_start(&mut self) -> impl Future<Output = Result<Lease, Problem>> + use<> {
         let (sender, receiver) = oneshot::channel();
         self.waiting.push(sender);
         async move { receiver.await.unwrap_or_else(|_| Err(ended_early())) }
     }
 
     /// Counts a node. Returns true if the process has grown so much that another has to replace it.
-    fn has_grown(&mut self) -> bool {
+    fn count_node_and_check_growth(&mut self) -> bool {
         self.served += 1;
         if self.served < NODES_PER_CHECK || self.is_starting {
             return false;
         }
         self.served = 0;
-        let configured = self.running().filter(|process| process.is_configured());
-        let memory =
-            configured.and_then(|process| process.first_memory.zip(process.plugin.memory()));
-        memory.is_some_and(|(first, now)| now > first + MAX_GROWTH)
+
+        let Some(process) = self.running().filter(|it| it.is_configured()) else {
+            return false;
+        };
+        match (process.first_memory, process.plugin.memory()) {
+            (Some(first), Some(now)) => now > first + MAX_GROWTH,
+            _ => false,
+        }
     }
 
     /// Ends the retired processes that no node uses any more.
@@ -310,6 +399,54 @@ impl Provider {
     }
 }
 
+/// A running plugin.
+struct Process {
+    plugin: Arc<dyn Plugin>,
+    lease: Lease,
+    /// Its memory in bytes when it became ready.
+    first_memory: Option<u64>,
+}
+
+impl Process {
+    fn is_configured(&self) -> bool {
+        self.lease.plans_destroy.get().is_some()
+    }
+}
+
+/// Identifies a process in calls, and keeps it running after another has replaced it.
+type Lease = Arc<ProcessInfo>;
+
+struct ProcessInfo {
+    source: String,
+    /// True if the provider wants to plan its deletes. This is set when the process is configured.
+    plans_destroy: OnceLock<bool>,
+}
+
+/// A plugin that is ready for calls.
+struct Started {
+    plugin: Arc<dyn Plugin>,
+    /// The warnings about its configuration, or `None` if it has not been given one.
+    warnings: Option<Vec<Diagnostic>>,
+}
+
+/// Configures a plugin, if there is an instance to configure it for. If it refuses, it is ended.
+async fn configure(
+    plugin: Arc<dyn Plugin>,
+    instance: Option<Instance>,
+) -> Result<Started, Problem> {
+    let mut warnings = None;
+    if let Some(instance) = instance {
+        match plugin.configure(&instance.config).await {
+            Ok(found) => warnings = Some(found),
+            Err(error) => {
+                plugin.close().await;
+                return Err(error.into());
+            }
+        }
+    }
+    Ok(Started { plugin, warnings })
+}
+
 async fn close(processes: Vec<Process>) {
     for process in processes {
         process.plugin.close().await;
@@ -324,83 +461,5 @@ fn lost(lease: &Lease) -> CallError {
     CallError::Lost {
         plugin: lease.source.clone(),
         end: None,
-    }
-}
-
-impl Actor for Provider {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        ctx.set_mailbox_capacity(MAILBOX_CAPACITY);
-    }
-}
-
-impl Handler<Acquire> for Provider {
-    type Result = Response<Result<Lease, Problem>>;
-
-    fn handle(&mut self, Acquire(instance): Acquire, ctx: &mut Self::Context) -> Self::Result {
-        self.instance = self.instance.take().or(instance);
-        let Some(ready) = self.ready() else {
-            if !self.is_starting {
-                self.start_process(ctx);
-            }
-            return Response::fut(self.wait());
-        };
-        if self.has_grown() {
-            self.start_process(ctx);
-        }
-        self.close_unused(ctx);
-        Response::reply(ready)
-    }
-}
-
-impl<R: Request> Handler<Call<R>> for Provider {
-    type Result = ResponseFuture<Result<R::Response, CallError>>;
-
-    fn handle(&mut self, Call(lease, request): Call<R>, _: &mut Self::Context) -> Self::Result {
-        let process = self
-            .processes()
-            .find(|process| Arc::ptr_eq(&process.lease, &lease));
-        let plugin = process.map(|process| Arc::clone(&process.plugin));
-        Box::pin(async move {
-            let plugin = plugin.ok_or_else(|| lost(&lease))?;
-            request.send_to(plugin.as_ref()).await
-        })
-    }
-}
-
-impl Handler<Interrupt> for Provider {
-    type Result = ResponseFuture<()>;
-
-    fn handle(&mut self, _: Interrupt, _: &mut Self::Context) -> Self::Result {
-        let configured = self.processes().filter(|process| process.is_configured());
-        let plugins = Vec::from_iter(configured.map(|process| Arc::clone(&process.plugin)));
-        Box::pin(async move {
-            for plugin in plugins {
-                if let Err(error) = plugin.stop().await {
-                    tracing::info!(%error, "could not ask a plugin to stop");
-                }
-            }
-        })
-    }
-}
-
-impl Handler<Stop> for Provider {
-    type Result = ResponseActFuture<Self, ()>;
-
-    fn handle(&mut self, _: Stop, _: &mut Self::Context) -> Self::Result {
-        let starting = self.is_starting.then(|| self.wait());
-        let started = async move {
-            if let Some(starting) = starting {
-                // The process is stopped whether or not it started successfully.
-                let _ = starting.await;
-            }
-        };
-        Box::pin(started.into_actor(self).then(|(), provider, _| {
-            let stopped = Err(Problem::refused("the provider is stopped"));
-            let mut processes = std::mem::take(&mut provider.retired);
-            processes.extend(provider.current.replace(stopped).and_then(Result::ok));
-            close(processes).into_actor(provider)
-        }))
     }
 }

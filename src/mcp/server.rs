@@ -40,8 +40,8 @@ struct Server {
 
 /// Serves one agent until its input ends or `stop` is cancelled. `output` gets whole lines.
 ///
-/// A client that cancels a call or leaves only keeps further changes from starting. `stop` also asks
-/// the providers to break off. Either way, the apply is recorded before this returns.
+/// A client that cancels a call or leaves only keeps further changes from starting. `stop` also
+/// asks the providers to break off. Either way, the apply is recorded before this returns.
 ///
 /// # Errors
 /// Fails if the system gives no thread.

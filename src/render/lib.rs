@@ -1,4 +1,5 @@
-//! Renders plans, values and diagnostics, for the engine and the front ends. Start with [`plan::plan`].
+//! Renders plans, values and diagnostics, for the engine and the front ends. Start with
+//! [`plan::plan`].
 //!
 //! Only [`terraform`] puts sensitive values into its output.
 

@@ -1,4 +1,13 @@
-//! A plan as a person reads it: a block for each change, the outputs, the closing lines.
+//! Renders a plan for a person: a block for each change, then outputs, then the closing lines.
+//!
+//! The engine's `PlanDocument` calls [`plan`] for the terminal. Markdown, the viewer and agents
+//! show the same blocks through [`change`], so a diff reads alike everywhere.
+//!
+//! People approve what they see here, so every destroy has a heading, also that of a deposed
+//! object. No sensitive value is shown: those of resources are hidden by the [`Differ`], and
+//! outputs in this file.
+//!
+//! Read next: `diff.rs` compares two values line by line.
 
 use super::diff::{Differ, Glyph, Line, Pair, Shape, Slot};
 use super::paint::Paint;
@@ -8,8 +17,28 @@ use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
 use pravo_state::command::{PlannedCommand, When};
 use pravo_state::policy::{PolicyChange, Rule};
+use pravo_state::record::tfstate;
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
+
+/// Returns the text of a plan.
+pub fn plan(plan: &Plan, style: Style) -> String {
+    let mut out = String::new();
+    if plan.shows_anything() {
+        out.push_str("pravo will perform the following actions:\n\n");
+        for change in &plan.changes {
+            push_change(&mut out, change, plan.into(), style);
+        }
+        out.push_str(&other_changes(plan, style));
+    }
+
+    out += &format!("{}\n{}\n", conclusion(plan), plan.summary.graph_line());
+    out += &policies_line(&policy_changes(plan));
+    if let Some(line) = plan.summary.left_line() {
+        out += &format!("{line}\n");
+    }
+    out
+}
 
 /// The options for rendering a plan.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,23 +58,22 @@ impl Style {
     }
 }
 
-/// Returns the text of a plan.
-pub fn plan(plan: &Plan, style: Style) -> String {
-    let mut out = String::new();
-    if plan.shows_anything() {
-        out.push_str("pravo will perform the following actions:\n\n");
-        for change in &plan.changes {
-            push_change(&mut out, change, plan.into(), style);
+/// The facts about a plan that the text of each change depends on.
+#[derive(Clone, Copy, Debug)]
+pub struct PlanKind {
+    /// The plan destroys everything.
+    pub is_destroy: bool,
+    /// The root is a Terraform folder, so addresses are spelt as Terraform does.
+    pub is_terraform: bool,
+}
+
+impl From<&Plan> for PlanKind {
+    fn from(plan: &Plan) -> Self {
+        Self {
+            is_destroy: plan.is_destroy(),
+            is_terraform: plan.header.is_terraform,
         }
-        out.push_str(&other_changes(plan, style));
     }
-    out.push_str(&conclusion(plan));
-    out.push('\n');
-    out.push_str(&plan.summary.graph_line());
-    out.push('\n');
-    out.push_str(&policies_line(&policy_changes(plan)));
-    out.extend(plan.summary.left_line().map(|line| line + "\n"));
-    out
 }
 
 /// Returns the counts of a plan, or the sentence that it has no changes.
@@ -82,76 +110,6 @@ pub fn policies_line(policies: &PolicyChanges) -> String {
     }
 }
 
-/// Says that an ephemeral resource waits for the apply.
-fn push_deferred(out: &mut String, waiting: &UsedEphemeral, paint: Paint) {
-    let heading = format!(
-        "# {} ({}) will be opened during the apply (it depends on pending changes)",
-        waiting.address, waiting.type_name
-    );
-    out.push_str(&format!("  {}\n\n", paint.bold(&heading)));
-}
-
-fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
-    let paint = style.paint;
-    let data = |rule: &Rule| {
-        let fields = [("description", &rule.description), ("rule", &rule.source)].into_iter();
-        Data::Map(
-            fields
-                .filter(|(_, text)| !text.is_empty())
-                .map(|(name, text)| (name.to_owned(), Data::String(text.replace('\t', "    "))))
-                .collect(),
-        )
-    };
-    let (before, after) = (
-        change.before.as_ref().map(data),
-        change.after.as_ref().map(data),
-    );
-    let heading = format!("# {} (policy) will be {}", change.addr, change.action());
-    out.push_str(&format!("  {}\n", paint.bold(&heading)));
-    if let Some(author) = &change.written {
-        out.push_str(&format!("    // written {author}\n"));
-    }
-    let (mut differ, head) = (
-        style.differ(BTreeSet::new()),
-        &format!("{} ", labels(&change.addr)),
-    );
-    differ.value(
-        Pair {
-            before: before.as_ref(),
-            after: after.as_ref(),
-        },
-        Slot {
-            shape: Shape::Free,
-            path: "",
-            depth: 0,
-            head,
-            tail: "",
-        },
-    );
-    for line in &differ.lines {
-        push_line(out, line, paint);
-    }
-    out.push('\n');
-}
-
-/// The facts about a plan that the text of each change depends on.
-#[derive(Clone, Copy, Debug)]
-pub struct PlanKind {
-    /// The plan destroys everything.
-    pub is_destroy: bool,
-    /// The root is a Terraform folder, so addresses are spelt as Terraform does.
-    pub is_terraform: bool,
-}
-
-impl From<&Plan> for PlanKind {
-    fn from(plan: &Plan) -> Self {
-        Self {
-            is_destroy: plan.is_destroy(),
-            is_terraform: plan.header.is_terraform,
-        }
-    }
-}
-
 /// Renders one change.
 pub fn change(change: &Change, kind: PlanKind, style: Style) -> String {
     let mut out = String::new();
@@ -161,44 +119,71 @@ pub fn change(change: &Change, kind: PlanKind, style: Style) -> String {
     out
 }
 
+/// Writes the block of one change: its heading, its remarks and its diff.
 fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) {
     let paint = style.paint;
-    let (subject, labels) = if kind.is_terraform {
-        let address =
-            pravo_state::record::tfstate::spelling(&change.address, change.mode, &change.type_name);
-        (address.clone(), address + ":")
-    } else {
-        (
-            format!("{} ({})", change.address, change.type_name),
-            labels(&change.address),
-        )
-    };
+    let Wording {
+        subject,
+        labels,
+        lifecycle,
+    } = Wording::of(change, kind);
 
+    // A deposed object is destroyed even if its resource has no change to show.
     push_deposed(out, change, &subject, &labels, paint);
-    let Some(heading) = change.heading(kind.is_destroy) else {
+    let Some(outcome) = change.heading(kind.is_destroy) else {
         return;
     };
-    let lifecycle = if kind.is_terraform {
-        "lifecycle"
-    } else {
-        "$lifecycle"
-    };
-    let heading = format!("# {subject} {}", heading.replace("$lifecycle", lifecycle));
-    out.push_str(&format!("  {}\n", paint.bold(&heading)));
+
+    push_heading(
+        out,
+        &subject,
+        &outcome.replace("$lifecycle", lifecycle),
+        paint,
+    );
     if let Some(author) = &change.extras.created {
         out.push_str(&format!("    // {} {author}\n", author.verb()));
     }
     for command in &change.extras.commands {
         push_command(out, command);
     }
+
     push_body(out, change, &labels, style);
-    for promise in change.lifecycle() {
+    for setting in change.lifecycle() {
         let glyph = paint.glyph("  ~");
-        out.push_str(&format!("{glyph} {labels} {lifecycle}: {promise}\n"));
+        out.push_str(&format!("{glyph} {labels} {lifecycle}: {setting}\n"));
     }
     out.push('\n');
 }
 
+/// The words of a change that depend on the language of the root.
+struct Wording {
+    /// The resource, as the heading names it.
+    subject: String,
+    /// The resource, as the diff names it.
+    labels: String,
+    lifecycle: &'static str,
+}
+
+impl Wording {
+    fn of(change: &Change, kind: PlanKind) -> Self {
+        if kind.is_terraform {
+            let address = tfstate::spelling(&change.address, change.mode, &change.type_name);
+            return Self {
+                labels: format!("{address}:"),
+                subject: address,
+                lifecycle: "lifecycle",
+            };
+        }
+
+        Self {
+            subject: format!("{} ({})", change.address, change.type_name),
+            labels: labels(&change.address),
+            lifecycle: "$lifecycle",
+        }
+    }
+}
+
+/// Writes the command of a provisioner as a comment.
 fn push_command(out: &mut String, command: &PlannedCommand) {
     let moment = match command.when {
         When::Create => "after the create",
@@ -214,8 +199,7 @@ fn push_command(out: &mut String, command: &PlannedCommand) {
 /// Lists the deposed objects that are destroyed.
 fn push_deposed(out: &mut String, change: &Change, subject: &str, labels: &str, paint: Paint) {
     for id in &change.extras.deposed {
-        let heading = format!("# {subject} will be destroyed (deposed)");
-        out.push_str(&format!("  {}\n", paint.bold(&heading)));
+        push_heading(out, subject, "will be destroyed (deposed)", paint);
         if let Some(id) = id {
             let glyph = paint.glyph("  -");
             out.push_str(&format!("{glyph} {labels} id: {}\n", text::quote(id)));
@@ -224,9 +208,11 @@ fn push_deposed(out: &mut String, change: &Change, subject: &str, labels: &str, 
     }
 }
 
+/// Writes the diff of a change, if it has one.
 fn push_body(out: &mut String, change: &Change, labels: &str, style: Style) {
     let paint = style.paint;
     let glyph = paint.glyph(glyph(change));
+
     if change.deferred() {
         out.push_str(&format!("{glyph} {labels} (known after apply)\n"));
         return;
@@ -236,52 +222,39 @@ fn push_body(out: &mut String, change: &Change, labels: &str, style: Style) {
     {
         return;
     }
-    let paths = change
-        .extras
-        .requires_replace
-        .iter()
-        .map(ToString::to_string)
-        .collect();
-    let mut differ = style.differ(paths);
-    differ.hide_equal = change.action == Action::Read;
-    differ.hide(
-        change
-            .extras
-            .sensitive
-            .iter()
-            .chain(&change.extras.sensitive_before),
-    );
-    let before = with_written(change.before.as_deref(), &change.extras.write_only_set);
-    let after = with_written(change.after.as_deref(), &change.extras.write_only_set);
-    let (before, after) = (before.as_deref(), after.as_deref());
-    let pair = match change.action {
-        Action::Create => Pair {
-            before: None,
-            after,
-        },
-        Action::Delete => Pair {
-            before,
-            after: None,
-        },
-        _ => Pair { before, after },
-    };
-    differ.fields(pair, Shape::Block(&change.schema), "", 1);
+
     out.push_str(&format!("{glyph} {labels} {{\n"));
-    for line in differ.lines {
-        push_line(out, &line, paint);
-    }
+    push_lines(out, &attribute_lines(change, style), paint);
     out.push_str("    }\n");
 }
 
-fn push_line(out: &mut String, line: &Line, paint: Paint) {
-    let start = out.len();
-    out.extend([&*paint.glyph(line.glyph.columns()), " "]);
-    out.extend(std::iter::repeat_n("    ", line.depth));
-    out.push_str(&line.text);
-    out.truncate(start + out[start..].trim_end().len());
-    out.push('\n');
+/// Compares the object before a change with the one after it.
+fn attribute_lines(change: &Change, style: Style) -> Vec<Line> {
+    let extras = &change.extras;
+    let forcing_paths = extras.requires_replace.iter().map(ToString::to_string);
+
+    // A value that is sensitive on either side is hidden on both.
+    let mut differ = style.differ(forcing_paths.collect());
+    differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
+    differ.hide_equal = change.action == Action::Read;
+
+    let before = with_written(change.before.as_deref(), &extras.write_only_set);
+    let after = with_written(change.after.as_deref(), &extras.write_only_set);
+    let mut pair = Pair {
+        before: before.as_deref(),
+        after: after.as_deref(),
+    };
+    match change.action {
+        Action::Create => pair.before = None,
+        Action::Delete => pair.after = None,
+        _ => {}
+    }
+
+    differ.fields(pair, Shape::Block(&change.schema), "", 1);
+    differ.lines
 }
 
+/// Returns the three columns in front of a change.
 fn glyph(change: &Change) -> &'static str {
     match (change.action, change.order) {
         (Action::Create, _) => "  +",
@@ -296,7 +269,7 @@ fn glyph(change: &Change) -> &'static str {
     }
 }
 
-/// An address as nested labels: `ports: a:`, `servers[0]:`.
+/// Writes an address as nested labels of CUE, such as `ports: a:` or `servers[0]:`.
 pub fn labels(address: &Address) -> String {
     let mut out = String::new();
     for step in address.steps() {
@@ -314,19 +287,56 @@ pub fn labels(address: &Address) -> String {
     out
 }
 
+/// Says that an ephemeral resource waits for the apply.
+fn push_deferred(out: &mut String, waiting: &UsedEphemeral, paint: Paint) {
+    let subject = format!("{} ({})", waiting.address, waiting.type_name);
+    let outcome = "will be opened during the apply (it depends on pending changes)";
+    push_heading(out, &subject, outcome, paint);
+    out.push('\n');
+}
+
+/// Writes the diff of a policy, as if it were an object with a description and a rule.
+fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
+    let subject = format!("{} (policy)", change.addr);
+    let outcome = format!("will be {}", change.action());
+    push_heading(out, &subject, &outcome, style.paint);
+    if let Some(author) = &change.written {
+        out.push_str(&format!("    // written {author}\n"));
+    }
+
+    let before = change.before.as_ref().map(rule_as_object);
+    let after = change.after.as_ref().map(rule_as_object);
+    let pair = Pair {
+        before: before.as_ref(),
+        after: after.as_ref(),
+    };
+
+    let head = format!("{} ", labels(&change.addr));
+    let mut differ = style.differ(BTreeSet::new());
+    differ.value(pair, top_level_slot("", &head));
+
+    push_lines(out, &differ.lines, style.paint);
+    out.push('\n');
+}
+
+fn rule_as_object(rule: &Rule) -> Data {
+    let fields = [("description", &rule.description), ("rule", &rule.source)]
+        .into_iter()
+        .filter(|(_, text)| !text.is_empty())
+        .map(|(name, text)| (name.to_owned(), Data::String(text.replace('\t', "    "))));
+    Data::Map(fields.collect())
+}
+
 fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
     let paint = style.paint;
     if plan.outputs.is_empty() {
         return;
     }
-    let width = plan
-        .outputs
-        .keys()
-        .map(|name| name.chars().count())
-        .max()
-        .unwrap_or(0)
-        + 2;
-    out.push_str("Changes to outputs:\n");
+
+    // The values line up behind the longest name, its colon and a space.
+    let longest = plan.outputs.keys().map(|name| name.chars().count()).max();
+    let width = longest.unwrap_or(0) + 2;
+
     let mut differ = style.differ(BTreeSet::new());
     for (name, change) in &plan.outputs {
         let head = format!("{:<width$}", format!("{name}:"));
@@ -334,25 +344,48 @@ fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
             before: change.before.as_ref(),
             after: change.after.as_ref(),
         };
+
         if change.sensitive {
             let glyph = match pair.glyph() {
                 Glyph::None => Glyph::Change,
                 other => other,
             };
             differ.push(glyph, 0, format!("{head}(sensitive)"));
-            continue;
+        } else {
+            differ.value(pair, top_level_slot(name, &head));
         }
-        let slot = Slot {
-            shape: Shape::Free,
-            path: name,
-            depth: 0,
-            head: &head,
-            tail: "",
-        };
-        differ.value(pair, slot);
     }
-    for line in &differ.lines {
-        push_line(out, line, paint);
-    }
+
+    out.push_str("Changes to outputs:\n");
+    push_lines(out, &differ.lines, paint);
     out.push('\n');
+}
+
+/// Returns the place of a value that has no schema and is in no other. `head` stands before it.
+fn top_level_slot<'a>(path: &'a str, head: &'a str) -> Slot<'a, 'a> {
+    Slot {
+        shape: Shape::Free,
+        path,
+        depth: 0,
+        head,
+        tail: "",
+    }
+}
+
+fn push_heading(out: &mut String, subject: &str, outcome: &str, paint: Paint) {
+    let heading = paint.bold(&format!("# {subject} {outcome}"));
+    out.push_str(&format!("  {heading}\n"));
+}
+
+/// Writes each line with its glyph and its indentation, and without spaces at its end.
+fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
+    for line in lines {
+        let start = out.len();
+        out.extend([&*paint.glyph(line.glyph.columns()), " "]);
+        out.extend(std::iter::repeat_n("    ", line.depth));
+        out.push_str(&line.text);
+
+        out.truncate(start + out[start..].trim_end().len());
+        out.push('\n');
+    }
 }

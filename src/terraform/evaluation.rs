@@ -142,8 +142,9 @@ impl Evaluation {
         &self.program.configuration
     }
 
-    /// Describes the blocks of the folder, as a plan in Terraform's JSON does. With `redact`, only the
-    /// arguments of resources and providers have constants, unless their schemas call them sensitive.
+    /// Describes the blocks of the folder, as a plan in Terraform's JSON does. With `redact`, only
+    /// the arguments of resources and providers have constants, unless their schemas call them
+    /// sensitive.
     pub fn describe_blocks(
         &self,
         redact: bool,

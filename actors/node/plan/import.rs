@@ -2,7 +2,7 @@
 
 mod generate;
 
-use super::{Aim, PlanWork, Refreshed, annotate};
+use super::{Aim, PlanWork, Refreshed, error_of};
 use crate::node::ask::{Asked, Object};
 use crate::node::context::NodeContext;
 use crate::node::record::{Succession, Writer};
@@ -47,7 +47,7 @@ pub(super) async fn import(
         )));
     }
     let found = find(context, work, &asked, &key).await;
-    let object = found.map_err(|problem| annotate(context, work, problem))?;
+    let object = found.map_err(|problem| error_of(context, work, problem))?;
     let writer = Writer {
         graph: &context.graph,
         txn: &work.txn,

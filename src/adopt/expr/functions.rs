@@ -219,7 +219,8 @@ impl Scope<'_> {
                 self.first_that_works(&[&[found], rest].concat(), wanted)
             }
             ("keys", [only]) if matches!(&*only.kind, Kind::Get(..)) => {
-                // Only the names of instances are read, so their secrets and unknown values play no part.
+                // Only the names of instances are read, so their secrets and unknown values play no
+                // part.
                 let code = self.expr(only, &Type::Dynamic);
                 if !matches!(code.shape, Shape::Map(_)) {
                     return None;

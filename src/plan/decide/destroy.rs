@@ -1,9 +1,83 @@
-//! Decides whether an object may be destroyed.
+//! Decides if an object may be destroyed.
 //!
-//! Every delete passes through [`decide`] twice: when it is planned, and when its apply holds the
-//! locks. That covers plans, destroys, replacements, deposed objects, and saved and stored plans.
+//! The planner's gate collects the facts into a [`Request`], and calls [`decide`]. Every delete
+//! passes here twice: when it is planned, and when its apply holds the locks. That covers destroys,
+//! replacements, deposed objects, and saved and stored plans.
+//!
+//! This is the only function that answers [`DestroyDecision::Destroy`], and it does so last, when
+//! nothing objects. A new protection belongs here, and nowhere else.
+//!
+//! Read next: `actors/planner/gate.rs`.
 
 use pravo_state::{Address, Record, RecordedLifecycle};
+
+/// Decides what happens to an object that would be destroyed. The first rule that fits wins.
+pub fn decide(request: &Request<'_>) -> DestroyDecision {
+    use DestroyDecision::{Destroy, Leave, Refuse};
+
+    // Removing a resource from the text does not remove its protection, which the record remembers.
+    let recorded = [request.record.recorded_lifecycle()];
+    let lifecycles = match &request.written[..] {
+        [] => &recorded,
+        written => written,
+    };
+    let is_protected = lifecycles.iter().any(|it| it.prevent_destroy);
+    let is_replaced = request.cause == Cause::Replaced;
+
+    // A protected resource is not replaced, even if its old object would stay.
+    if is_protected && is_replaced {
+        return Refuse(Objection::Protected);
+    }
+
+    // In these cases the object stays, so a protection has nothing to refuse.
+    if lifecycles.iter().any(|it| it.forget) {
+        return Leave(Objection::Kept);
+    }
+    if is_unconfirmed_import(request) {
+        return Leave(Objection::UnconfirmedImport);
+    }
+    if let Some(other) = request.also_held_by {
+        let objection = Objection::AlsoHeld(other.clone());
+        return if is_replaced {
+            Refuse(objection)
+        } else {
+            Leave(objection)
+        };
+    }
+
+    // In these a person has to decide.
+    if is_protected {
+        return Refuse(Objection::Protected);
+    }
+    if let Some(other) = request.named_by
+        && matches!(request.cause, Cause::Removed | Cause::Replaced)
+    {
+        return Refuse(Objection::Named(other.clone()));
+    }
+    if let Some(position) = request.unread_protection {
+        return Refuse(Objection::UnreadProtection(position.to_owned()));
+    }
+    if let Some(other) = request.new_dependent {
+        return Refuse(Objection::NewDependent(other.clone()));
+    }
+
+    Destroy
+}
+
+/// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
+/// Applying a replacement counts as confirmation, and so does importing a state file.
+fn is_unconfirmed_import(request: &Request<'_>) -> bool {
+    let record = request.record;
+    if record.is_taken_over() {
+        return false;
+    }
+
+    match request.cause {
+        Cause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
+        Cause::Destroy | Cause::Removed => record.extras.imported.is_some(),
+        Cause::Replaced | Cause::Deposed => false,
+    }
+}
 
 /// The reason why an object would be destroyed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,9 +126,9 @@ pub enum DestroyDecision {
 /// The reason why an object is not destroyed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Objection {
-    /// `prevent_destroy: true`.
+    /// It has `prevent_destroy: true`.
     Protected,
-    /// `destroy: false`.
+    /// It has `destroy: false`.
     Kept,
     /// It was imported, and no apply has confirmed that.
     UnconfirmedImport,
@@ -66,61 +140,6 @@ pub enum Objection {
     UnreadProtection(String),
     /// The record at this address depends on it, which the plan did not know.
     NewDependent(Address),
-}
-
-/// Decides what happens to an object that would be destroyed.
-pub fn decide(request: &Request<'_>) -> DestroyDecision {
-    let Request { record, cause, .. } = *request;
-    let recorded = [record.recorded_lifecycle()];
-    let recorded_lifecycle = match &request.written[..] {
-        [] => &recorded,
-        written => written,
-    };
-    let is_protected = recorded_lifecycle
-        .iter()
-        .any(|recorded_lifecycle| recorded_lifecycle.prevent_destroy);
-    if is_protected && cause == Cause::Replaced {
-        return DestroyDecision::Refuse(Objection::Protected);
-    }
-    if recorded_lifecycle
-        .iter()
-        .any(|recorded_lifecycle| recorded_lifecycle.forget)
-    {
-        return DestroyDecision::Leave(Objection::Kept);
-    }
-    if is_unconfirmed_import(request) {
-        return DestroyDecision::Leave(Objection::UnconfirmedImport);
-    }
-    if let Some(other) = request.also_held_by {
-        let objection = Objection::AlsoHeld(other.clone());
-        return match cause {
-            Cause::Replaced => DestroyDecision::Refuse(objection),
-            Cause::Removed | Cause::Destroy | Cause::Deposed => DestroyDecision::Leave(objection),
-        };
-    }
-    let named_by = request
-        .named_by
-        .filter(|_| matches!(cause, Cause::Removed | Cause::Replaced));
-    let objections = [
-        is_protected.then_some(Objection::Protected),
-        named_by.cloned().map(Objection::Named),
-        (request.unread_protection).map(|index| Objection::UnreadProtection(index.to_owned())),
-        request.new_dependent.cloned().map(Objection::NewDependent),
-    ];
-    let first = objections.into_iter().flatten().next();
-    first.map_or(DestroyDecision::Destroy, DestroyDecision::Refuse)
-}
-
-/// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
-/// Applying a replacement counts as confirmation, and so does importing a state file.
-fn is_unconfirmed_import(request: &Request<'_>) -> bool {
-    let record = request.record;
-    match request.cause {
-        _ if record.is_taken_over() => false,
-        Cause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
-        Cause::Destroy | Cause::Removed => record.extras.imported.is_some(),
-        Cause::Replaced | Cause::Deposed => false,
-    }
 }
 
 impl DestroyDecision {
@@ -141,7 +160,9 @@ impl std::fmt::Display for Objection {
             Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
             Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
             Self::Named(other) => write!(f, "{other} names its record"),
-            Self::UnreadProtection(index) => write!(f, "the $lifecycle at {index} may protect it"),
+            Self::UnreadProtection(position) => {
+                write!(f, "the $lifecycle at {position} may protect it")
+            }
             Self::NewDependent(other) => {
                 write!(
                     f,

@@ -1,7 +1,8 @@
 //! The part `configuration` of Terraform's JSON.
 //!
-//! A Terraform folder describes its own text. CUE has no blocks, so there one block stands for all the
-//! instances that share a name, and a constant is a value that reads no resource and that they share.
+//! A Terraform folder describes its own text. CUE has no blocks, so there one block stands for all
+//! the instances that share a name, and a constant is a value that reads no resource and that they
+//! share.
 
 use super::resource::Resource;
 use super::values::is_in;
@@ -51,7 +52,8 @@ pub struct Written {
 }
 
 impl Written {
-    /// Takes the known values of a configuration, except for the attributes that are made from secrets.
+    /// Takes the known values of a configuration, except for the attributes that are made from
+    /// secrets.
     pub fn new(config: &Data, schema: &Block, secrets: &[AttributePath], redact: bool) -> Self {
         let mut values = constants(config, schema, redact);
         for (name, field) in &mut values {

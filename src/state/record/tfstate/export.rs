@@ -35,7 +35,8 @@ pub struct Export {
     pub providers: Vec<(String, String)>,
 }
 
-/// Returns the state file. A name that is valid in Terraform is kept, and any other gets one of its own.
+/// Returns the state file. A name that is valid in Terraform is kept, and any other gets one of its
+/// own.
 pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> Export {
     let names = Names::of(
         records

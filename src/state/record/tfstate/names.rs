@@ -247,8 +247,8 @@ pub struct Names {
 }
 
 impl Names {
-    /// Names resources, each given with its mode and type. An address in Terraform's form is kept, and
-    /// any other becomes a name in the root module.
+    /// Names resources, each given with its mode and type. An address in Terraform's form is kept,
+    /// and any other becomes a name in the root module.
     pub fn of<'a>(resources: impl Iterator<Item = (&'a Address, Mode, &'a str)>) -> Self {
         let mut names = Self::default();
 

@@ -94,8 +94,9 @@ impl ProviderName {
 pub struct ProviderNames(BTreeMap<(String, String), ProviderName>);
 
 impl ProviderNames {
-    /// Names instances, each given by its source and its key. `$aws` and the only instance of a provider
-    /// are its default configuration, `$aws_west` has the alias `west`, and any other key becomes an alias.
+    /// Names instances, each given by its source and its key. `$aws` and the only instance of a
+    /// provider are its default configuration, `$aws_west` has the alias `west`, and any other key
+    /// becomes an alias.
     pub fn of<'a>(instances: impl Iterator<Item = (&'a str, &'a str)>, is_terraform: bool) -> Self {
         let mut keys_by_source = BTreeMap::<&str, BTreeSet<&str>>::new();
         for (source, key) in instances {

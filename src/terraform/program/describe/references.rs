@@ -82,7 +82,8 @@ impl Finder {
     }
 }
 
-/// Returns the text of each step, if the expression is a name with only names and literal keys after it.
+/// Returns the text of each step, if the expression is a name with only names and literal keys
+/// after it.
 fn constant_steps(expr: &Expr) -> Option<Vec<String>> {
     let (inner, step) = match &*expr.kind {
         Kind::Name(name) => return Some(vec![name.clone()]),

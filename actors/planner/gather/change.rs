@@ -1,0 +1,167 @@
+//! Turns the entry that a node has reported into a change of the plan.
+
+use super::recorded::RecordedEdges;
+use super::sensitive;
+use crate::graph::ResourceGraph;
+use crate::node::plan::{Entry, shown_id};
+use crate::planner::findings::Findings;
+use pravo_plan::{Action, Change, ChangeExtras, Order, PlannedState};
+use pravo_state::{Address, Record};
+use std::sync::Arc;
+
+/// Returns the change of a declared node.
+pub(crate) fn declared_change(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    index: usize,
+    entry: Entry,
+) -> (Change, Box<PlannedState>) {
+    let record = findings.records.at(index).map(|stored| &stored.value);
+    let node = &graph.nodes[index];
+    let address = node.decl.address.clone();
+
+    let mut dependents: Vec<Address> = graph
+        .graph
+        .downstream(index)
+        .iter()
+        .map(|down| graph.graph.address(*down).clone())
+        .collect();
+    dependents.sort();
+
+    // An old object stays for as long as a record that waits for the next apply may use it.
+    let order = order(graph, findings, index, entry.action);
+    let has_old_objects = match (entry.action, order) {
+        (Action::Replace, Order::DeleteFirst) => false,
+        (Action::Replace, Order::CreateFirst) => true,
+        _ => record.is_some_and(|record| !record.extras.deposed.is_empty()),
+    };
+    let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
+
+    let change = Change {
+        mode: node.decl.mode,
+        type_name: node.decl.resource_type.type_name.clone(),
+        action: entry.action,
+        provider: node.decl.resource_type.provider_key.clone(),
+        reasons: entry.reasons,
+        before: entry.before,
+        after: entry.after,
+        schema: Arc::clone(&node.typed.block),
+        read: entry.read,
+        refreshed: findings.is_read(&address),
+        drifted: entry.drifted,
+        gone: entry.gone,
+        removed: false,
+        dependencies: node.dependencies.clone(),
+        dependents,
+        order,
+        extras: ChangeExtras {
+            requires_replace: entry.extras.requires_replace.clone(),
+            write_only_set: entry.extras.write_only_set.clone(),
+            sensitive_before: sensitive::recorded(record),
+            deposed: deposed(graph, findings, record.filter(|_| !keeps_deposed)),
+            keeps_deposed,
+            spared: findings.spared_keys(&address).to_vec(),
+            imported: record.and_then(|it| it.extras.imported.clone()),
+            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            ..Default::default()
+        }
+        .into(),
+        address,
+    };
+    (change, entry.planned_state)
+}
+
+/// Returns the change that removes a record. Its edges are the recorded ones.
+pub(super) fn removed_change(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    edges: &RecordedEdges<'_>,
+    index: Option<usize>,
+    address: Address,
+    entry: Entry,
+) -> (Change, Box<PlannedState>) {
+    let record = findings
+        .records
+        .of(index, &address)
+        .map(|stored| &stored.value);
+    let typed = record.and_then(|record| graph.type_of(record));
+
+    let mut dependents: Vec<Address> = edges
+        .dependents((index, &address))
+        .map(|(_, below)| below.clone())
+        .collect();
+    dependents.sort();
+    dependents.dedup();
+
+    let change = Change {
+        mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
+        type_name: record
+            .map(|record| record.origin.type_name.clone())
+            .unwrap_or_default(),
+        action: entry.action,
+        provider: record
+            .map(|record| record.origin.provider_key.clone())
+            .unwrap_or_default(),
+        reasons: entry.reasons,
+        before: entry.before,
+        after: None,
+        schema: typed.map(|it| Arc::clone(&it.block)).unwrap_or_default(),
+        read: None,
+        refreshed: findings.is_read(&address),
+        drifted: entry.drifted,
+        gone: entry.gone,
+        removed: true,
+        dependencies: record
+            .map(|record| Arc::from(&*record.dependencies))
+            .unwrap_or_default(),
+        dependents,
+        order: Order::DeleteFirst,
+        extras: ChangeExtras {
+            sensitive_before: sensitive::recorded(record),
+            deposed: match entry.action {
+                Action::Forget if !entry.gone => Vec::new(),
+                _ => deposed(graph, findings, record),
+            },
+            spared: findings.spared_keys(&address).to_vec(),
+            imported: record.and_then(|record| record.extras.imported.clone()),
+            warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
+            ..Default::default()
+        }
+        .into(),
+        address,
+    };
+    (change, entry.planned_state)
+}
+
+/// Lists the deposed objects of a node that are destroyed, each by its `id`.
+fn deposed(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    record: Option<&Record>,
+) -> Vec<Option<String>> {
+    let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
+        return Vec::new();
+    };
+
+    let spared = findings.spared_keys(&record.addr);
+    let objects = record.extras.deposed.iter();
+    let objects = objects
+        .filter(|old| !spared.contains(&old.key))
+        .map(|old| record.of_deposed(old));
+
+    let id = |old: Record| {
+        let typed = graph.type_of(&old)?;
+        shown_id(typed, &typed.object(&old).ok()?)
+    };
+    objects.map(id).collect()
+}
+
+/// Chooses what happens to the old object of a replaced node.
+fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> Order {
+    match findings.spared.get(graph.graph.address(index)) {
+        _ if action != Action::Replace => Order::DeleteFirst,
+        Some(spared) if spared.object => Order::LeaveOld,
+        _ if graph.renewed[index] => Order::CreateFirst,
+        _ => Order::DeleteFirst,
+    }
+}

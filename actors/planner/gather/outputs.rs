@@ -1,0 +1,123 @@
+//! Finds the outputs that a plan changes.
+
+use crate::evaluator::EvaluateOutputs;
+use crate::graph::ResourceGraph;
+use crate::graph::ephemerals::Reader;
+use crate::planner::context::RunContext;
+use crate::planner::findings::Findings;
+use crate::run::RunError;
+use pravo_plan::outputs::output_changes;
+use pravo_plan::{OutputAction, OutputChange, OutputValue};
+use pravo_spec::OutputDecl;
+use pravo_state::{Address, Outputs, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Compares the recorded outputs with those that the plan leads to.
+pub(super) async fn changes(
+    context: &RunContext,
+    findings: &Findings,
+    destroy: bool,
+) -> Result<BTreeMap<String, OutputChange>, RunError> {
+    let graph = &context.graph;
+    let recorded = recorded_outputs(findings.outputs.as_ref())?;
+
+    // A partial plan changes only the outputs that follow from its part.
+    let is_partial = !findings.left_out.is_empty();
+    let mut wanted = if is_partial {
+        recorded.clone()
+    } else {
+        BTreeMap::new()
+    };
+
+    if destroy {
+        for output in &graph.outputs {
+            if output
+                .dependencies
+                .iter()
+                .any(|it| findings.gone.contains_key(it))
+            {
+                wanted.remove(output.address.as_str());
+            }
+        }
+        return Ok(output_changes(&recorded, &wanted));
+    }
+
+    let mut selected = BTreeSet::new();
+    for (index, output) in graph.outputs.iter().enumerate() {
+        if reads_left_out(output, findings) {
+            continue;
+        }
+        context
+            .nodes
+            .ephemerals
+            .provide(Reader::Output(index))
+            .await?;
+
+        let name = output.address.as_str();
+        selected.insert(name);
+        if !graph.open.outputs.contains(name) {
+            wanted.remove(name);
+        }
+    }
+
+    let question = EvaluateOutputs(recorded.clone());
+    for (name, value) in context.evaluator.ask(question).await? {
+        if selected.contains(name.as_str()) {
+            wanted.insert(name, value?);
+        }
+    }
+    Ok(output_changes(&recorded, &wanted))
+}
+
+fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {
+    output
+        .dependencies
+        .iter()
+        .any(|it| findings.left_out.contains(it))
+}
+
+/// Keeps the outputs that wait for an open container from being deleted, and returns those of them
+/// that are recorded, or declared and selected.
+pub(super) fn hold(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    outputs: &mut BTreeMap<String, OutputChange>,
+) -> Vec<Address> {
+    let waiting = &graph.open.outputs;
+    let mut held = BTreeSet::new();
+    outputs.retain(|name, change| {
+        let is_deleted = change.action == OutputAction::Delete;
+        if is_deleted && graph.open.contains(name) {
+            held.extend(Address::parse(name));
+            return false;
+        }
+        !(is_deleted && waiting.contains(name))
+    });
+
+    for output in &graph.outputs {
+        if waiting.contains(output.address.as_str()) && !reads_left_out(output, findings) {
+            held.insert(output.address.clone());
+        }
+    }
+    held.into_iter().collect()
+}
+
+/// Returns the recorded outputs as plain data.
+pub(crate) fn recorded_outputs(
+    outputs: Option<&Outputs>,
+) -> Result<BTreeMap<String, OutputValue>, RunError> {
+    let mut recorded = BTreeMap::new();
+    for (name, output) in outputs.map(|it| &it.0).into_iter().flatten() {
+        let value = json::from_plain(&output.value).map_err(|problem| {
+            RunError::failed(format!("the recorded output {name}: {problem}"))
+        })?;
+        recorded.insert(
+            name.clone(),
+            OutputValue {
+                value,
+                sensitive: output.sensitive,
+            },
+        );
+    }
+    Ok(recorded)
+}
