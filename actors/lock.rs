@@ -1,8 +1,13 @@
 //! The actor that holds and renews the lock of one node during an apply.
 //!
-//! The planner starts it once all locks are taken. Its node checks with it before each call that
-//! changes something. If a renewal fails it sends [`LockLost`]. After that, or if the actor ends,
-//! the apply makes no further change.
+//! The planner starts the actors with [`Lock::start_all`] once all locks are taken, and ends each
+//! with [`HandOver`]. A node sends [`Confirm`] before each call that changes something.
+//!
+//! The actor makes one write at a time, because each is conditional on the one before. If a write
+//! fails, the planner has handled [`LockLost`] before the node gets an answer. After that, or if
+//! the actor ends, the apply makes no further change.
+//!
+//! Read next: `node/apply.rs`.
 
 use crate::run::{ErrorKind, RunError};
 use actix::{
@@ -15,45 +20,20 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 /// The number of locks that are renewed concurrently.
 const AT_ONCE: usize = 16;
 
 /// The longest time between the first renewals of two locks.
-const SPACING: Duration = Duration::from_millis(10);
+const MAX_SPACING: Duration = Duration::from_millis(10);
 
-/// Confirms that the lock is still held, before its node is changed.
-#[derive(Message)]
-#[rtype(result = "Result<(), RunError>")]
-pub(crate) struct Confirm;
-
-/// Marks the lock before an object is created, and confirms it. If the create never reports back,
-/// the mark is its only trace.
-#[derive(Message)]
-#[rtype(result = "Result<(), RunError>")]
-pub(crate) struct NoteCreate;
-
-/// Clears the create mark once the object is recorded. A marked lock is synced to disk at each
-/// renewal, which is slower.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(crate) struct NoteRecorded;
-
-/// Ends the actor, and returns its lock so that it can be released or left behind.
-#[derive(Message)]
-#[rtype(result = "HeldLock")]
-pub(crate) struct HandOver;
-
-/// Notifies the planner that a lock is lost, or that the state did not confirm it.
-#[derive(Message)]
-#[rtype(result = "()")]
-pub(crate) struct LockLost(pub(crate) RunError);
-
+/// The actor of one held lock.
 pub(crate) struct Lock {
     shared: Rc<Shared>,
     held: HeldLock,
+    /// The time of the last write.
     renewed: Instant,
 }
 
@@ -81,46 +61,60 @@ impl Lock {
             planner,
             renewals,
         });
-        let step = RENEW_EVERY / u32::try_from(held.len().max(1)).unwrap_or(u32::MAX);
-        let start = |(held, number): (HeldLock, u32)| {
+
+        let count = u32::try_from(held.len().max(1)).unwrap_or(u32::MAX);
+        let spacing = MAX_SPACING.min(RENEW_EVERY / count);
+
+        let mut actors = HashMap::with_capacity(held.len());
+        let mut delay = RENEW_EVERY;
+        for held in held {
             let address = held.lock.addr.clone();
-            let lock = Self::create(|ctx| {
-                Self::renew_after(RENEW_EVERY + step.min(SPACING) * number, ctx);
+            let actor = Self::create(|ctx| {
+                ctx.run_later(delay, Self::renew_if_due);
                 Self {
                     shared: Rc::clone(&shared),
                     held,
                     renewed: Instant::now(),
                 }
             });
-            (address, lock)
-        };
-        held.into_iter().zip(0..).map(start).collect()
+
+            actors.insert(address, actor);
+            delay += spacing;
+        }
+        actors
     }
 
-    /// Renews the lock after a delay, and then periodically until that fails. The actor still
-    /// responds to its node while it waits.
-    fn renew_after(delay: Duration, ctx: &mut Context<Self>) {
-        ctx.run_later(delay, |lock, ctx| {
-            // The mark of a create may have renewed it too.
-            let left = RENEW_EVERY.saturating_sub(lock.renewed.elapsed());
-            if !left.is_zero() {
-                return Self::renew_after(left, ctx);
+    /// Renews the lock when its turn comes. Until then the actor still responds to its node.
+    fn renew_if_due(&mut self, ctx: &mut Context<Self>) {
+        // The mark of a create may have renewed the lock since this call was scheduled.
+        let remaining = RENEW_EVERY.saturating_sub(self.renewed.elapsed());
+        if !remaining.is_zero() {
+            ctx.run_later(remaining, Self::renew_if_due);
+            return;
+        }
+
+        let permit = Arc::clone(&self.shared.renewals).acquire_owned();
+        let renewal = permit
+            .into_actor(self)
+            .map(|permit, lock, ctx| lock.renew_and_schedule(permit.ok(), ctx));
+        ctx.spawn(renewal);
+    }
+
+    /// Renews the lock, handling no message meanwhile. A success schedules the next renewal.
+    fn renew_and_schedule(&self, permit: Option<OwnedSemaphorePermit>, ctx: &mut Context<Self>) {
+        ctx.wait(self.renew().map(move |renewed, _, ctx| {
+            drop(permit);
+            if renewed.is_ok() {
+                ctx.run_later(RENEW_EVERY, Self::renew_if_due);
             }
-            let turn = Arc::clone(&lock.shared.renewals).acquire_owned();
-            ctx.spawn(turn.into_actor(lock).map(|turn, lock, ctx| {
-                ctx.wait(lock.renew().map(move |renewed, _, ctx| {
-                    drop(turn);
-                    if renewed.is_ok() {
-                        Self::renew_after(RENEW_EVERY, ctx);
-                    }
-                }));
-            }));
-        });
+        }));
     }
 
     /// Rewrites the lock as a heartbeat. A failure stops the apply.
     fn renew(&self) -> ResponseActFuture<Self, Result<(), RunError>> {
-        let (shared, mut held) = (Rc::clone(&self.shared), self.held.clone());
+        let shared = Rc::clone(&self.shared);
+        let mut held = self.held.clone();
+
         self.write(async move { shared.locker.renew(&mut held).await.map(|()| held) })
     }
 
@@ -131,7 +125,8 @@ impl Lock {
     ) -> ResponseActFuture<Self, Result<(), RunError>> {
         let planner = self.shared.planner.clone();
         let work = async move {
-            let written = work.await.map_err(|lost| lock_lost(&lost));
+            let written = work.await.map_err(|lost| to_run_error(&lost));
+
             // Waits for the planner, so that the apply has stopped before this lock answers its
             // node.
             if let Err(error) = &written
@@ -141,6 +136,7 @@ impl Lock {
             }
             written
         };
+
         Box::pin(work.into_actor(self).map(|written, lock, _| {
             lock.held = written?;
             lock.renewed = Instant::now();
@@ -151,15 +147,20 @@ impl Lock {
     /// Returns true if the last renewal is so old that another command may have taken the lock. It
     /// checks the wall clock too, which counts the time that the machine slept.
     fn is_doubtful(&self) -> bool {
-        let written = self.held.lock.renewed_at.unwrap_or(self.held.lock.since);
-        self.renewed
-            .elapsed()
-            .max(self.shared.clock.now().since(written))
-            > CONFIRM_WITHIN
+        let lock = &self.held.lock;
+        let written_at = lock.renewed_at.unwrap_or(lock.since);
+        let age_by_wall_clock = self.shared.clock.now().since(written_at);
+
+        self.renewed.elapsed().max(age_by_wall_clock) > CONFIRM_WITHIN
     }
 }
 
-fn lock_lost(lost: &pravo_store::LockLost) -> RunError {
+/// Notifies the planner that a lock is lost, or that the state did not confirm it.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct LockLost(pub(crate) RunError);
+
+fn to_run_error(lost: &pravo_store::LockLost) -> RunError {
     let error_kind = match lost {
         pravo_store::LockLost::Lost { .. } => ErrorKind::Locked,
         pravo_store::LockLost::Unconfirmed(_) => ErrorKind::Failed,
@@ -170,6 +171,11 @@ fn lock_lost(lost: &pravo_store::LockLost) -> RunError {
 impl Actor for Lock {
     type Context = Context<Self>;
 }
+
+/// Confirms that the lock is still held, before its node is changed.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct Confirm;
 
 impl Handler<Confirm> for Lock {
     type Result = AtomicResponse<Self, Result<(), RunError>>;
@@ -183,16 +189,29 @@ impl Handler<Confirm> for Lock {
     }
 }
 
+/// Marks the lock before an object is created, and confirms it. If the create never reports back,
+/// the mark is its only trace.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct NoteCreate;
+
 impl Handler<NoteCreate> for Lock {
     type Result = AtomicResponse<Self, Result<(), RunError>>;
 
     fn handle(&mut self, _: NoteCreate, _: &mut Self::Context) -> Self::Result {
-        let (shared, mut held) = (Rc::clone(&self.shared), self.held.clone());
-        AtomicResponse::new(
-            self.write(async move { shared.locker.mark_create(&mut held).await.map(|()| held) }),
-        )
+        let shared = Rc::clone(&self.shared);
+        let mut held = self.held.clone();
+
+        let mark = async move { shared.locker.mark_create(&mut held).await.map(|()| held) };
+        AtomicResponse::new(self.write(mark))
     }
 }
+
+/// Clears the create mark once the object is recorded. A marked lock is synced to disk at each
+/// renewal, which is slower.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct NoteRecorded;
 
 impl Handler<NoteRecorded> for Lock {
     type Result = ();
@@ -201,6 +220,11 @@ impl Handler<NoteRecorded> for Lock {
         self.held.clear_create_mark();
     }
 }
+
+/// Ends the actor, and returns its lock so that it can be released or left behind.
+#[derive(Message)]
+#[rtype(result = "HeldLock")]
+pub(crate) struct HandOver;
 
 impl Handler<HandOver> for Lock {
     type Result = MessageResult<HandOver>;

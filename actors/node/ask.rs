@@ -35,7 +35,7 @@ pub(crate) struct Proposal {
 
 /// A provider, and the resource type that it is called for.
 #[derive(Clone, Copy)]
-pub(crate) struct Asked<'a> {
+pub(crate) struct ResourceClient<'a> {
     pub(crate) plugin: &'a ProviderHandle,
     pub(crate) type_name: &'a str,
     pub(crate) typed: &'a Typed,
@@ -64,7 +64,7 @@ pub(crate) fn kept(object: &Data) -> Option<Attributes> {
     Attributes::from_data(object, &type_name).ok()
 }
 
-impl Asked<'_> {
+impl ResourceClient<'_> {
     fn canonical(&self, data: Data) -> Data {
         canonical(&self.typed.schema.block, data)
     }

@@ -3,7 +3,7 @@
 //! A plan only computes the converted object. The record keeps its type until an apply writes it,
 //! so a checkout that still has the old type can go on using it.
 
-use super::ask::{Asked, Object, identity_of};
+use super::ask::{Object, ResourceClient, identity_of};
 use crate::graph::is_foreign;
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
@@ -23,7 +23,7 @@ pub(crate) fn is_of_fork(record: &Record, decl: &NodeDecl) -> bool {
         && record.extras.deposed.is_empty()
 }
 
-impl Asked<'_> {
+impl ResourceClient<'_> {
     /// Returns the object of the record at the address of a node, converted if it is foreign.
     pub(crate) async fn stored_as(
         &self,

@@ -18,7 +18,7 @@ mod write_back;
 
 pub(crate) use work::{Aim, Entry, NodeInput, PlanWork, Planned, Report};
 
-use super::ask::{Asked, Object, Proposal};
+use super::ask::{Object, Proposal, ResourceClient};
 use super::stored;
 use crate::diagnostics::{about, not_ready};
 use crate::evaluator::EvaluateConfig;
@@ -118,7 +118,7 @@ async fn ask_provider(
 
     let work = &*work;
 
-    let asked = Asked {
+    let asked = ResourceClient {
         plugin: &plugin,
         type_name: &work.type_name,
         typed: &work.typed,
@@ -160,7 +160,7 @@ async fn plan_declared(
     context: &NodeContext,
     work: &PlanWork,
     task: &Task,
-    asked: &Asked<'_>,
+    asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
     let prior = match refreshed.imported.clone() {
@@ -226,7 +226,7 @@ async fn plan_declared(
 async fn plan_delete(
     context: &NodeContext,
     work: &PlanWork,
-    asked: &Asked<'_>,
+    asked: &ResourceClient<'_>,
     causes: &[Reason],
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
@@ -273,7 +273,7 @@ async fn plan_delete(
 async fn read_only(
     context: &NodeContext,
     work: &PlanWork,
-    asked: &Asked<'_>,
+    asked: &ResourceClient<'_>,
     config: Option<&Data>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Succession {
     /// The record continues, or is created where there was none.
-    Goes,
+    Continues,
     /// A new object replaces the old one. The revision count continues, and the generation is new.
     Replaces,
 }
@@ -85,7 +85,8 @@ impl Writer<'_> {
             record.extras.rest = old.extras.rest.clone();
             record.extras.configured = old.extras.configured.clone();
             record.extras.deposed = old.extras.deposed.clone();
-            record.extras.is_imported = old.extras.is_imported && succession == Succession::Goes;
+            record.extras.is_imported =
+                old.extras.is_imported && succession == Succession::Continues;
         }
         Ok(record)
     }
@@ -94,7 +95,7 @@ impl Writer<'_> {
     pub(crate) fn stamp(&self, record: &mut Record, old: Option<&Record>, succession: Succession) {
         record.revision = old.map_or(1, |old| old.revision + 1);
         let kept = match succession {
-            Succession::Goes => old.and_then(|old| old.generation.clone()),
+            Succession::Continues => old.and_then(|old| old.generation.clone()),
             Succession::Replaces => None,
         };
         record.generation = kept.or_else(|| Some(self.txn.clone()));

@@ -94,7 +94,7 @@ pub(super) async fn gather(
     let stopped = findings
         .locks
         .iter()
-        .filter_map(|lock| context.locker.trace(lock).cloned())
+        .filter_map(|lock| context.locker.stopped_apply_of(lock).cloned())
         .collect();
 
     let mut warnings = open.clone();

@@ -299,7 +299,7 @@ impl<'a> PlanRun<'a> {
         self.findings
             .locks
             .iter()
-            .filter(|lock| self.context.locker.trace(lock).is_some())
+            .filter(|lock| self.context.locker.stopped_apply_of(lock).is_some())
             .map(|lock| (lock.addr.clone(), lock.value.clone()))
             .collect()
     }

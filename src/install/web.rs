@@ -193,11 +193,11 @@ impl<'a> Web<'a> {
             }
             Ok((url, headers, bytes))
         };
-        let mut timeout = Patience::default();
+        let mut patience = Patience::default();
         loop {
             match read() {
                 Ok(found) => return Ok(found),
-                Err(fault) => self.wait(&mut timeout, fault)?,
+                Err(fault) => self.wait(&mut patience, fault)?,
             }
         }
     }
@@ -211,7 +211,7 @@ impl<'a> Web<'a> {
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<(), Fault> {
-        let mut timeout = Patience::default();
+        let mut patience = Patience::default();
         loop {
             let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
@@ -219,9 +219,9 @@ impl<'a> Web<'a> {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
-                timeout = Patience::default();
+                patience = Patience::default();
             }
-            self.wait(&mut timeout, fault)?;
+            self.wait(&mut patience, fault)?;
         }
     }
 
@@ -318,8 +318,8 @@ impl<'a> Web<'a> {
     }
 
     /// Waits before the next try, or gives the fault back where there should be none.
-    fn wait(&self, timeout: &mut Patience, fault: Fault) -> Result<(), Fault> {
-        let doubled = self.pause * 2u32.pow(timeout.tries);
+    fn wait(&self, patience: &mut Patience, fault: Fault) -> Result<(), Fault> {
+        let doubled = self.pause * 2u32.pow(patience.tries);
         let (tries, pause) = match fault.again {
             Again::Never => return Err(fault),
             Again::Broken => (TRIES.0, doubled),
@@ -329,10 +329,10 @@ impl<'a> Web<'a> {
             let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
             return Err(Fault { problem, ..fault });
         }
-        if timeout.tries >= tries {
+        if patience.tries >= tries {
             return Err(fault);
         }
-        timeout.tries += 1;
+        patience.tries += 1;
         self.emit(Event::Waiting {
             why: &fault.to_string(),
             pause,

@@ -38,8 +38,8 @@ pub(crate) fn all() -> Vec<Tool> {
     let plan = "Plan the specification and store the plan for review. It calls the providers and \
                 changes no infrastructure. Read the rest of a long answer with get_plan.";
     let apply = "Apply a stored plan, if the policies allow it and it has its approvals. This \
-                 changes real infrastructure. If your call times out, the running changes still finish: \
-        read the outcome with log, and apply again for the rest.";
+                 changes real infrastructure. If your call times out, the running changes \
+                 still finish: read the outcome with log, and apply again for the rest.";
     let query = "Evaluate a CUE expression over resources (by address, each with addr, type, mode, \
                  dependencies and attributes), edges and outputs.";
     vec![

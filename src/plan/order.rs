@@ -1,4 +1,12 @@
-//! Orders nodes: in dependency order to create them, and in reverse to destroy them.
+//! Holds a dependency graph, and sorts it.
+//!
+//! The planner builds one [`Graph`] of the declared nodes to plan them in order. An apply calls
+//! [`apply_order`], which puts creates in dependency order and destroys in the reverse.
+//!
+//! The same input always gives the same order. Nothing here recurses, so a chain may be as long
+//! as the estate.
+//!
+//! Read next: `order/steps.rs`, which turns changes into the steps of an apply.
 
 pub(crate) mod edges;
 mod steps;
@@ -32,23 +40,32 @@ impl Graph {
     where
         D: IntoIterator<Item = &'a Address>,
     {
-        let (addresses, wanted): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
+        let (addresses, dependency_lists): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
+
         let mut indexes = HashTable::with_capacity(addresses.len());
-        for (at, address) in (0_u32..).zip(&addresses) {
-            indexes.insert_unique(hash(address), at, |at| hash(&addresses[*at as usize]));
+        for (node, address) in (0_u32..).zip(&addresses) {
+            indexes.insert_unique(hash(address), node, |node| hash(&addresses[*node as usize]));
         }
         let mut graph = Self {
             addresses,
             indexes,
             ..Self::default()
         };
+
         let mut edges = Vec::new();
-        for (at, dependencies) in wanted.into_iter().enumerate() {
-            edges.extend(dependencies.into_iter().filter_map(|d| graph.index(d)));
+        for (node, dependencies) in dependency_lists.into_iter().enumerate() {
+            edges.extend(
+                dependencies
+                    .into_iter()
+                    .filter_map(|address| graph.index(address)),
+            );
             edges.sort_unstable();
             edges.dedup();
-            graph.upstream.push(edges.drain(..).filter(|up| *up != at));
+            graph
+                .upstream
+                .push(edges.drain(..).filter(|dependency| *dependency != node));
         }
+
         graph.downstream = graph.upstream.reversed();
         graph
     }
@@ -58,31 +75,31 @@ impl Graph {
         self.addresses.len()
     }
 
-    /// Returns true if there are none.
+    /// Returns true if the graph has no nodes.
     pub fn is_empty(&self) -> bool {
         self.addresses.is_empty()
     }
 
     /// Returns the address of a node.
-    pub fn address(&self, at: usize) -> &Address {
-        &self.addresses[at]
+    pub fn address(&self, node: usize) -> &Address {
+        &self.addresses[node]
     }
 
     /// Returns the index of an address.
     pub fn index(&self, address: &Address) -> Option<usize> {
-        let is_at = |at: &u32| self.addresses[*at as usize] == *address;
-        let found = self.indexes.find(hash(address), is_at)?;
+        let has_address = |node: &u32| self.addresses[*node as usize] == *address;
+        let found = self.indexes.find(hash(address), has_address)?;
         Some(*found as usize)
     }
 
     /// Returns the direct dependencies of a node.
-    pub fn upstream(&self, at: usize) -> &[usize] {
-        &self.upstream[at]
+    pub fn upstream(&self, node: usize) -> &[usize] {
+        &self.upstream[node]
     }
 
     /// Returns the direct dependents of a node.
-    pub fn downstream(&self, at: usize) -> &[usize] {
-        &self.downstream[at]
+    pub fn downstream(&self, node: usize) -> &[usize] {
+        &self.downstream[node]
     }
 
     /// Sorts the nodes so that each follows its dependencies. Ties keep the order of the list.
@@ -95,14 +112,16 @@ impl Graph {
 
     /// Returns the nodes that lie on cycles, sorted by address.
     fn cycles(&self) -> Vec<Address> {
-        let knots = knots(&self.upstream, &self.downstream);
+        let component_of = components(&self.upstream, &self.downstream);
         let mut sizes = vec![0; self.len()];
-        for knot in &knots {
-            sizes[*knot] += 1;
+        for component in &component_of {
+            sizes[*component] += 1;
         }
+
+        // A node that is alone in its component is on no cycle.
         let mut addresses: Vec<Address> = (0..self.len())
-            .filter(|at| sizes[knots[*at]] > 1)
-            .map(|at| self.addresses[at].clone())
+            .filter(|node| sizes[component_of[*node]] > 1)
+            .map(|node| self.addresses[node].clone())
             .collect();
         addresses.sort();
         addresses
@@ -110,12 +129,12 @@ impl Graph {
 
     /// Returns a mask of the given nodes and their transitive dependents.
     pub fn reachable(&self, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
-        spread(&self.downstream, from)
+        closure(&self.downstream, from)
     }
 
     /// Returns a mask of the given nodes and their transitive dependencies.
     pub fn needed(&self, by: impl IntoIterator<Item = usize>) -> Vec<bool> {
-        spread(&self.upstream, by)
+        closure(&self.upstream, by)
     }
 }
 
@@ -125,71 +144,85 @@ fn hash(address: &Address) -> u64 {
 
 /// Sorts nodes topologically. Returns `None` if there is a cycle.
 fn sorted(upstream: &Edges, downstream: &Edges) -> Option<Vec<usize>> {
-    let mut waiting: Vec<usize> = (0..upstream.len()).map(|at| upstream[at].len()).collect();
-    let mut ready: BinaryHeap<Reverse<usize>> = (0..waiting.len())
-        .filter(|at| waiting[*at] == 0)
+    // A node is ready once none of its dependencies is unmet.
+    let mut unmet: Vec<usize> = (0..upstream.len())
+        .map(|node| upstream[node].len())
+        .collect();
+    let mut ready: BinaryHeap<Reverse<usize>> = (0..unmet.len())
+        .filter(|node| unmet[*node] == 0)
         .map(Reverse)
         .collect();
-    let mut order = Vec::with_capacity(waiting.len());
-    while let Some(Reverse(at)) = ready.pop() {
-        order.push(at);
-        for down in &downstream[at] {
-            waiting[*down] -= 1;
-            if waiting[*down] == 0 {
-                ready.push(Reverse(*down));
+
+    let mut order = Vec::with_capacity(unmet.len());
+    while let Some(Reverse(node)) = ready.pop() {
+        order.push(node);
+        for dependent in &downstream[node] {
+            unmet[*dependent] -= 1;
+            if unmet[*dependent] == 0 {
+                ready.push(Reverse(*dependent));
             }
         }
     }
-    (order.len() == waiting.len()).then_some(order)
+
+    (order.len() == unmet.len()).then_some(order)
 }
 
-/// Numbers the strongly connected components with Kosaraju's algorithm, so that nodes on the same
-/// cycle get the same number.
-fn knots(upstream: &Edges, downstream: &Edges) -> Vec<usize> {
-    let mut left = Vec::with_capacity(upstream.len());
-    let mut seen = vec![false; upstream.len()];
-    for start in 0..upstream.len() {
-        let mut path = Vec::new();
-        if !std::mem::replace(&mut seen[start], true) {
-            path.push((start, downstream[start].iter()));
-        }
-        while let Some((at, next)) = path.last_mut() {
-            match next.next() {
-                None => {
-                    left.push(*at);
-                    path.pop();
-                }
-                Some(down) if !std::mem::replace(&mut seen[*down], true) => {
-                    path.push((*down, downstream[*down].iter()));
-                }
-                Some(_) => {}
+/// Numbers the strongly connected components with Kosaraju's algorithm. Two nodes get the same
+/// number if a cycle passes through both.
+fn components(upstream: &Edges, downstream: &Edges) -> Vec<usize> {
+    const UNNUMBERED: usize = usize::MAX;
+
+    let mut component_of = vec![UNNUMBERED; upstream.len()];
+    for root in post_order(downstream).into_iter().rev() {
+        let mut stack = vec![root];
+        while let Some(node) = stack.pop() {
+            if component_of[node] == UNNUMBERED {
+                component_of[node] = root;
+                stack.extend(&upstream[node]);
             }
         }
     }
-    let mut knots = vec![usize::MAX; upstream.len()];
-    for knot in left.into_iter().rev() {
-        let mut open = vec![knot];
-        while let Some(at) = open.pop() {
-            if knots[at] == usize::MAX {
-                knots[at] = knot;
-                open.extend(&upstream[at]);
-            }
-        }
-    }
-    knots
+    component_of
 }
 
-fn spread(edges: &Edges, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
+/// Returns all nodes in the order in which a depth-first search leaves them.
+fn post_order(edges: &Edges) -> Vec<usize> {
+    let mut order = Vec::with_capacity(edges.len());
     let mut seen = vec![false; edges.len()];
-    let mut open: Vec<usize> = from.into_iter().collect();
-    for at in &open {
-        seen[*at] = true;
+
+    for root in 0..edges.len() {
+        if seen[root] {
+            continue;
+        }
+        seen[root] = true;
+
+        let mut path = vec![(root, edges[root].iter())];
+        while let Some((node, neighbours)) = path.last_mut() {
+            if let Some(&next) = neighbours.find(|next| !seen[**next]) {
+                seen[next] = true;
+                path.push((next, edges[next].iter()));
+            } else {
+                order.push(*node);
+                path.pop();
+            }
+        }
     }
-    while let Some(at) = open.pop() {
-        for next in &edges[at] {
+    order
+}
+
+/// Returns a mask of the nodes that the edges lead to from the given ones, which are included.
+fn closure(edges: &Edges, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
+    let mut seen = vec![false; edges.len()];
+    let mut stack: Vec<usize> = from.into_iter().collect();
+    for node in &stack {
+        seen[*node] = true;
+    }
+
+    while let Some(node) = stack.pop() {
+        for next in &edges[node] {
             if !seen[*next] {
                 seen[*next] = true;
-                open.push(*next);
+                stack.push(*next);
             }
         }
     }

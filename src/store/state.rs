@@ -1,8 +1,18 @@
 //! Opens a state, and reads and writes its objects.
+//!
+//! The engine opens a [`State`] over an [`ObjectStore`], which is a directory or a bucket. The
+//! modules below add records, outputs, policies and the log on top of the writes in this file.
+//!
+//! Every write is conditional: it creates an object that does not exist, or replaces or deletes the
+//! version that was read. A write whose response was lost is read back before it counts as failed.
+//! An object that can't be read is an error, and is never taken for a missing one.
+//!
+//! Read next: `state/records.rs`, and `objects.rs` for what a backend has to promise.
 
 mod damage;
 mod history;
 mod log_cursor;
+mod meta;
 mod outputs;
 mod policies;
 mod records;
@@ -14,6 +24,7 @@ mod verify;
 pub use damage::address_of;
 pub use history::History;
 pub use log_cursor::LogCursor;
+pub(crate) use meta::read_meta;
 pub use policies::POLICIES;
 pub(crate) use policies::policy_key;
 pub use records::Records;
@@ -22,7 +33,7 @@ pub use transactions::OpenTransaction;
 pub use verify::{Finding, Problem, Verified};
 
 use crate::{Durability, Error, Object, ObjectStore, Version, Written};
-use pravo_state::meta::MetaError;
+use meta::{find_meta, make_meta};
 use pravo_state::{ClockAndRng, Meta};
 use std::ops::Deref;
 use std::sync::Arc;
@@ -39,59 +50,8 @@ pub const RECORDS: &str = "resources/";
 /// The directory of the stored plans.
 pub const PLANS: &str = "plans/";
 
-/// A stored value, together with the version of the object that it was read from.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Versioned<T> {
-    /// The value.
-    pub value: T,
-    /// The version, which the next write uses as its condition.
-    pub version: Version,
-}
-
-impl<T> Deref for Versioned<T> {
-    type Target = T;
-
-    fn deref(&self) -> &T {
-        &self.value
-    }
-}
-
-/// The content of one directory of a state. An unreadable object does not prevent reading the
-/// others.
-#[derive(Debug)]
-pub struct Listing<T> {
-    /// The objects that could be read.
-    pub found: Vec<T>,
-    /// The keys and errors of the others.
-    pub unreadable: Vec<(String, Error)>,
-}
-
-impl<T> Default for Listing<T> {
-    fn default() -> Self {
-        Self {
-            found: Vec::new(),
-            unreadable: Vec::new(),
-        }
-    }
-}
-
-impl<T> Listing<T> {
-    /// Returns the objects if all of them could be read.
-    ///
-    /// # Errors
-    /// Returns the error of the first one that could not.
-    pub fn into_whole(self) -> Result<Vec<T>, Error> {
-        match self.unreadable.into_iter().next() {
-            Some((_, error)) => Err(error),
-            None => Ok(self.found),
-        }
-    }
-
-    pub(crate) fn append(&mut self, other: Self) {
-        self.found.extend(other.found);
-        self.unreadable.extend(other.unreadable);
-    }
-}
+/// The number of objects that are read before any of them is parsed.
+const READ_BATCH: usize = 512;
 
 /// An opened state. Cloning it is cheap.
 #[derive(Clone)]
@@ -138,6 +98,7 @@ impl State {
             Some(meta) => meta,
             None => Arc::new(make_meta(self.objects.as_ref(), clock).await?),
         };
+
         Ok(Self {
             objects: self.objects,
             meta: Some(meta),
@@ -198,22 +159,29 @@ impl State {
         keys: &[String],
         read: impl Fn(&str, Object) -> Result<T, Error>,
     ) -> Listing<T> {
-        let (mut found, mut unreadable) = (Vec::new(), Vec::new());
-        for piece in keys.chunks(512) {
-            let objects = match self.objects.get_many(piece).await {
+        let mut listing = Listing::default();
+        for batch in keys.chunks(READ_BATCH) {
+            let objects = match self.objects.get_many(batch).await {
                 Ok(objects) => objects.into_iter().map(Ok).collect(),
-                Err(_) => self.one_by_one(piece).await,
+                Err(_) => self.one_by_one(batch).await,
             };
-            for (key, object) in piece.iter().zip(objects) {
-                match object.and_then(|object| object.map(|o| read(key, o)).transpose()) {
-                    Ok(thing) => found.extend(thing),
-                    Err(error) => unreadable.push((key.clone(), error)),
+
+            for (key, object) in batch.iter().zip(objects) {
+                let parsed = match object {
+                    Ok(Some(object)) => read(key, object),
+                    Ok(None) => continue,
+                    Err(error) => Err(error),
+                };
+                match parsed {
+                    Ok(value) => listing.found.push(value),
+                    Err(error) => listing.unreadable.push((key.clone(), error)),
                 }
             }
         }
-        Listing { found, unreadable }
+        listing
     }
 
+    /// Reads each object by itself, to find out which ones made a batch fail.
     pub(crate) async fn one_by_one(&self, keys: &[String]) -> Vec<Result<Option<Object>, Error>> {
         let mut objects = Vec::with_capacity(keys.len());
         for key in keys {
@@ -224,13 +192,18 @@ impl State {
 
     /// Refuses to write in the clear to a state that was sealed after this command opened it.
     pub(crate) async fn refuse_if_sealed_since(&self) -> Result<(), Error> {
-        let is_sealed = |meta: Option<&Meta>| meta.is_some_and(|meta| meta.sealed);
-        if !is_sealed(self.meta()) && is_sealed(read_meta(self.objects.as_ref()).await?.as_ref()) {
+        if self.is_sealed() {
+            return Ok(());
+        }
+
+        let current = read_meta(self.objects.as_ref()).await?;
+        if current.is_some_and(|meta| meta.sealed) {
             return Err(self.unfit("was sealed in the meantime; run the command again"));
         }
         Ok(())
     }
 
+    /// Fails if the state was opened only for reading.
     pub(crate) fn check_writable(&self) -> Result<(), Error> {
         if self.writable {
             return Ok(());
@@ -249,6 +222,7 @@ impl State {
         durability: Durability,
     ) -> Result<Written, Error> {
         self.check_writable()?;
+
         let bytes = text.into_bytes();
         let answer = self.objects.create(key, bytes.clone(), durability).await;
         self.read_back(key, &bytes, answer).await
@@ -264,11 +238,12 @@ impl State {
         durability: Durability,
     ) -> Result<Written, Error> {
         self.check_writable()?;
+
         let bytes = text.into_bytes();
         let answer = self
             .objects
-            .replace(key, bytes.clone(), version, durability);
-        let answer = answer.await;
+            .replace(key, bytes.clone(), version, durability)
+            .await;
         self.read_back(key, &bytes, answer).await
     }
 
@@ -286,6 +261,7 @@ impl State {
         }
     }
 
+    /// Turns the error of a write into a success if the object has the bytes after all.
     async fn read_back(
         &self,
         key: &str,
@@ -295,11 +271,9 @@ impl State {
         if answer.is_ok() {
             return answer;
         }
+
         match self.objects.get(key).await {
-            Ok(Some(Object {
-                bytes: kept,
-                version,
-            })) if kept == bytes => Ok(Written::Done(version)),
+            Ok(Some(stored)) if stored.bytes == bytes => Ok(Written::Done(stored.version)),
             _ => answer,
         }
     }
@@ -308,8 +282,9 @@ impl State {
     /// counts as success if the object no longer exists.
     pub(crate) async fn delete(&self, key: &str, version: &Version) -> Result<bool, Error> {
         self.check_writable()?;
+
         match self.objects.delete(key, version).await {
-            Ok(done) => Ok(done),
+            Ok(is_deleted) => Ok(is_deleted),
             Err(error) => match self.objects.get(key).await {
                 Ok(None) => Ok(true),
                 _ => Err(error),
@@ -334,6 +309,61 @@ impl State {
     }
 }
 
+/// A stored value, together with the version of the object that it was read from.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Versioned<T> {
+    /// The value.
+    pub value: T,
+    /// The version, which the next write uses as its condition.
+    pub version: Version,
+}
+
+impl<T> Deref for Versioned<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+/// The content of one directory of a state. An unreadable object does not prevent reading the
+/// others.
+#[derive(Debug)]
+pub struct Listing<T> {
+    /// The objects that could be read.
+    pub found: Vec<T>,
+    /// The keys and errors of the others.
+    pub unreadable: Vec<(String, Error)>,
+}
+
+impl<T> Default for Listing<T> {
+    fn default() -> Self {
+        Self {
+            found: Vec::new(),
+            unreadable: Vec::new(),
+        }
+    }
+}
+
+impl<T> Listing<T> {
+    /// Returns the objects if all of them could be read.
+    ///
+    /// # Errors
+    /// Returns the error of the first one that could not.
+    pub fn into_whole(self) -> Result<Vec<T>, Error> {
+        match self.unreadable.into_iter().next() {
+            Some((_, error)) => Err(error),
+            None => Ok(self.found),
+        }
+    }
+
+    pub(crate) fn append(&mut self, other: Self) {
+        self.found.extend(other.found);
+        self.unreadable.extend(other.unreadable);
+    }
+}
+
+/// Does the work of [`State::keys`], for a state that is not open yet.
 pub(crate) async fn keys(
     objects: &dyn ObjectStore,
     directory: &str,
@@ -344,58 +374,7 @@ pub(crate) async fn keys(
     Ok(keys)
 }
 
+/// Returns true if pravo may have written a key in a directory.
 pub(crate) fn is_own(key: &str, directory: &str, ending: &str) -> bool {
     key.ends_with(ending) && !key[directory.len()..].starts_with('.')
-}
-
-pub(crate) async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
-    let Some(object) = objects.get(META).await? else {
-        return Ok(None);
-    };
-    let backend = || objects.location().to_owned();
-    match Meta::parse(&object.bytes) {
-        Ok(meta) => Ok(Some(meta)),
-        Err(MetaError::Newer(format)) => Err(Error::Newer {
-            backend: backend(),
-            format,
-        }),
-        Err(MetaError::Wrong(problem)) => Err(Error::Broken {
-            file: format!("{}/{META}", backend()),
-            problem,
-        }),
-    }
-}
-
-/// Reads the metadata. It is an error if that is missing while records exist, because creating it
-/// again would hide the loss.
-async fn find_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
-    let meta = read_meta(objects).await?;
-    if meta.is_some() || keys(objects, RECORDS, ".json").await?.is_empty() {
-        return Ok(meta);
-    }
-    // Another command may have created the state and its first record between the two requests.
-    if let Some(meta) = read_meta(objects).await? {
-        return Ok(Some(meta));
-    }
-    Err(Error::Broken {
-        file: format!("{}/{META}", objects.location()),
-        problem: "is missing though there are records; put it back from a copy of the state"
-            .to_owned(),
-    })
-}
-
-async fn make_meta(objects: &dyn ObjectStore, clock: &dyn ClockAndRng) -> Result<Meta, Error> {
-    let made = Meta::make(clock);
-    let text = made.to_text().into_bytes();
-    let answer = objects.create(META, text, Durability::Synced).await;
-    if let Ok(Written::Done(_)) = answer {
-        return Ok(made);
-    }
-    // Another command was faster, or the response was lost. Use whatever is stored.
-    match read_meta(objects).await? {
-        Some(meta) => Ok(meta),
-        None => Err(answer.err().unwrap_or(Error::Conflict {
-            file: format!("{}/{META}", objects.location()),
-        })),
-    }
 }

@@ -3,7 +3,7 @@
 use super::{Run, Stopped};
 use crate::evaluator::state::ProviderNow;
 use crate::graph::Typed;
-use crate::node::ask::{Asked, Object, kept_identity};
+use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_deposed};
 use crate::node::plan::shown_id;
 use crate::node::record::Succession;
@@ -13,7 +13,9 @@ use crate::transaction::Write;
 use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
 use pravo_provider::ApplyRequest;
-use pravo_state::{Action as Done, Address, Data, Deposed, Diagnostic, Operation, Record, Touched};
+use pravo_state::{
+    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched,
+};
 use pravo_store::Versioned;
 use std::sync::Arc;
 
@@ -34,7 +36,7 @@ enum DeposedOutcome {
 impl Run<'_> {
     /// Destroys the deposed objects of the record. Each stays in the record until it is gone, so
     /// that another run can continue.
-    pub(super) async fn clear(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn destroy_deposed_objects(&mut self) -> Result<(), Stopped> {
         while let Some(stored) = self.work.subject.record.clone()
             && let Some(old) = stored.extras.deposed.first()
         {
@@ -49,12 +51,12 @@ impl Run<'_> {
             let own = !self.work.subject.is_replaced();
             if own {
                 let writer = self.writer();
-                writer.stamp(&mut record, Some(&stored.value), Succession::Goes);
+                writer.stamp(&mut record, Some(&stored.value), Succession::Continues);
             }
             let done = if outcome == DeposedOutcome::Left {
-                Done::Forget
+                LoggedAction::Forget
             } else {
-                Done::Delete
+                LoggedAction::Delete
             };
             let touched = own.then(|| self.touched(done, record.revision));
             let write = Write::Put(Box::new(record.clone()), Some(stored.version));
@@ -86,10 +88,10 @@ impl Run<'_> {
         let within = self.reach(&record, instance).await?;
         let asked = within.asked(&record);
         let stored = asked.stored(&record).await;
-        let stored = stored.map_err(|problem| self.problem(problem))?;
+        let stored = stored.map_err(|problem| self.provider_failed(problem))?;
         // An earlier run may have destroyed it without recording that.
         let found = asked.refresh(&stored).await;
-        let (found, _) = found.map_err(|problem| self.problem(problem))?;
+        let (found, _) = found.map_err(|problem| self.provider_failed(problem))?;
         if found.data.is_null() {
             let id = shown_id(&within.typed, &stored.data).map(|id| format!(" {id:?}"));
             let text = format!(
@@ -104,7 +106,9 @@ impl Run<'_> {
             return Ok(DeposedOutcome::Left);
         }
         let typed = &within.typed;
-        let new = typed.object(present).map_err(|error| self.unkept(&error))?;
+        let new = typed
+            .object(present)
+            .map_err(|error| self.unrecordable(&error))?;
         let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
         let pair = same::Succession {
             old: &stored.data,
@@ -186,9 +190,9 @@ impl Run<'_> {
             .await?;
         let asked = within.asked(&versioned);
         let stored = asked.stored(&versioned).await;
-        let stored = stored.map_err(|problem| self.problem(problem))?;
+        let stored = stored.map_err(|problem| self.provider_failed(problem))?;
         let object = asked.refresh(&stored).await;
-        let (object, _) = object.map_err(|problem| self.problem(problem))?;
+        let (object, _) = object.map_err(|problem| self.provider_failed(problem))?;
         if !object.data.is_null() {
             return Ok(());
         }
@@ -202,10 +206,10 @@ impl Run<'_> {
             txn: &self.work.txn,
         };
         let next = read_back(&versioned, &within.typed.schema, &read);
-        let next = next.map_err(|error| self.unkept(&error))?;
+        let next = next.map_err(|error| self.unrecordable(&error))?;
         let touched = Touched::new(
             successor.clone(),
-            Done::Drift,
+            LoggedAction::Drift,
             versioned.revision,
             next.revision,
         );
@@ -216,12 +220,12 @@ impl Run<'_> {
         )))
     }
 
-    async fn end(&mut self, asked: &Asked<'_>, object: Object) -> Result<(), Stopped> {
+    async fn end(&mut self, asked: &ResourceClient<'_>, object: Object) -> Result<(), Stopped> {
         let proposed = asked.propose_delete(&object).await;
-        let proposal = proposed.map_err(|problem| self.problem(problem))?;
+        let proposal = proposed.map_err(|problem| self.provider_failed(problem))?;
         self.annotate(proposal.warnings);
-        self.confirm().await?;
-        let question = ApplyRequest {
+        self.confirm_lock().await?;
+        let request = ApplyRequest {
             type_name: asked.type_name.to_owned(),
             prior: object.data,
             planned: Data::Null,
@@ -229,8 +233,8 @@ impl Run<'_> {
             private: proposal.private,
             identity: proposal.identity,
         };
-        let answer = self.call(asked, &question, Operation::Delete).await;
-        let answer = answer.map_err(|problem| self.problem(problem))?;
+        let answer = self.call(asked, &request, Operation::Delete).await;
+        let answer = answer.map_err(|problem| self.provider_failed(problem))?;
         match self.check_result(asked, &Data::Null, answer).error {
             Some(error) => Err(Stopped::Failed(error.with_advice(KEEP_DEPOSED))),
             None => Ok(()),
@@ -247,8 +251,8 @@ struct Within {
 }
 
 impl Within {
-    fn asked<'a>(&'a self, record: &'a Record) -> Asked<'a> {
-        Asked {
+    fn asked<'a>(&'a self, record: &'a Record) -> ResourceClient<'a> {
+        ResourceClient {
             plugin: &self.plugin,
             type_name: &record.origin.type_name,
             typed: &self.typed,

@@ -2,12 +2,12 @@
 //! next plan reads the record whatever its refresh age.
 
 use super::{Run, Stopped};
-use crate::node::ask::{Asked, Object};
+use crate::node::ask::{Object, ResourceClient};
 use crate::node::record::Succession;
 use crate::run::RunError;
 use crate::transaction::Write;
 use pravo_plan::Action;
-use pravo_state::{Action as Done, Diagnostic, Record, Touched};
+use pravo_state::{Action as LoggedAction, Diagnostic, Record, Touched};
 
 impl Run<'_> {
     /// Handles a call whose outcome is unknown. An existing record loses its refresh time, so that
@@ -19,9 +19,9 @@ impl Run<'_> {
         stopped: Stopped,
     ) -> Stopped {
         let done = match (create, replaces) {
-            (_, true) => Done::Replace,
-            (true, false) => Done::Create,
-            (false, false) => Done::Update,
+            (_, true) => LoggedAction::Replace,
+            (true, false) => LoggedAction::Create,
+            (false, false) => LoggedAction::Update,
         };
         if create {
             self.report.keep_lock = true;
@@ -54,12 +54,12 @@ impl Run<'_> {
     }
 
     /// Logs that the outcome of a call is unknown, and raises the revision of its record.
-    pub(super) async fn mark_uncertain(&mut self, done: Done) -> Result<(), Stopped> {
+    pub(super) async fn mark_uncertain(&mut self, done: LoggedAction) -> Result<(), Stopped> {
         let Some(mut record) = self.doubtful_record() else {
             return Ok(());
         };
         self.writer()
-            .stamp(&mut record, self.recorded(), Succession::Goes);
+            .stamp(&mut record, self.recorded(), Succession::Continues);
         let mut touched = self.touched(done, record.revision);
         touched.unknown = true;
         self.append(Write::Put(record, self.version()), Some(touched))
@@ -105,7 +105,7 @@ impl Run<'_> {
     /// Records the object that a failed destroy left.
     pub(super) async fn keep_rest(
         &mut self,
-        asked: &Asked<'_>,
+        asked: &ResourceClient<'_>,
         object: Object,
     ) -> Result<(), Stopped> {
         let Some(stored) = self.work.subject.record.clone() else {
@@ -113,15 +113,15 @@ impl Run<'_> {
         };
         let mut record = stored.value.clone();
         let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
-        record.attributes = attributes.map_err(|error| self.unkept(&error))?;
+        record.attributes = attributes.map_err(|error| self.unrecordable(&error))?;
         record.schema_version = asked.typed.schema.version;
         record.extras.private = pravo_state::Opaque::new(object.private);
         record.config_hash.clear();
         record.refreshed_at = None;
         let old = stored.value;
         self.writer()
-            .stamp(&mut record, Some(&old), Succession::Goes);
-        let touched = self.touched(Done::Delete, record.revision);
+            .stamp(&mut record, Some(&old), Succession::Continues);
+        let touched = self.touched(LoggedAction::Delete, record.revision);
         self.append(
             Write::Put(Box::new(record), Some(stored.version)),
             Some(touched),

@@ -5,9 +5,8 @@
 
 use super::{Part, Run, Stopped};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::Declared;
-use crate::graph::is_foreign;
-use crate::node::ask::{Asked, Object, kept_identity};
+use crate::graph::{Declared, is_foreign};
+use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use crate::run::RunError;
 use pravo_plan::Reason;
@@ -42,7 +41,7 @@ impl Run<'_> {
     /// Fails unless the read finds the object that was planned.
     pub(super) async fn check_same_object(
         &mut self,
-        asked: &Asked<'_>,
+        asked: &ResourceClient<'_>,
         provider: &ProviderNow,
         prior: &Object,
     ) -> Result<(), Stopped> {
@@ -51,7 +50,7 @@ impl Run<'_> {
         }
 
         let read = Box::pin(asked.refresh(prior)).await;
-        let (found, _) = read.map_err(|problem| self.problem(problem))?;
+        let (found, _) = read.map_err(|problem| self.provider_failed(problem))?;
         let finding = match &found.data {
             Data::Null => "is not found",
             data if data.means(&prior.data) => return Ok(()),
@@ -108,7 +107,7 @@ impl Run<'_> {
         let resource_type = &node.decl.resource_type;
         let provider = self.instance(&resource_type.provider_key).await?;
         let plugin = self.plugin(&provider, &resource_type.source).await?;
-        let asked = Asked {
+        let asked = ResourceClient {
             plugin: &plugin,
             type_name: &resource_type.type_name,
             typed: &node.typed,
@@ -120,10 +119,12 @@ impl Run<'_> {
                 .refresh(&asked.stored_as(&stored, &node.decl).await?)
                 .await
         };
-        let (object, _) = read.await.map_err(|problem| self.problem(problem))?;
+        let (object, _) = read
+            .await
+            .map_err(|problem| self.provider_failed(problem))?;
         let attributes = Attributes::from_data(&planned_state.prior, &node.typed.kind);
         let record = &mut stored.value;
-        record.attributes = attributes.map_err(|error| self.unkept(&error))?;
+        record.attributes = attributes.map_err(|error| self.unrecordable(&error))?;
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
         record.extras.private = Opaque::new(planned_state.private.to_vec());

@@ -10,7 +10,7 @@ use crate::run::{ErrorKind, RunError};
 use crate::transaction::Write;
 use pravo_spec::terraform::Command;
 use pravo_state::command::When;
-use pravo_state::{Action as Done, Data, Diagnostic, Event, Operation, Record, Severity};
+use pravo_state::{Action as LoggedAction, Data, Diagnostic, Event, Operation, Record, Severity};
 use pravo_store::Versioned;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -42,9 +42,9 @@ impl Run<'_> {
             ..tainted.value.clone()
         };
         self.writer()
-            .stamp(&mut record, Some(&tainted.value), Succession::Goes);
+            .stamp(&mut record, Some(&tainted.value), Succession::Continues);
         self.work.subject.record = Some(tainted.into());
-        let touched = self.touched(Done::Untaint, record.revision);
+        let touched = self.touched(LoggedAction::Untaint, record.revision);
         self.append(Write::Put(record.into(), self.version()), Some(touched))
             .await?;
         Ok(())
@@ -57,13 +57,7 @@ impl Run<'_> {
             when,
             object: Arc::new(object.clone()),
         };
-        let commands = self
-            .context
-            .evaluator
-            .ask(asked)
-            .await
-            .map_err(Stopped::Whole)?;
-        let commands = commands.map_err(|errors| self.wrong(errors))?;
+        let commands = self.evaluate(asked).await?;
 
         let planned = change.extras.commands.iter().filter(|it| it.when == when);
         for (command, planned) in commands.iter().zip(planned) {
@@ -94,7 +88,7 @@ impl Run<'_> {
             .evaluator
             .ask(KnownSecrets)
             .await
-            .map_err(Stopped::Whole)?;
+            .map_err(Stopped::Fatal)?;
 
         let mut last_lines = VecDeque::new();
         let mut print = |line: &str| {

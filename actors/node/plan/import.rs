@@ -3,7 +3,7 @@
 mod generate;
 
 use super::{Aim, PlanWork, Refreshed, error_of};
-use crate::node::ask::{Asked, Object};
+use crate::node::ask::{Object, ResourceClient};
 use crate::node::context::NodeContext;
 use crate::node::record::{Succession, Writer};
 use crate::plugin::Problem;
@@ -33,7 +33,7 @@ pub(super) async fn import(
     };
     let id = key.to_string();
     let named = context.graph.named(&work.source);
-    let asked = Asked {
+    let asked = ResourceClient {
         plugin,
         type_name: &work.type_name,
         typed: &work.typed,
@@ -58,7 +58,14 @@ pub(super) async fn import(
     };
     let node = &context.graph.nodes[index];
     // The record gets no hash, because no apply has confirmed this configuration.
-    let made = writer.record(node, &object, &task.provider, "", None, Succession::Goes);
+    let made = writer.record(
+        node,
+        &object,
+        &task.provider,
+        "",
+        None,
+        Succession::Continues,
+    );
     let mut record = made.map_err(|problem| {
         RunError::failed(format!(
             "{}: could not record the imported object: {problem}",
@@ -121,7 +128,7 @@ async fn keep(
 async fn find(
     context: &NodeContext,
     work: &PlanWork,
-    asked: &Asked<'_>,
+    asked: &ResourceClient<'_>,
     key: &ImportKey,
 ) -> Result<Object, Problem> {
     let imported = context.progress.observed(

@@ -2,7 +2,7 @@
 
 use super::{Entry, PlanWork, Planned, Refreshed, shown_id};
 use crate::evaluator::state::Task;
-use crate::node::ask::Asked;
+use crate::node::ask::ResourceClient;
 use crate::node::context::NodeContext;
 use crate::node::convert::refusal;
 use crate::plugin::Problem;
@@ -17,7 +17,7 @@ pub(super) async fn look_up(
     context: &NodeContext,
     work: &PlanWork,
     task: &Task,
-    asked: &Asked<'_>,
+    asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
     let foreign = work.foreign_record(context);

@@ -1,7 +1,7 @@
 //! Reads the object of a record during a plan, and records what that found.
 
 use super::{Aim, PlanWork, Refreshed, ignored, shown_id};
-use crate::node::ask::{Asked, Object, Proposal, kept_identity};
+use crate::node::ask::{Object, Proposal, ResourceClient, kept_identity};
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use pravo_plan::Action;
@@ -29,7 +29,7 @@ impl Prior {
     pub(super) async fn load(
         context: &NodeContext,
         work: &PlanWork,
-        asked: &Asked<'_>,
+        asked: &ResourceClient<'_>,
     ) -> Result<Self, Problem> {
         let Some(kept) = &work.record else {
             return Ok(Self::default());
@@ -52,7 +52,7 @@ impl Prior {
     async fn read(
         context: &NodeContext,
         work: &PlanWork,
-        asked: &Asked<'_>,
+        asked: &ResourceClient<'_>,
         record: &Record,
         stored: Object,
     ) -> Result<Self, Problem> {

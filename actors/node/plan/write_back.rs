@@ -3,7 +3,7 @@
 use super::{PlanWork, Planned, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
-use crate::transaction::{Back, WriteBack};
+use crate::transaction::{WriteBack, WriteBackOutcome};
 use pravo_plan::Age;
 use pravo_plan::reach::ReadCause;
 use pravo_state::{Action as Done, Record, Touched};
@@ -58,12 +58,12 @@ impl Refreshed {
         };
         let written = work.transaction.send(message).await;
         match written.map_err(|_| RunError::failed("the transaction ended"))? {
-            Ok(Back::Written(kept)) => {
+            Ok(WriteBackOutcome::Written(kept)) => {
                 let (value, version) = (next.value.clone(), kept.version);
                 self.kept = Some(Arc::new(Versioned { value, version }));
             }
-            Ok(Back::Held) => {}
-            Ok(Back::Moved) => self.warnings.push(format!(
+            Ok(WriteBackOutcome::Held) => {}
+            Ok(WriteBackOutcome::Moved) => self.warnings.push(format!(
                 "{} was written by another command while the plan read it; its record is left as \
                  it is",
                 work.address

@@ -7,10 +7,10 @@
 //! This happens before the first step, because the apply may be killed, and again after the last,
 //! because a plan may have read them in between.
 
-use super::{ApplyRun, Job, ended};
+use super::{ApplyRun, Job, actor_ended};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
-use crate::transaction::{Append, Back, Write, WriteBack};
+use crate::transaction::{Append, Write, WriteBack, WriteBackOutcome};
 use futures_util::{StreamExt, stream};
 use pravo_plan::decide::same;
 use pravo_plan::{Change, some_of, uses};
@@ -232,7 +232,7 @@ impl ApplyRun<'_> {
             });
             return written
                 .await
-                .map_err(|_| ended("the transaction"))?
+                .map_err(|_| actor_ended("the transaction"))?
                 .map(drop);
         }
 
@@ -241,9 +241,14 @@ impl ApplyRun<'_> {
             next,
             touched: None,
         });
-        match written.await.map_err(|_| ended("the transaction"))?? {
-            Back::Written(_) => Ok(()),
-            Back::Held | Back::Moved => Err(RunError::failed("another command is using it")),
+        match written
+            .await
+            .map_err(|_| actor_ended("the transaction"))??
+        {
+            WriteBackOutcome::Written(_) => Ok(()),
+            WriteBackOutcome::Held | WriteBackOutcome::Moved => {
+                Err(RunError::failed("another command is using it"))
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Takes and releases all locks of an apply.
 
-use super::{ApplyRun, ended};
+use super::{ApplyRun, actor_ended};
 use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
@@ -38,7 +38,7 @@ pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
 
 impl ApplyRun<'_> {
     /// Takes all locks or none, and starts their actors.
-    pub(super) async fn acquire(&mut self, lock_timeout: Duration) -> Result<(), RunError> {
+    pub(super) async fn acquire_locks(&mut self, lock_timeout: Duration) -> Result<(), RunError> {
         let context = self.context;
         let addresses = self.jobs.iter().map(|job| job.address.clone()).collect();
         let purpose = Purpose {
@@ -92,7 +92,7 @@ impl ApplyRun<'_> {
     }
 
     /// Releases the locks, except those that are the only trace of an unknown outcome.
-    pub(super) async fn release(&self) -> Result<(), RunError> {
+    pub(super) async fn release_locks(&self) -> Result<(), RunError> {
         let mut result = Ok(());
         for jobs in self.jobs.chunks(AT_ONCE) {
             let (mut done, mut untouched) = (Vec::new(), Vec::new());
@@ -102,7 +102,9 @@ impl ApplyRun<'_> {
                 .collect();
             for (job, answer) in jobs.iter().zip(asked) {
                 match (answer.await, &job.report) {
-                    (Err(_), _) => result = Err(ended(&format!("the lock of {}", job.address))),
+                    (Err(_), _) => {
+                        result = Err(actor_ended(&format!("the lock of {}", job.address)))
+                    }
                     (Ok(_), Some(report)) if report.keep_lock => {}
                     (Ok(held), Some(report)) if report.touched => done.push(held),
                     (Ok(held), _) => untouched.push(held),

@@ -46,7 +46,7 @@ impl ApplyRun<'_> {
             self.transaction
                 .send(note)
                 .await
-                .map_err(|_| super::ended("the transaction"))?;
+                .map_err(|_| super::actor_ended("the transaction"))?;
         }
         Ok(())
     }

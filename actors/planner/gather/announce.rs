@@ -17,7 +17,7 @@ pub(in crate::planner) async fn stopped_creates(
 ) -> Vec<Lock> {
     let mut finished = Vec::new();
     for lock in &findings.locks {
-        if context.locker.trace(lock).is_none() {
+        if context.locker.stopped_apply_of(lock).is_none() {
             continue;
         }
         let record = findings.records.get(&lock.addr).map(|stored| &stored.value);
@@ -47,7 +47,7 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
     let left: HashMap<&Address, &Lock> = findings
         .locks
         .iter()
-        .filter(|lock| context.locker.trace(lock).is_some())
+        .filter(|lock| context.locker.stopped_apply_of(lock).is_some())
         .map(|lock| (&lock.addr, &lock.value))
         .collect();
     for (_, record) in findings.records.indexed() {

@@ -1,6 +1,6 @@
 //! Computes the steps of an apply and their order.
 
-use super::{Edges, Graph, knots, sorted};
+use super::{Edges, Graph, components, sorted};
 use pravo_state::Address;
 use std::collections::HashMap;
 
@@ -121,13 +121,15 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
         if sorted(&before, &after).is_some() {
             break;
         }
-        let knots = knots(&before, &after);
-        edges.retain(|e| e.tie != tie || knots[e.first] != knots[e.then]);
+        let component_of = components(&before, &after);
+        edges.retain(|e| e.tie != tie || component_of[e.first] != component_of[e.then]);
     }
     let (before, after) = neighbours(count, &edges);
     if sorted(&before, &after).is_none() {
-        let knots = knots(&before, &after);
-        let tied = edges.iter().filter(|e| knots[e.first] == knots[e.then]);
+        let component_of = components(&before, &after);
+        let tied = edges
+            .iter()
+            .filter(|e| component_of[e.first] == component_of[e.then]);
         let mut names: Vec<Address> = tied
             .filter_map(|e| tasks.get(e.first / 2))
             .map(|task| task.address.clone())

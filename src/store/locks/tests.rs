@@ -5,10 +5,11 @@ mod races;
 mod reserving;
 
 use super::*;
+use crate::Error;
 use crate::testing::{Machine, TestClock, address};
 use crate::{MemoryStore, ObjectStore};
 use pravo_state::transaction::{Transaction, TransactionKind};
-use pravo_state::{Host, Time};
+use pravo_state::{Address, Host, Time};
 
 /// A state, a clock and a machine, on which commands come and go.
 struct Scene {

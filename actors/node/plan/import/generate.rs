@@ -1,7 +1,7 @@
 //! Finds the configuration that `import -generate` writes, by asking the provider about drafts.
 
 use crate::graph::Wanted;
-use crate::node::ask::{Asked, Object};
+use crate::node::ask::{Object, ResourceClient};
 use pravo_plan::written::{Draft, configurations, distance};
 use pravo_state::{Data, Severity};
 
@@ -18,7 +18,7 @@ const NO_CHANGES: Outcome = Outcome::Changes(0);
 
 /// Returns a configuration that would create the object again, and under which the provider leaves
 /// the object as it is or else changes it least.
-pub(super) async fn configuration(asked: &Asked<'_>, object: &Object) -> Data {
+pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -> Data {
     let block = &asked.typed.schema.block;
     let mut draft = Draft::new(block, &object.data);
     let mut best = outcome(asked, object, &draft.config()).await;
@@ -59,7 +59,7 @@ pub(super) async fn configuration(asked: &Asked<'_>, object: &Object) -> Data {
     config
 }
 
-async fn outcome(asked: &Asked<'_>, object: &Object, config: &Data) -> Outcome {
+async fn outcome(asked: &ResourceClient<'_>, object: &Object, config: &Data) -> Outcome {
     let wanted = Wanted {
         config,
         ignored: &[],

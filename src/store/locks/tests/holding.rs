@@ -222,7 +222,7 @@ async fn what_a_stopped_apply_left_is_put_back_by_one_that_did_nothing() {
     let held = two.acquire_all(&set(&["a"]), &apply("T2")).await.unwrap();
     two.release_all(held, Ending::Nothing).await.unwrap();
     assert_eq!(scene.lock_of("a").await, left);
-    assert_eq!(two.trace(&left.unwrap()), Some(&id("T1")));
+    assert_eq!(two.stopped_apply_of(&left.unwrap()), Some(&id("T1")));
     // A plan that is killed at the instant of its write leaves the trace as well.
     let plan = scene.command(3, "u");
     let held = plan
@@ -340,7 +340,7 @@ async fn a_lock_that_a_power_cut_emptied_is_the_trace_of_an_apply_that_stopped()
         let one = scene.command(1, "u");
         let lock = scene.state.locks().await.unwrap().remove(0).value;
         assert!(lock.is_lost() && one.standing(&lock) == Standing::Stale);
-        assert_eq!(one.trace(&lock), Some(&TransactionId::unknown()));
+        assert_eq!(one.stopped_apply_of(&lock), Some(&TransactionId::unknown()));
         let held = one.acquire(&address("a"), &Purpose::default()).await;
         assert_eq!(held.unwrap().inherited(), Some(&TransactionId::unknown()));
         scene.memory.plant("locks/a.lock", text);

@@ -1,0 +1,141 @@
+//! Destroys the object of a node, alone or as the first part of a replacement.
+//!
+//! The record is removed only after the provider has confirmed that the object is gone.
+
+use super::{Run, Stopped};
+use crate::evaluator::state::ProviderNow;
+use crate::graph::Declared;
+use crate::node::ask::{Object, ResourceClient};
+use crate::node::instance::instance_of;
+use crate::transaction::Write;
+use pravo_provider::ApplyRequest;
+use pravo_state::command::When;
+use pravo_state::{Action as LoggedAction, Data, Operation, Record};
+use std::sync::Arc;
+
+impl Run<'_> {
+    /// Destroys an object. `successor` is the node that replaces it, if any.
+    pub(super) async fn delete(&mut self, successor: Option<&Declared>) -> Result<(), Stopped> {
+        let Some(stored) = self.work.subject.record.clone() else {
+            return Ok(());
+        };
+        let Some(typed) = self.context.graph.type_of(&stored).cloned() else {
+            return Err(self.fail(format!(
+                "the provider {} has no {}",
+                stored.origin.provider, stored.origin.type_name
+            )));
+        };
+
+        let provider = self.recorded_instance(&stored).await?;
+        let plugin = self.plugin(&provider, &stored.origin.provider).await?;
+        let named = self.context.graph.named(&stored.origin.provider);
+        let client = ResourceClient {
+            plugin: &plugin,
+            type_name: &stored.origin.type_name,
+            typed: &typed,
+            named,
+        };
+
+        let planned_state = Arc::clone(&self.work.subject.planned_state);
+        let prior = self.prior();
+        self.check_same_object(&client, &provider, &prior).await?;
+
+        let mut private = planned_state.planned_private.to_vec();
+        let mut operation = Operation::Delete;
+        if let Some(node) = successor {
+            if self
+                .needs_no_change(node, &client, &prior, &provider)
+                .await?
+            {
+                return Ok(());
+            }
+            operation = Operation::DeleteForReplacement;
+            if planned_state.tainted {
+                // The plan started from a null object, so it lacks this object's private data.
+                private = prior.private.clone();
+            }
+        }
+
+        self.confirm_lock().await?;
+        if self.has_commands(When::Destroy) {
+            Box::pin(self.run_commands(When::Destroy, &prior.data)).await?;
+            self.confirm_lock().await?;
+        }
+        self.destroy(&client, &prior, private, operation).await?;
+
+        if successor.is_some() {
+            let gone = Write::Remove(self.address.clone(), stored.version);
+            self.append(gone, None).await?;
+            self.report.destroyed_revision = Some(stored.value.revision);
+        } else {
+            self.drop_record().await?;
+        }
+        self.report.destroyed = true;
+        self.check_successor().await
+    }
+
+    /// Calls the provider to destroy an object. If that fails, what remains of the object is
+    /// recorded.
+    async fn destroy(
+        &mut self,
+        client: &ResourceClient<'_>,
+        prior: &Object,
+        private: Vec<u8>,
+        operation: Operation,
+    ) -> Result<(), Stopped> {
+        let request = ApplyRequest {
+            type_name: client.type_name.to_owned(),
+            prior: prior.data.clone(),
+            planned: Data::Null,
+            config: Data::Null,
+            private,
+            identity: prior.identity.clone(),
+        };
+
+        let answer = match self.call(client, &request, operation).await {
+            Ok(answer) => answer,
+            Err(problem) => {
+                let unknown = problem.is_lost() || self.cancellation().are_calls_stopped();
+                let stopped = self.provider_failed(problem);
+                if unknown {
+                    self.mark_uncertain(LoggedAction::Delete).await?;
+                } else {
+                    self.mark_due().await?;
+                }
+                return Err(stopped);
+            }
+        };
+
+        let result = self.check_result(client, &Data::Null, answer);
+        let Some(error) = result.error else {
+            return Ok(());
+        };
+
+        if !result.object.data.is_null() {
+            self.keep_rest(client, result.object).await?;
+        } else if self.cancellation().are_calls_stopped() {
+            self.mark_uncertain(LoggedAction::Delete).await?;
+            return Err(Stopped::Failed(error));
+        } else {
+            self.mark_due().await?;
+        }
+        Err(Stopped::Failed(error.with_way_to_forget(self.address)))
+    }
+
+    /// Returns the provider instance that manages a recorded object, as it is configured now.
+    async fn recorded_instance(&self, record: &Record) -> Result<ProviderNow, Stopped> {
+        let problem = match instance_of(self.context, record).await {
+            Ok(provider) if provider.is_known() => return Ok(provider),
+            Err(Some(error)) => return Err(Stopped::Failed(error)),
+            Ok(provider) => format!(
+                "the configuration of its provider {} is not known",
+                provider.key
+            ),
+            Err(None) => format!(
+                "its provider {} is not declared any more",
+                record.origin.provider_key
+            ),
+        };
+        Err(self.fail(problem))
+    }
+}

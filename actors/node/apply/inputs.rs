@@ -1,0 +1,136 @@
+//! Gets the values and the plugin that a step needs, now that its dependencies are applied.
+
+use super::{Run, Stopped};
+use crate::diagnostics::not_ready;
+use crate::evaluator::state::ProviderNow;
+use crate::evaluator::{Configure, EvaluateConfig, EvaluateTriggers, Evaluator};
+use crate::graph::Declared;
+use crate::graph::ephemerals::Reader;
+use crate::node::ask::ResourceClient;
+use crate::provider::ProviderHandle;
+use actix::{Handler, Message};
+use pravo_plan::{Reason, Triggers};
+use pravo_spec::SpecErrors;
+use pravo_state::{Data, hash};
+
+impl<'a> Run<'a> {
+    /// Asks the evaluator. An error in the specification fails this step, while an evaluator that
+    /// has ended stops the whole apply.
+    pub(super) async fn evaluate<M, T>(&self, message: M) -> Result<T, Stopped>
+    where
+        M: Message<Result = Result<T, SpecErrors>> + Send + 'static,
+        T: Send + 'static,
+        Evaluator: Handler<M>,
+    {
+        match self.context.evaluator.ask(message).await {
+            Ok(evaluated) => evaluated.map_err(|errors| Stopped::Failed(errors.into())),
+            Err(error) => Err(Stopped::Fatal(error)),
+        }
+    }
+
+    /// Returns the current configuration, and its hash if it is fully known.
+    pub(super) async fn configuration(
+        &self,
+        node: &Declared,
+    ) -> Result<(Data, Option<String>), Stopped> {
+        self.provide_own_ephemerals().await?;
+        let config = self.evaluate(EvaluateConfig(self.address.clone())).await?;
+        if !config.is_wholly_known() {
+            return Ok((config, None));
+        }
+
+        let hash = hash::config_hash(&config, &node.typed.schema.block, &node.ignored)
+            .map_err(|error| self.unrecordable(&error))?;
+        Ok((config, Some(hash)))
+    }
+
+    /// Returns the configuration with known values, and its hash.
+    pub(super) async fn evaluate_config(&self, node: &Declared) -> Result<(Data, String), Stopped> {
+        match self.configuration(node).await? {
+            (config, Some(hash)) => Ok((config, hash)),
+            (_, None) if self.context.graph.open.has_waiting_data() => Err(Stopped::Postponed),
+            (_, None) => Err(self.fail(
+                "its configuration is still not known, although everything it reads is applied",
+            )),
+        }
+    }
+
+    pub(super) async fn evaluate_triggers(&self, node: &Declared) -> Result<Triggers, Stopped> {
+        self.provide_own_ephemerals().await?;
+        self.evaluate(EvaluateTriggers(node.decl.address.clone()))
+            .await
+    }
+
+    /// Returns true if the plan replaces the node on request or because of a trigger. The plan's
+    /// decision stands, because a recreated object has changed even if its values are the same.
+    pub(super) fn is_forced(&self) -> bool {
+        self.work
+            .subject
+            .change
+            .reasons
+            .iter()
+            .any(Reason::forces_replacement)
+    }
+
+    /// Returns a provider instance, as it is configured now.
+    pub(super) async fn instance(&self, key: &str) -> Result<ProviderNow, Stopped> {
+        self.provide_ephemerals(Reader::Instance(key)).await?;
+
+        let provider = self.evaluate(Configure(key.to_owned())).await?;
+        if !provider.is_known() {
+            return Err(self.fail(format!(
+                "the configuration of its provider {key} is not known"
+            )));
+        }
+        Ok(provider)
+    }
+
+    /// Returns the running plugin of an instance, once it may change objects.
+    pub(super) async fn plugin(
+        &mut self,
+        provider: &ProviderNow,
+        source: &str,
+    ) -> Result<ProviderHandle, Stopped> {
+        self.applying = None;
+        let providers = &self.context.providers;
+        let handle = providers.of_instance(provider, source).acquire().await;
+        let handle =
+            handle.map_err(|problem| Stopped::Failed(not_ready(&provider.key, problem)))?;
+        self.applying = Some(providers.allow_apply(&provider.key, &handle).await);
+        Ok(handle)
+    }
+
+    /// Returns a client for calls about the resource type of a node.
+    pub(super) fn client_for<'b>(
+        &self,
+        node: &'b Declared,
+        plugin: &'b ProviderHandle,
+    ) -> ResourceClient<'b>
+    where
+        'a: 'b,
+    {
+        let resource_type = &node.decl.resource_type;
+        ResourceClient {
+            plugin,
+            type_name: &resource_type.type_name,
+            typed: &node.typed,
+            named: self.context.graph.named(&resource_type.source),
+        }
+    }
+
+    async fn provide_own_ephemerals(&self) -> Result<(), Stopped> {
+        match self.context.graph.index(self.address) {
+            Some(index) => self.provide_ephemerals(Reader::Node(index)).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Opens the ephemeral resources that a reader needs.
+    async fn provide_ephemerals(&self, reader: Reader<'_>) -> Result<(), Stopped> {
+        self.context
+            .ephemerals
+            .provide(reader)
+            .await
+            .map_err(Stopped::Failed)
+    }
+}

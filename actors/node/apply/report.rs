@@ -1,0 +1,84 @@
+//! The report that a node sends to the planner after a step.
+
+use crate::run::RunError;
+use pravo_state::{Diagnostic, Revision};
+
+/// The result of a step.
+#[derive(Clone, Debug)]
+pub(crate) enum Outcome {
+    /// The step succeeded, and its result was written to the state.
+    Done,
+    /// The step failed. Any partial result was written to the state.
+    Failed(RunError),
+    /// The step was not started.
+    NotStarted,
+    /// The node depends on one that only this apply has added, so the step waits for the next
+    /// apply.
+    Postponed,
+}
+
+/// The report of a step.
+pub(crate) struct Report {
+    pub(crate) outcome: Outcome,
+    /// True if an object was created.
+    pub(crate) added: bool,
+    pub(crate) changed: bool,
+    pub(crate) destroyed: bool,
+    pub(crate) forgotten: bool,
+    /// The number of deposed objects that were destroyed.
+    pub(crate) cleared: usize,
+    /// Something was done to the node, so its lock has served its purpose.
+    pub(crate) touched: bool,
+    /// True if the outcome is unknown, so that the lock has to stay as its only trace.
+    pub(crate) keep_lock: bool,
+    /// True if the first part of a replacement found that nothing needs to change, so that there is
+    /// no second.
+    pub(crate) is_unchanged: bool,
+    /// The revision of an object that was destroyed to be replaced.
+    pub(crate) destroyed_revision: Option<u64>,
+    /// The revision after the last write, or `None` if nothing was written.
+    pub(crate) written: Option<Revision>,
+    /// The hash of the configuration in the record that was written last.
+    pub(crate) config_hash: Option<String>,
+    /// True if the change has been added to the log.
+    pub(crate) logged: bool,
+    pub(crate) warnings: Vec<Diagnostic>,
+}
+
+impl Report {
+    pub(crate) fn new(outcome: Outcome) -> Self {
+        Self {
+            outcome,
+            added: false,
+            changed: false,
+            destroyed: false,
+            forgotten: false,
+            cleared: 0,
+            touched: false,
+            keep_lock: false,
+            is_unchanged: false,
+            destroyed_revision: None,
+            written: None,
+            config_hash: None,
+            logged: false,
+            warnings: Vec::new(),
+        }
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        matches!(self.outcome, Outcome::Done)
+    }
+
+    /// Merges the report of the second part into this one.
+    pub(crate) fn join(&mut self, second: Self) {
+        if !matches!(self.outcome, Outcome::Failed(_) | Outcome::Postponed) {
+            self.outcome = second.outcome;
+        }
+        self.written = second.written.or(self.written.take());
+        self.config_hash = second.config_hash.or(self.config_hash.take());
+        self.added |= second.added;
+        self.cleared += second.cleared;
+        self.touched |= second.touched;
+        self.keep_lock |= second.keep_lock;
+    }
+}

@@ -1,0 +1,73 @@
+//! The work that the planner hands to a node in an apply.
+
+use crate::lock::Lock;
+use crate::transaction::Transaction;
+use actix::Addr;
+use pravo_plan::{Action, Change, Order, PlannedState};
+use pravo_state::{Record, TransactionId};
+use pravo_store::Versioned;
+use std::sync::Arc;
+
+/// The planned change and the record of a node.
+#[derive(Clone)]
+pub(crate) struct Subject {
+    pub(crate) change: Arc<Change>,
+    pub(crate) planned_state: Arc<PlannedState>,
+    /// The record, as it was found under the lock.
+    pub(crate) record: Option<Box<Versioned<Record>>>,
+}
+
+impl Subject {
+    pub(crate) fn is_replaced(&self) -> bool {
+        self.change.action == Action::Replace
+    }
+
+    /// Returns true if the old object is destroyed before the new one is created. In between, the
+    /// node has no record.
+    pub(crate) fn ends_first(&self) -> bool {
+        self.is_replaced() && self.change.order == Order::DeleteFirst
+    }
+
+    /// Returns the first part of a change that has two.
+    pub(crate) fn first_of_two_parts(&self) -> Option<Part> {
+        if self.ends_first() {
+            Some(Part::End)
+        } else if self.creates_first() {
+            Some(Part::Make)
+        } else {
+            None
+        }
+    }
+
+    /// Returns true if an old object is destroyed after its replacement exists
+    /// (`create_before_destroy`, or deposed objects).
+    pub(crate) fn creates_first(&self) -> bool {
+        let change = &self.change;
+        let has_deposed = !(change.extras.deposed.is_empty() && change.extras.spared.is_empty());
+        let leaves = change.order == Order::CreateFirst || has_deposed;
+        leaves && !change.removed && !self.ends_first() && !change.extras.keeps_deposed
+    }
+}
+
+/// The part of a node's change that a step applies. Most changes have one part, and replacements
+/// have both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    /// Destroys the object or its deposed objects, or removes the record.
+    End,
+    /// Creates or updates the object.
+    Make,
+}
+
+/// The change of one node, with the actors that it needs to apply it.
+#[derive(Clone)]
+pub(crate) struct ApplyWork {
+    pub(crate) subject: Subject,
+    /// True if the plan comes from a file.
+    pub(crate) is_saved: bool,
+    /// The policies, if there are any.
+    pub(crate) checker: Option<Arc<crate::graph::policy::PolicyChecker>>,
+    pub(crate) lock: Addr<Lock>,
+    pub(crate) transaction: Addr<Transaction>,
+    pub(crate) txn: TransactionId,
+}

@@ -1,0 +1,70 @@
+//! Keeps track of one node of an apply.
+
+use crate::node::Node;
+use crate::node::apply::{Part, Report, Subject};
+use actix::Addr;
+use pravo_plan::Plan;
+use pravo_state::Address;
+use std::sync::Arc;
+
+/// The work and the result for one node of an apply.
+pub(super) struct Job {
+    pub(super) address: Address,
+    /// The change and the record, until the node's actor takes them.
+    pub(super) subject: Option<Subject>,
+    /// The first part of a change that has two.
+    pub(super) first_part: Option<Part>,
+    /// The actor, between the two parts.
+    pub(super) node: Option<Addr<Node>>,
+    pub(super) report: Option<Report>,
+    /// The value of `ApplyRun::losses` when the job began to create or update its object.
+    pub(super) made_at: usize,
+    /// The value of `ApplyRun::losses` once its old object was destroyed, or 0 if that was gone.
+    pub(super) lost_at: Option<usize>,
+}
+
+impl Job {
+    pub(super) fn is_done(&self) -> bool {
+        self.report.as_ref().is_some_and(Report::is_done)
+    }
+
+    /// Returns true if its provider has created or updated its object.
+    pub(super) fn has_made_object(&self) -> bool {
+        let report = self.report.as_ref();
+        report.is_some_and(|report| report.added || report.changed)
+    }
+
+    /// Returns true if the first part of a replacement found that nothing is left to do.
+    pub(super) fn needs_no_change(&self) -> bool {
+        self.report
+            .as_ref()
+            .is_some_and(|report| report.is_unchanged)
+    }
+}
+
+/// Moves each change of a plan into a job, in the order of the plan.
+pub(super) fn take_jobs(plan: &mut Plan) -> Vec<Job> {
+    let mut jobs = Vec::with_capacity(plan.changes.len());
+    for change in std::mem::take(&mut plan.changes) {
+        let planned_state = plan
+            .planned_states
+            .remove(&change.address)
+            .unwrap_or_default();
+        let subject = Subject {
+            planned_state: Arc::from(planned_state),
+            change: Arc::new(change),
+            record: None,
+        };
+
+        jobs.push(Job {
+            address: subject.change.address.clone(),
+            first_part: subject.first_of_two_parts(),
+            made_at: 0,
+            lost_at: subject.change.gone.then_some(0),
+            subject: Some(subject),
+            node: None,
+            report: None,
+        });
+    }
+    jobs
+}

@@ -1,0 +1,199 @@
+//! Sends the steps of an apply to the actors of their nodes, and collects the reports.
+//!
+//! A step starts only after all steps before it have succeeded. A node runs one step at a time,
+//! and a step that has started is always waited for, also after an interrupt.
+
+use super::{ApplyRun, actor_ended};
+use crate::node::apply::{ApplyWork, Outcome, Part, Report};
+use crate::node::messages::{ApplyStep, NodeReport};
+use crate::node::{Node, NodeState};
+use crate::planner::PhaseMessage;
+use crate::run::RunError;
+use crate::supervision::{Who, post};
+use crate::transaction::{Advance, Note};
+use actix::Addr;
+use pravo_plan::order::{Order, Step};
+use pravo_plan::propagation::{Propagation, Visit};
+use pravo_state::{Action, Address, Event, Touched};
+use std::collections::HashMap;
+
+impl ApplyRun<'_> {
+    /// Runs each step as soon as the steps before it are done.
+    pub(super) async fn run_steps(&mut self, order: &Order) {
+        // Updates and deletes release their permit before their record is written.
+        let most_running = self.context.parallelism.saturating_mul(2);
+        let mut propagation = Propagation::of_steps(order);
+        let mut step_of_job = HashMap::new();
+
+        loop {
+            while step_of_job.len() < most_running
+                && let Some((step, visit)) = propagation.next_visit()
+            {
+                let is_blocked = visit == Visit::Blocked || self.context.cancellation.is_set();
+                match self.start_step(order.steps[step], is_blocked).await {
+                    Some(index) => {
+                        step_of_job.insert(index, step);
+                    }
+                    None if is_blocked => propagation.finish_failed(step),
+                    None => propagation.finish_unchanged(step),
+                }
+            }
+            if step_of_job.is_empty() {
+                return;
+            }
+
+            let Some((index, report)) = self.next_report().await else {
+                return;
+            };
+            let Some(step) = step_of_job.remove(&index) else {
+                continue;
+            };
+            let report = report.unwrap_or_else(|| missing_report(&self.jobs[index].address));
+
+            self.announce_end(index, &report);
+            if report.is_done() {
+                propagation.finish_unchanged(step);
+            } else {
+                propagation.finish_failed(step);
+            }
+            self.add_report(index, report).await;
+        }
+    }
+
+    /// Sends a step to its node. Returns the index of the job, or `None` if the step needs no work
+    /// or is blocked.
+    async fn start_step(&mut self, step: Step, is_blocked: bool) -> Option<usize> {
+        let (index, part) = match step {
+            Step::Pass => return None,
+            Step::End(index) => (index, Part::End),
+            Step::Make(index) => (index, Part::Make),
+        };
+
+        let job = &mut self.jobs[index];
+        let waiting_node = job.node.take();
+        if job.needs_no_change() && part == Part::Make {
+            return None;
+        }
+        if is_blocked {
+            self.add_report(index, Report::new(Outcome::NotStarted))
+                .await;
+            return None;
+        }
+        if part == Part::Make {
+            job.made_at = self.losses;
+        }
+
+        let node = waiting_node.or_else(|| self.spawn_node(index))?;
+        post(&node, ApplyStep(part));
+
+        let job = &mut self.jobs[index];
+        if job.first_part == Some(part) {
+            job.node = Some(node);
+        }
+        post(&self.transaction, Advance::Started(job.address.clone()));
+        Some(index)
+    }
+
+    /// Starts the actor of a job. Returns `None` if the job has had one already.
+    fn spawn_node(&mut self, index: usize) -> Option<Addr<Node>> {
+        let job = &mut self.jobs[index];
+        let work = ApplyWork {
+            subject: job.subject.take()?,
+            is_saved: self.is_saved,
+            checker: self.checker.clone(),
+            lock: self.locks[&job.address].clone(),
+            transaction: self.transaction.clone(),
+            txn: self.txn.clone(),
+        };
+
+        let id = self.first_actor + index as u64;
+        let state = NodeState::Planned(Box::new(work));
+        Some(self.context.spawn_node(job.address.clone(), id, state))
+    }
+
+    /// Waits until a node ends a step. Returns the index of its job, and its report if it left one.
+    async fn next_report(&mut self) -> Option<(usize, Option<Report>)> {
+        let cancellation = &self.context.cancellation;
+        loop {
+            let (id, report) = match self.inbox.recv().await? {
+                PhaseMessage::Report(NodeReport::Applied(id, report)) => (id, Some(*report)),
+                PhaseMessage::Report(NodeReport::Planned(..)) => continue,
+                PhaseMessage::Ended(end) => match end.who {
+                    Who::Node(_, id) => (id, None),
+                    Who::Provider(_) => continue,
+                    Who::Transaction => {
+                        cancellation.stop(actor_ended("the transaction"));
+                        continue;
+                    }
+                    Who::Evaluator => {
+                        cancellation.stop(actor_ended("the evaluator"));
+                        continue;
+                    }
+                },
+            };
+
+            // A lower ID is that of an actor of the plan.
+            if let Some(index) = id.checked_sub(self.first_actor) {
+                return Some((usize::try_from(index).ok()?, report));
+            }
+        }
+    }
+
+    /// Tells the transaction that a step has ended, and the user if that finishes its job.
+    fn announce_end(&mut self, index: usize, report: &Report) {
+        let job = &self.jobs[index];
+        let advance = match report.outcome {
+            Outcome::Failed(_) => Advance::Failed(job.address.clone()),
+            _ => Advance::Ended(job.address.clone()),
+        };
+        post(&self.transaction, advance);
+
+        let has_second_part = job.node.is_some() && report.is_done() && !report.is_unchanged;
+        if !has_second_part {
+            self.finished += 1;
+            self.context.progress.emit(Event::Advanced {
+                done: self.finished,
+                total: self.jobs.len(),
+            });
+        }
+    }
+
+    /// Adds the report of a step to that of its job.
+    async fn add_report(&mut self, index: usize, report: Report) {
+        let job = &mut self.jobs[index];
+        for diagnostic in &report.warnings {
+            self.context.progress.emit(Event::Diagnosed {
+                addr: Some(job.address.clone()),
+                diagnostic: diagnostic.clone(),
+            });
+        }
+
+        if report.destroyed || report.cleared > 0 {
+            self.losses += 1;
+            job.lost_at = Some(self.losses);
+        }
+
+        let is_logged = report.logged;
+        let Some(first) = &mut job.report else {
+            job.report = Some(report);
+            return;
+        };
+        first.join(report);
+
+        // The log has one line for a replacement. Without its second half it is logged as a delete.
+        if !is_logged && let Some(revision) = first.destroyed_revision {
+            let touched = Touched::new(job.address.clone(), Action::Delete, revision, 0);
+            if self.transaction.send(Note(touched)).await.is_err() {
+                tracing::debug!("the transaction ended before a note");
+            }
+        }
+    }
+}
+
+/// Returns the report for a node that ended without one, so that its outcome is unknown.
+fn missing_report(address: &Address) -> Report {
+    let text = format!("{address}: its work ended without a result; this is a bug");
+    let mut report = Report::new(Outcome::Failed(RunError::failed(text)));
+    report.keep_lock = true;
+    report
+}

@@ -1,0 +1,231 @@
+//! The writes that a plan makes: refreshed records, imports and moves.
+//!
+//! A plan holds no locks, so each of these takes its own for the time of the write.
+
+use super::Transaction;
+use crate::run::RunError;
+use actix::{
+    ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
+    WrapFuture,
+};
+use pravo_state::{Action, Address, Lock, Record, Touched};
+use pravo_store::{Ending, Error, LockError, Locker, Purpose, State, Version, Versioned};
+use std::time::Duration;
+
+/// Writes a refreshed record under a brief lock, unless another command has changed it.
+#[derive(Message)]
+#[rtype(result = "Result<WriteBackOutcome, Error>")]
+pub(crate) struct WriteBack {
+    pub(crate) read: Versioned<Record>,
+    pub(crate) next: Record,
+    /// The entry for the log, if the write is worth one.
+    pub(crate) touched: Option<Touched>,
+}
+
+/// Writes the record of an imported object under a brief lock.
+#[derive(Message)]
+#[rtype(result = "Result<Versioned<Record>, RunError>")]
+pub(crate) struct Import(pub(crate) Record);
+
+/// Removes the record of an import that no apply has confirmed, under the lock of its node.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct UndoImport(pub(crate) Versioned<Record>);
+
+/// Gives records new addresses, under the locks of both.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct Move {
+    pub(crate) moves: Vec<(Versioned<Record>, Address)>,
+    pub(crate) lock_timeout: Duration,
+}
+
+/// The result of writing back a refreshed record.
+#[derive(Clone, Debug)]
+pub(crate) enum WriteBackOutcome {
+    /// The record was written.
+    Written(Box<Versioned<Record>>),
+    /// Another command holds it; it is left alone.
+    Held,
+    /// Another command wrote it meanwhile; it is left alone.
+    Moved,
+}
+
+/// Removes the lock that a stopped apply left on a node that has been verified. If the lock is
+/// given, a newer one is left alone.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct ClearLock(pub(crate) Address, pub(crate) Option<Lock>);
+
+impl Handler<WriteBack> for Transaction {
+    type Result = ResponseActFuture<Self, Result<WriteBackOutcome, Error>>;
+
+    fn handle(&mut self, message: WriteBack, _: &mut Self::Context) -> Self::Result {
+        let locker = self.locker.clone();
+        let touched = message.touched;
+        let work = async move { write_back(&locker, message.read, message.next).await };
+        Box::pin(work.into_actor(self).map_ok(move |back, transaction, _| {
+            if matches!(back, WriteBackOutcome::Written(_)) {
+                transaction.touched.extend(touched);
+            }
+            back
+        }))
+    }
+}
+
+impl Handler<Import> for Transaction {
+    type Result = ResponseActFuture<Self, Result<Versioned<Record>, RunError>>;
+
+    fn handle(&mut self, import: Import, _: &mut Self::Context) -> Self::Result {
+        let locker = self.locker.clone();
+        let touched = Touched::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
+        let work = async move { write_new(&locker, import.0).await };
+        Box::pin(work.into_actor(self).map_ok(move |kept, transaction, _| {
+            transaction.touched.push(touched);
+            kept
+        }))
+    }
+}
+
+impl Handler<UndoImport> for Transaction {
+    type Result = ResponseActFuture<Self, Result<(), RunError>>;
+
+    fn handle(&mut self, UndoImport(stored): UndoImport, _: &mut Self::Context) -> Self::Result {
+        let locker = self.locker.clone();
+        let touched = Touched::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
+        let work = async move {
+            let held = locker.acquire(&stored.addr, &Purpose::default()).await;
+            let held = held.map_err(|refusal| RunError::rejected("plan", &refusal))?;
+            let removed = locker.state().delete_record(&stored.addr, &stored.version);
+            let removed = removed.await;
+            locker.release(held, Ending::Nothing).await?;
+            Ok(removed?)
+        };
+        let done = work.into_actor(self);
+        Box::pin(done.map_ok(move |(), transaction, _| transaction.touched.push(touched)))
+    }
+}
+
+impl Handler<Move> for Transaction {
+    type Result = ResponseActFuture<Self, Result<(), RunError>>;
+
+    fn handle(
+        &mut self,
+        Move {
+            moves,
+            lock_timeout,
+        }: Move,
+        _: &mut Self::Context,
+    ) -> Self::Result {
+        let locker = self.locker.clone();
+        let txn = self.id.clone();
+
+        let work = async move {
+            let mut touched = Vec::new();
+            let moved = locker
+                .move_within(txn, &moves, lock_timeout, &mut touched)
+                .await;
+            (moved, touched)
+        };
+        Box::pin(
+            work.into_actor(self)
+                .map(|(moved, touched), transaction, _| {
+                    transaction.touched.extend(touched);
+                    moved.map_err(|refusal| RunError::rejected("plan", &refusal))
+                }),
+        )
+    }
+}
+
+async fn write_new(locker: &Locker, record: Record) -> Result<Versioned<Record>, RunError> {
+    let held = locker.acquire(&record.addr, &Purpose::default()).await;
+    let held = held.map_err(|refusal| RunError::rejected("import", &refusal))?;
+
+    let written = locker.state().put_record(&record, None).await;
+    let ending = match &written {
+        Ok(_) => Ending::Written,
+        Err(_) => Ending::Nothing,
+    };
+    locker.release(held, ending).await?;
+
+    match written {
+        Ok(version) => Ok(Versioned {
+            value: record,
+            version,
+        }),
+        Err(Error::Conflict { .. }) => Err(RunError::failed(format!(
+            "{}: another command recorded it meanwhile; run pravo plan again",
+            record.addr
+        ))),
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn write_back(
+    locker: &Locker,
+    read: Versioned<Record>,
+    next: Record,
+) -> Result<WriteBackOutcome, Error> {
+    let held = match locker.acquire(&next.addr, &Purpose::default()).await {
+        Ok(held) => held,
+        Err(LockError::State(error)) => return Err(error),
+        Err(LockError::Held { .. } | LockError::Left { .. }) => return Ok(WriteBackOutcome::Held),
+    };
+
+    // Reading the recorded object says nothing about another one that was being created.
+    let is_in_doubt = match &held.previous {
+        Some(left) => locker.is_create_in_doubt(left, Some(&read)).await,
+        None => false,
+    };
+
+    let back = write_if_same(locker.state(), &read.version, next).await;
+    let ending = match back {
+        Ok(WriteBackOutcome::Written(_)) if !is_in_doubt => Ending::Written,
+        _ => Ending::Nothing,
+    };
+
+    // A lock that stayed after a failed write would refuse the apply of this very plan.
+    let released = locker.release(held, ending).await;
+    back.and_then(|back| released.map(|()| back))
+}
+
+/// Writes a record if the state still holds the version that was read.
+async fn write_if_same(
+    state: &State,
+    read: &Version,
+    next: Record,
+) -> Result<WriteBackOutcome, Error> {
+    match state.put_record(&next, Some(read)).await {
+        Ok(version) => Ok(WriteBackOutcome::Written(Box::new(Versioned {
+            value: next,
+            version,
+        }))),
+        Err(Error::Conflict { .. }) => Ok(WriteBackOutcome::Moved),
+        Err(error) => Err(error),
+    }
+}
+
+impl Handler<ClearLock> for Transaction {
+    type Result = ResponseFuture<()>;
+
+    fn handle(
+        &mut self,
+        ClearLock(address, read): ClearLock,
+        _: &mut Self::Context,
+    ) -> Self::Result {
+        let locker = self.locker.clone();
+        Box::pin(async move {
+            let cleared = match locker.acquire(&address, &Purpose::default()).await {
+                Ok(held) if read.is_none() || held.previous.as_deref() == read.as_ref() => {
+                    locker.release(held, Ending::Written).await
+                }
+                Ok(held) => locker.release(held, Ending::Nothing).await,
+                Err(LockError::State(error)) => Err(error),
+                Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
+            };
+            if let Err(error) = cleared {
+                tracing::warn!(%error, %address, "a stale lock could not be removed");
+            }
+        })
+    }
+}
