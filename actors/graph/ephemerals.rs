@@ -71,7 +71,7 @@ impl Ephemerals {
             list.push(EphemeralValue { decl, what });
         }
         // Variables are available from the start, so nothing waits for them.
-        let durability = |mut all: Vec<Vec<usize>>| {
+        let without_variables = |mut all: Vec<Vec<usize>>| {
             for indexes in &mut all {
                 indexes.retain(|index| !matches!(list[*index].what, What::Variable));
             }
@@ -89,7 +89,7 @@ impl Ephemerals {
                 .filter(|at| all[*at].iter().any(is_sensitive))
                 .collect()
         });
-        let (nodes, outputs) = (durability(nodes), durability(outputs));
+        let (nodes, outputs) = (without_variables(nodes), without_variables(outputs));
         let keys = spec.providers().into_iter().map(|provider| provider.key);
         let reads: Vec<(String, Vec<usize>)> = keys.zip(providers).collect();
         let secretive = reads.iter().filter(|(_, indexes)| !indexes.is_empty());
@@ -98,7 +98,7 @@ impl Ephemerals {
         Ok(Self {
             secretive,
             sensitive,
-            instances: keys.into_iter().zip(durability(providers)).collect(),
+            instances: keys.into_iter().zip(without_variables(providers)).collect(),
             nodes,
             outputs,
             list,

@@ -235,3 +235,38 @@ fn whoever_insists_or_kills_leaves_no_plugin_behind() {
         );
     }
 }
+
+#[test]
+fn an_agent_hears_of_progress_and_its_timeout_stops_no_running_call() {
+    let gate = tempfile::tempdir().unwrap();
+    let released = gate.path().join("released");
+    let mut estate = Estate::new("6", ONE);
+    estate.rules = json!([{"call": "apply", "until": released}]);
+
+    let mut agent = crate::agent::Agent::start(&mut estate.command(&["mcp", "-allow-apply"]));
+    let id = agent.ask("plan", json!({"reason": "test"}))["id"].clone();
+    let arguments = json!({"id": id, "reason": "test"});
+    let call = json!({"name": "apply", "arguments": arguments, "_meta": {"progressToken": 7}});
+
+    // An empty line gets no answer, so each exchange returns the next notification.
+    let mut heard = agent.request("tools/call", call);
+    while !heard["params"]["message"]
+        .as_str()
+        .unwrap()
+        .ends_with("working on a")
+    {
+        heard = agent.exchange(b"");
+    }
+    assert_eq!(heard["params"]["progressToken"], 7);
+
+    agent
+        .write(br#"{"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":1}}"#);
+    // A slow call in between gives a wrong stop the time to reach the provider.
+    let log = br#"{"jsonrpc":"2.0","id":2,"method":"tools/call","params":{"name":"log"}}"#;
+    agent.exchange(log);
+    std::fs::write(released, "").unwrap();
+    drop(agent);
+
+    assert_eq!(estate.asked("stop"), Vec::<Value>::new());
+    assert!(estate.record("a").is_some());
+}

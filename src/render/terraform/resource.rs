@@ -43,7 +43,7 @@ impl<'a> Resource<'a> {
         let before = change
             .before
             .as_deref()
-            .filter(|_| change.action != Action::Create);
+            .filter(|_| change.action != Action::Create && !change.deferred());
         let after = match change.action {
             _ if change.removed => None,
             Action::NoOp => change.after.as_deref().or(before),

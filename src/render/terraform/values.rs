@@ -88,7 +88,7 @@ pub(super) struct Change {
 impl Change {
     pub(super) fn new(actions: &[&'static str], before: &Side<'_>, after: &Side<'_>) -> Self {
         let after_unknown = match after.data {
-            Some(data) if !data.is_wholly_known() => marks(data, &|it| *it == Data::Unknown),
+            Some(data) if !data.is_wholly_known() => marks(data, &is_unknown),
             _ => json!({}),
         };
         Self {
@@ -116,12 +116,19 @@ fn known(data: &Data, hidden: &Value) -> Value {
             .map(|(at, it)| known(it, &hidden[at]))
             .collect(),
         Data::Map(entries) => {
-            let entries = entries.iter().filter(|(_, inner)| **inner != Data::Unknown);
+            let entries = entries.iter().filter(|(_, inner)| !is_unknown(inner));
             entries
                 .map(|(name, inner)| (name, known(inner, &hidden[name])))
                 .collect()
         }
         scalar => pravo_plan::document::value(scalar),
+    }
+}
+
+fn is_unknown(data: &Data) -> bool {
+    match data {
+        Data::Dynamic(_, inner) => is_unknown(inner),
+        other => *other == Data::Unknown,
     }
 }
 
