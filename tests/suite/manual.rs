@@ -52,7 +52,7 @@ fn file_name(text: &str) -> Option<&str> {
     ((name.ends_with(".cue") || name.ends_with(".tf")) && !name.contains(' ')).then_some(name)
 }
 
-/// Whether what was printed is what the page says.
+/// Returns true if the output is what the page says.
 fn agrees(says: &[&str], printed: &[&str]) -> bool {
     match says.split_first() {
         None => printed.is_empty(),
@@ -67,7 +67,10 @@ fn agrees(says: &[&str], printed: &[&str]) -> bool {
 fn printed_together(world: &World, command: &str) -> String {
     let command = format!("{{ {command}\n}} 2>&1");
     let output = world.command("sh").args(["-c", &command]).output().unwrap();
-    stable_lines(&text(&output.stdout)).join("\n")
+    let printed = stable_lines(&text(&output.stdout)).join("\n");
+
+    let plan_id = regex::Regex::new("plan-[0-9a-f]{8}").unwrap();
+    plan_id.replace_all(&printed, "<plan>").into_owned()
 }
 
 /// Runs the commands of a block and gives back what differs.
@@ -105,6 +108,7 @@ fn the_specification_in_the_readme_gives_the_plan_that_it_shows() {
 fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/reference/specification.md");
     check("docs/reference/console.md");
+    check("docs/reference/state-format.md");
     check("docs/guides/plans.md");
     check("docs/guides/review.md");
     check("docs/guides/sealed.md");
