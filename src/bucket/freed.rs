@@ -2,7 +2,7 @@
 //!
 //! Taking such a lock needs its tag. A wrong guess only makes the store refuse the first write.
 
-use crate::requests::Tag;
+use crate::service::Tag;
 use std::collections::HashMap;
 
 /// The directory of the locks.

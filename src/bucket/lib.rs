@@ -1,18 +1,24 @@
-//! The backend that stores a state in an S3 bucket. Start with [`Bucket`].
+//! The backend that stores a state in a bucket of S3, Azure or Google. Start with [`Bucket`].
 //!
-//! From the bottom up: `client` finds the region and credentials, `requests` sends and retries one
-//! request, `writes` makes conditional writes with a known outcome, `probe` finds which conditions
-//! a store supports, and `copy` and `pack` cache unchanged records.
+//! From the bottom up: `s3` and `blobs` send one request, and `service` hides which of them does.
+//! `requests` retries it, `writes` makes conditional writes with a known outcome, `probe` finds
+//! which conditions a store supports, and `copy` and `pack` cache unchanged records.
 
-mod client;
+mod blobs;
 mod copy;
+mod failure;
 mod freed;
+mod meter;
 mod pack;
 mod probe;
 mod requests;
+mod s3;
+mod secrets;
+mod service;
 mod writes;
 
-pub use client::Traffic;
+pub use blobs::Logins;
+pub use meter::Traffic;
 pub use probe::Support;
 
 use copy::{Entries, LocalCopy};
@@ -21,7 +27,9 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use pack::Usage;
 use pravo_state::{BucketLocation, ClockAndRng, Time};
 use pravo_store::{Answer, Durability, Error, Listed, META, Object, ObjectStore, Version, Written};
-use requests::{Requests, Tag};
+use requests::Requests;
+use service::Tag;
+use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -40,6 +48,12 @@ pub struct Options {
     pub attempts: Option<u32>,
     /// True if the environment names a proxy for requests without TLS. That proxy may have TLS.
     pub has_proxy: bool,
+    /// The environment, for Azure and Google. The SDK of AWS reads that of the process.
+    pub variables: HashMap<String, String>,
+    /// The directory from which the paths of credentials start.
+    pub directory: PathBuf,
+    /// The logins that the buckets of one command share.
+    pub logins: Logins,
     /// The clock and randomness.
     pub clock: Arc<dyn ClockAndRng>,
 }
@@ -66,17 +80,19 @@ struct Store {
 }
 
 impl Bucket {
-    /// Reads the configuration of AWS. No request is sent yet.
+    /// Reads the configuration of the cloud. No request is sent yet.
     ///
     /// # Errors
-    /// Fails if no thread can be started.
+    /// Fails if a setting is wrong, or no thread can be started.
     pub fn new(location: BucketLocation, options: Options) -> io::Result<Self> {
         let runtime = Builder::new_multi_thread()
             .worker_threads(2)
             .thread_name("bucket")
             .enable_all()
             .build()?;
-        let requests = runtime.block_on(Requests::new(location, &options));
+        let requests = runtime
+            .block_on(Requests::new(location, &options))
+            .map_err(io::Error::other)?;
         let file = options
             .cache
             .as_ref()
@@ -186,6 +202,16 @@ impl Bucket {
             Ok(store.requests.list_with_directories(&prefix, None).await?.1)
         })
         .await
+    }
+
+    /// Returns true if Terraform has marked a blob on Azure as locked.
+    ///
+    /// # Errors
+    /// Fails if the blob can't be read.
+    pub async fn has_terraform_lock(&self, key: &str) -> Result<bool, Error> {
+        let key = key.to_owned();
+        self.run(async move |store| store.requests.has_terraform_lock(&key).await)
+            .await
     }
 
     /// Runs work on the runtime of the bucket.
@@ -328,7 +354,8 @@ impl Store {
             return Ok(None);
         };
         if key == META {
-            lock(&self.copy).set_nonce(found.nonce.as_deref());
+            let nonce = self.requests.nonce(META, &found).await?;
+            lock(&self.copy).set_nonce(nonce.as_deref());
         }
         Ok(Some(Object {
             bytes: found.bytes,

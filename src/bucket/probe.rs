@@ -1,7 +1,7 @@
 //! Probes which conditions a store supports, before pravo first writes to it.
 
 use crate::Store;
-use crate::requests::{Deleted, IfMatch, Tag};
+use crate::service::{Deleted, IfMatch, Tag};
 use pravo_store::Error;
 use pravo_store::cache::write_file;
 use serde::{Deserialize, Serialize};
@@ -118,7 +118,9 @@ impl Store {
             let found = self.try_wrong_tag_in_bulk(&key, quoted).await;
             self.requests.delete(&key, None).await.and(found)
         };
-        Ok(conditional_deletes && *self.checks_tags_in_bulk.get_or_try_init(probe).await?)
+        Ok(conditional_deletes
+            && self.requests.deletes_many()
+            && *self.checks_tags_in_bulk.get_or_try_init(probe).await?)
     }
 
     async fn try_wrong_tag_in_bulk(&self, key: &str, quoted: bool) -> Result<bool, Error> {

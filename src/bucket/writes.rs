@@ -7,7 +7,7 @@
 //! which every reader treats as absent.
 
 use crate::freed::LOCKS;
-use crate::requests::{Deleted, Found, IfMatch, Listed, Tag};
+use crate::service::{Deleted, Found, IfMatch, Listed, Tag};
 use crate::{AT_ONCE, Store, lock};
 use pravo_store::{Error, META, PLANS, RECORDS, Version, Written};
 use uuid::Uuid;
@@ -69,7 +69,9 @@ impl Store {
             let tag = match self.requests.put(key, bytes, &nonce, if_match).await? {
                 Some(tag) => tag,
                 None => match self.requests.get(key).await? {
-                    Some(found) if found.nonce.as_ref() == Some(&nonce) => found.tag,
+                    Some(found) if self.is_own_write(key, &found, bytes, &nonce).await? => {
+                        found.tag
+                    }
                     found if holds(over.as_ref(), found.as_ref()) => {
                         condition = found.map(|found| found.tag);
                         if round > 0 {
@@ -86,6 +88,20 @@ impl Store {
             return Ok(Some(tag));
         }
         Ok(None)
+    }
+
+    /// Returns true if an object is the result of the write with these bytes and this nonce.
+    async fn is_own_write(
+        &self,
+        key: &str,
+        found: &Found,
+        bytes: &[u8],
+        nonce: &str,
+    ) -> Result<bool, Error> {
+        Ok(
+            found.bytes == bytes
+                && self.requests.nonce(key, found).await?.as_deref() == Some(nonce),
+        )
     }
 
     /// The tag of a freed lock, on a store that keeps these. Asking first spares a refused write,
@@ -191,7 +207,7 @@ impl Store {
     pub(crate) async fn give_head_a_nonce(&self) -> Result<(), Error> {
         if lock(&self.copy).lacks_nonce()
             && let Some(head) = self.requests.get(META).await?
-            && head.nonce.is_none()
+            && self.requests.nonce(META, &head).await?.is_none()
         {
             self.write(META, &head.bytes, Some(head.tag)).await?;
         }

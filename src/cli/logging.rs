@@ -9,7 +9,7 @@ use tracing_subscriber::fmt::format::{Writer, debug_fn};
 use tracing_subscriber::prelude::*;
 
 /// The libraries that may log credentials and whole objects. No filter turns them on.
-const SILENCED: [&str; 2] = ["aws_", "oci_client"];
+const SILENCED: [&str; 5] = ["aws_", "oci_client", "opendal", "reqsign", "reqwest"];
 
 /// Sends log lines to standard error if `PRAVO_LOG` is set. Returns the mask to add secrets to.
 pub(crate) fn start() -> Option<LogMask> {

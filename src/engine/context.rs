@@ -93,7 +93,7 @@ impl Context {
             machine: Arc::new(machine),
             pinned: Arc::default(),
 
-            buckets: Arc::default(),
+            buckets: state::Buckets::default(),
             seals: Arc::default(),
             commit: Arc::default(),
             stored_plan: None,

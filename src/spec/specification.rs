@@ -49,7 +49,7 @@ pub use query::{Given, export};
 pub use references::Reference;
 
 pub use secrets::SensitiveInputs;
-pub(crate) use settings::state::{is_bucket_name, is_endpoint, is_prefix, read as state_location};
+pub(crate) use settings::state::read as state_location;
 pub use show::Showing;
 
 use crate::Declarations;

@@ -1,8 +1,13 @@
 //! The metadata of a state, which is stored as `meta.json`.
 
+mod cloud;
 mod location;
 
-pub use location::{AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys};
+pub use cloud::{Cloud, CloudSettings, Setting, SettingKind};
+pub use location::{
+    AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
+    is_bucket_name, is_endpoint, is_plain_name, is_prefix,
+};
 
 use crate::json::{Fields, Writer};
 use crate::record::tfstate::Stamp;

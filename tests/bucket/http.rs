@@ -1,9 +1,18 @@
 //! As much of HTTP/1.1 as the SDK uses. A library would not let an answer break off at will.
 
+use crate::ACCOUNT;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
 use url::form_urlencoded;
+
+/// The interface that a request uses.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Api {
+    S3,
+    Azure,
+    Google,
+}
 
 /// A request to the server.
 pub struct Request {
@@ -11,6 +20,9 @@ pub struct Request {
     pub method: String,
     /// The key, or the prefix of a listing.
     pub key: String,
+    pub(crate) api: Api,
+    /// The path and the query, as they were sent.
+    pub(crate) target: String,
     pub(crate) bucket: String,
     pub(crate) query: BTreeMap<String, String>,
     pub(crate) headers: BTreeMap<String, String>,
@@ -44,22 +56,34 @@ impl Request {
         ];
         reader.read_exact(&mut body)?;
         let (path, query) = target[1..].split_once('?').unwrap_or((&target[1..], ""));
-        let (bucket, key) = path.split_once('/').unwrap_or((path, ""));
         let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes())
             .into_owned()
             .collect();
-        let (method, key) = match query.get("prefix") {
-            Some(prefix) => ("LIST", prefix.clone()),
-            None => (
+
+        let (api, rest) = if let Some((_, rest)) = path.split_once("storage/v1/b/") {
+            (Api::Google, rest.replacen("/o", "", 1))
+        } else if let Some(rest) = path.strip_prefix(&format!("{ACCOUNT}/")) {
+            (Api::Azure, rest.to_owned())
+        } else {
+            (Api::S3, path.to_owned())
+        };
+        let (bucket, key) = rest.split_once('/').unwrap_or((&rest, ""));
+        let (method, key) = match (query.get("prefix"), query.get("name")) {
+            (Some(prefix), _) => ("LIST", prefix.clone()),
+            (None, Some(name)) => (method, name.clone()),
+            (None, None) => (
                 method,
                 form_urlencoded::parse(key.as_bytes())
                     .map(|(key, _)| key)
                     .collect(),
             ),
         };
+
         Ok(Some(Self {
             method: method.to_owned(),
             key,
+            api,
+            target: target.to_owned(),
             bucket: bucket.to_owned(),
             query,
             headers,
@@ -72,7 +96,18 @@ impl Request {
         self.headers.get(name).map(String::as_str)
     }
 
-    /// Whether it has a condition.
+    /// Returns the whole request as text.
+    pub fn text(&self) -> String {
+        format!(
+            "{} {} {:?} {}",
+            self.method,
+            self.target,
+            self.headers,
+            String::from_utf8_lossy(&self.body)
+        )
+    }
+
+    /// Returns true if it has a condition in a header.
     pub fn is_conditional(&self) -> bool {
         self.header("if-match")
             .or(self.header("if-none-match"))
@@ -94,6 +129,18 @@ impl Response {
             headers: Vec::new(),
             body: Vec::new(),
         }
+    }
+
+    pub(crate) fn with_body(status: u16, body: impl Into<Vec<u8>>) -> Self {
+        Self {
+            body: body.into(),
+            ..Self::new(status)
+        }
+    }
+
+    pub(crate) fn with_header(mut self, name: &str, value: &str) -> Self {
+        self.headers.push((name.to_owned(), value.to_owned()));
+        self
     }
 
     pub(crate) fn error(status: u16, code: &str) -> Self {

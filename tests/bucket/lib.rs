@@ -1,20 +1,25 @@
-//! A small S3 server on loopback, with one bucket in memory. It has the quirks of real stores and
-//! fails on demand. It checks no signatures.
+//! A small server on loopback with one bucket in memory, which speaks the interfaces of S3, Azure
+//! and Google. It has the quirks of real stores and fails on demand. It checks no signatures.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod azure;
+mod google;
 mod http;
 mod s3;
 
 pub use http::Request;
 
-use http::Response;
+use http::{Api, Response};
 use socket2::SockRef;
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{sleep, spawn};
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+/// The name of the storage account, which is the start of each path for Azure.
+pub const ACCOUNT: &str = "pravotest";
 
 /// The name of the bucket.
 pub const BUCKET: &str = "pravo-test";
@@ -30,7 +35,7 @@ pub enum Quirk {
     IgnoresIfNoneMatch,
     /// PUT ignores `If-Match`.
     IgnoresIfMatch,
-    /// DELETE ignores `If-Match`.
+    /// DELETE ignores its condition.
     DeletesAnyway,
     /// A request that deletes many objects ignores their tags.
     DeletesManyAnyway,
@@ -40,7 +45,7 @@ pub enum Quirk {
     WantsBareTags,
     /// Tags are no MD5 of the body.
     Encrypts,
-    /// A listing has one key a page.
+    /// A listing has one key a page, or three for Azure and Google.
     ShortPages,
     /// Others may write between the check of a condition and the write.
     Racy,
@@ -71,7 +76,9 @@ pub struct Object {
     /// Its body.
     pub bytes: Vec<u8>,
     tag: String,
-    metadata: Vec<(String, String)>,
+    generation: usize,
+    /// Its metadata, by the names of its headers or of its fields for Google.
+    pub metadata: Vec<(String, String)>,
 }
 
 /// Chooses the fault of a request.
@@ -99,6 +106,15 @@ pub struct Store {
     pub rounds: usize,
     /// The access key of the last request.
     pub access_key: String,
+    /// A status and a body for each path that ends in a text, such as that of a token service.
+    pub pages: BTreeMap<&'static str, (u16, String)>,
+    /// The time that Google wants between two writes to one name. The real one wants a second.
+    pub write_interval: Duration,
+    /// The number of writes that came too soon.
+    pub throttled: usize,
+    written_at: BTreeMap<String, Instant>,
+    uploads: Vec<google::Upload>,
+    generations: usize,
     listings: BTreeMap<String, Response>,
     is_stopped: bool,
 }
@@ -108,6 +124,49 @@ impl Store {
     pub fn clear_counts(&mut self) {
         self.log.clear();
         self.rounds = 0;
+    }
+
+    fn page(&self, request: &Request) -> Option<Response> {
+        let path = request.target.split('?').next()?;
+        let (_, (status, body)) = self.pages.iter().find(|(end, _)| path.ends_with(*end))?;
+        Some(Response::with_body(*status, body.as_str()))
+    }
+
+    /// Returns the answer to a request that must not be carried out.
+    fn refusal(&mut self, request: &Request) -> Option<Response> {
+        match request.api {
+            Api::S3 => self.s3_refusal(request),
+            Api::Azure => self.azure_refusal(request),
+            Api::Google => self.google_refusal(request),
+        }
+    }
+
+    fn carry_out(&mut self, request: &Request) -> Response {
+        match request.api {
+            Api::S3 => self.s3_answer(request),
+            Api::Azure => self.azure_answer(request),
+            Api::Google => self.google_answer(request),
+        }
+    }
+
+    /// Returns a page of the keys and directories below a prefix, and the first name of the next
+    /// page.
+    fn names(&self, prefix: &str, first: Option<&String>) -> (Vec<String>, Option<String>) {
+        let keys = self.objects.keys().filter(|key| Some(*key) >= first);
+        let mut names = Vec::from_iter(keys.filter_map(|key| {
+            let name = key
+                .strip_prefix(prefix)?
+                .split_inclusive('/')
+                .next()
+                .unwrap_or_default();
+            Some(format!("{prefix}{name}"))
+        }));
+        names.dedup();
+
+        let size = if self.has(Quirk::ShortPages) { 3 } else { 1000 };
+        let next = names.get(size).cloned();
+        names.truncate(size);
+        (names, next)
     }
 }
 
@@ -218,10 +277,10 @@ fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) 
         *store.injected.entry(fault).or_default() += 1;
     }
     let refusal = match fault {
-        Some(Fault::Refuse(status, code)) => Some(Response::error(status, code)),
+        Some(Fault::Refuse(status, code)) => Some(error(request.api, status, code)),
         Some(Fault::Reset) => Some(Response::new(500)),
         Some(Fault::StaleListing) => store.listings.get(&request.key).cloned(),
-        _ => store.refusal(request),
+        _ => store.page(request).or_else(|| store.refusal(request)),
     };
     if store.quirks.contains(&Quirk::Racy) && request.is_conditional() {
         drop(store);
@@ -245,4 +304,12 @@ fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) 
         bytes.truncate(bytes.len() - response.body.len());
     }
     (bytes, fault)
+}
+
+fn error(api: Api, status: u16, code: &str) -> Response {
+    match api {
+        Api::S3 => Response::error(status, code),
+        Api::Azure => azure::error(status, code),
+        Api::Google => google::error(status, code, "As the test wants."),
+    }
 }

@@ -16,22 +16,24 @@ impl Store {
             "{:x}",
             Md5::new_with_prefix(salt).chain_update(&bytes).finalize()
         );
+        self.generations += 1;
         self.objects.insert(
             key.to_owned(),
             Object {
                 bytes,
                 tag,
+                generation: self.generations,
                 metadata: Vec::new(),
             },
         );
         self.objects.get_mut(key).unwrap()
     }
 
-    fn has(&self, quirk: Quirk) -> bool {
+    pub(crate) fn has(&self, quirk: Quirk) -> bool {
         self.quirks.contains(&quirk)
     }
 
-    pub(crate) fn refusal(&self, request: &Request) -> Option<Response> {
+    pub(crate) fn s3_refusal(&self, request: &Request) -> Option<Response> {
         if request.bucket != BUCKET {
             return Some(Response::error(404, "NoSuchBucket"));
         }
@@ -63,7 +65,7 @@ impl Store {
         }
     }
 
-    pub(crate) fn carry_out(&mut self, request: &Request) -> Response {
+    pub(crate) fn s3_answer(&mut self, request: &Request) -> Response {
         match request.method.as_str() {
             "LIST" => self.list(request),
             "GET" | "HEAD" => match self.objects.get(&request.key) {
@@ -79,7 +81,7 @@ impl Store {
                     .headers
                     .clone()
                     .into_iter()
-                    .filter(|(name, _)| name.starts_with("x-amz-meta-"))
+                    .filter(|(name, _)| name.contains("-meta-"))
                     .collect();
                 head(object)
             }

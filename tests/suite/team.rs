@@ -1,11 +1,12 @@
 //! A state that several people and jobs share.
 //!
-//! Tests with `any_store` in their name use the server at `PRAVO_TEST_S3` where that is set, as
-//! `.ci/stores` does. `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
+//! Tests with `any_store` in their name use the store that `.ci/stores` names; see [`Site::any`].
+//! `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
 
 mod agent;
 mod approvals;
 mod bucket;
+mod clouds;
 mod copies;
 mod cost;
 mod crowd;
@@ -14,6 +15,7 @@ mod faults;
 mod format;
 mod intruder;
 mod locks;
+mod logins;
 mod others;
 mod pack;
 mod policies;
@@ -22,6 +24,7 @@ mod remote;
 mod review;
 mod rollback;
 mod sealed;
+mod site;
 mod stored;
 mod terraform;
 mod text;
@@ -32,6 +35,7 @@ use crate::estate::Estate;
 use crate::plans::fresh;
 use crate::world::text;
 use pravo_test_bucket::{BUCKET, Quirk, Server};
+use site::Site;
 use std::process::Child;
 
 const APPLY: &str = "apply -auto-approve";
@@ -51,37 +55,6 @@ const CAREFUL: &str = "careful: pravo.#Policy & {
 
 /// The quirks of MinIO.
 const MINIO: [Quirk; 2] = [Quirk::DeletesAnyway, Quirk::CreatesMissing];
-
-/// A prefix of its own on an S3 server.
-struct Site {
-    endpoint: String,
-    prefix: String,
-    _server: Option<Server>,
-}
-
-impl Site {
-    /// A site on the server that the environment names, else on a new one with these quirks.
-    fn any(quirks: &[Quirk]) -> Self {
-        let named = std::env::var("PRAVO_TEST_S3").ok();
-        let server = named.is_none().then(|| Server::start(quirks));
-        let endpoint = named.or(server.as_ref().map(Server::endpoint)).unwrap();
-        Self {
-            endpoint,
-            prefix: format!("teams/{}/", uuid::Uuid::new_v4()),
-            _server: server,
-        }
-    }
-
-    fn estate(&self, short: &str) -> Estate {
-        let estate = fresh(short);
-        keep_at(
-            &estate,
-            &self.endpoint,
-            &format!("prefix: {:?}", self.prefix),
-        );
-        estate
-    }
-}
 
 /// The value of a field `state` for the bucket of a server.
 fn state_at(endpoint: &str, more: &str) -> String {

@@ -159,7 +159,9 @@ fn the_index_links_every_page_of_the_manual() {
 #[test]
 fn every_environment_variable_is_documented() {
     let page = text(&root().join("docs/reference/environment.md"));
-    let name = regex::Regex::new(r#""((?:PRAVO|TF|OPENTOFU|AWS|CUE|XDG)_[A-Z_]+)""#).unwrap();
+    let name =
+        regex::Regex::new(r#""((?:PRAVO|TF|OPENTOFU|AWS|ARM|AZURE|GOOGLE|CUE|XDG)_[A-Z_]+)""#)
+            .unwrap();
     let mut faults = Vec::new();
     for path in files("rs") {
         if is_test(&path)

@@ -13,6 +13,9 @@ pub(crate) const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 /// The keys to the S3 servers that tests start.
 pub(crate) const KEYS: (&str, &str) = ("pravo-test", "pravo-test-secret");
 
+/// The key that `.ci/stores` gives the account on Azurite.
+const AZURE_KEY: &str = "cHJhdm8tdGVzdC1zZWNyZXQ=";
+
 /// An empty directory that goes when the test ends.
 pub(crate) struct World {
     /// The directory.
@@ -55,6 +58,7 @@ impl World {
             .env("AWS_EC2_METADATA_DISABLED", "true")
             .env("AWS_ACCESS_KEY_ID", KEYS.0)
             .env("AWS_SECRET_ACCESS_KEY", KEYS.1)
+            .env("ARM_ACCESS_KEY", AZURE_KEY)
             .stdin(Stdio::null());
         command
     }

@@ -1,33 +1,26 @@
 //! Requests that only save other requests. Each is sent once, and a failure is only logged.
 
-use super::failure::Failure;
-use super::{IfMatch, Requests, in_time};
-use crate::lock;
-use aws_sdk_s3::Client;
-use aws_sdk_s3::types::{Delete, ObjectIdentifier};
+use super::Requests;
+use crate::failure::Failure;
+use crate::service::{IfMatch, Service};
 use std::collections::HashSet;
 
 impl Requests {
     /// Reads an object that is only a cache.
     pub(crate) async fn get_cache(&self, key: &str) -> Option<Vec<u8>> {
-        let found = self
-            .once("read", key, |client| self.send_get(client, key))
-            .await??;
-        Some(found.bytes)
+        let answer = Box::pin(self.service.get(&self.full_key(key))).await;
+        Some(self.ignore_failure("read", key, answer)??.bytes)
     }
 
     /// Writes an object that is only a cache, without a condition.
     pub(crate) async fn put_cache(&self, key: &str, bytes: Vec<u8>) {
-        let send = |client: Client| async move {
-            let size = bytes.len();
-            let request = client
-                .put_object()
-                .bucket(&self.location.bucket)
-                .key(self.whole(key))
-                .body(bytes.into());
-            Ok(in_time(size, request.send()).await??)
-        };
-        self.once("write", key, send).await;
+        let answer = Box::pin(self.service.put(&self.full_key(key), &bytes, None)).await;
+        self.ignore_failure("write", key, answer);
+    }
+
+    /// Returns true if the store has a request for [`Self::delete_many`].
+    pub(crate) fn deletes_many(&self) -> bool {
+        matches!(self.service, Service::S3(_))
     }
 
     /// Deletes up to 1,000 objects, each under its condition. Returns the keys that the store
@@ -36,37 +29,24 @@ impl Requests {
         &self,
         objects: &[(&str, IfMatch<'_>)],
     ) -> Option<HashSet<String>> {
-        let mut body = Delete::builder();
-        for (key, condition) in objects {
-            let object = ObjectIdentifier::builder()
-                .key(self.whole(key))
-                .e_tag(condition.header());
-            body = body.objects(object.build().ok()?);
-        }
-        let body = body.build().ok()?;
-
-        let send = |client: Client| async move {
-            let request = client
-                .delete_objects()
-                .bucket(&self.location.bucket)
-                .delete(body);
-            Ok(in_time(0, request.send()).await??)
+        let Service::S3(s3) = &self.service else {
+            return None;
         };
-        let answer = self.once("delete", "many objects", send).await?;
-
-        let keys = answer
-            .deleted()
+        let objects = objects
             .iter()
-            .filter_map(|it| it.key()?.strip_prefix(&self.location.prefix));
+            .map(|(key, condition)| (self.full_key(key), *condition))
+            .collect();
+        let answer = Box::pin(s3.delete_many(objects)).await;
+
+        let deleted = self.ignore_failure("delete", "many objects", answer)?;
+        let keys = deleted
+            .iter()
+            .filter_map(|key| key.strip_prefix(&self.location.prefix));
         Some(keys.map(str::to_owned).collect())
     }
 
-    async fn once<T, F>(&self, verb: &str, key: &str, send: impl FnOnce(Client) -> F) -> Option<T>
-    where
-        F: Future<Output = Result<T, Failure>>,
-    {
-        let client = lock(&self.client).clone().ok()?;
-        match Box::pin(send(client)).await {
+    fn ignore_failure<T>(&self, verb: &str, key: &str, answer: Result<T, Failure>) -> Option<T> {
+        match answer {
             Ok(answer) => Some(answer),
             Err(failure) => {
                 let text = self.secrets.mask(failure.text);

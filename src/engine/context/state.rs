@@ -3,7 +3,8 @@
 use super::Context;
 use crate::error::Error;
 use crate::platform;
-use pravo_bucket::{Bucket, Options, Traffic};
+use pravo_bucket::{Bucket, Logins, Options, Traffic};
+use pravo_state::meta::Cloud;
 use pravo_state::time::brief_span;
 use pravo_state::{BucketLocation, Event, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, State};
@@ -16,7 +17,12 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
 type Used = Vec<(BucketLocation, Arc<Bucket>)>;
 
-pub(super) type Buckets = Arc<Mutex<Used>>;
+/// The buckets that an operation has opened, and its logins to them.
+#[derive(Clone, Default)]
+pub(super) struct Buckets {
+    used: Arc<Mutex<Used>>,
+    logins: Logins,
+}
 
 impl Context {
     /// Returns the backend of a location, without any seal.
@@ -68,9 +74,22 @@ impl Context {
         let attempts = attempts
             .transpose()
             .map_err(|_| "AWS_MAX_ATTEMPTS: want a positive integer")?;
+        let variables = self
+            .platform
+            .public_variables()
+            .into_iter()
+            .filter_map(|(name, value)| {
+                Some((name.into_string().ok()?, value.into_string().ok()?))
+            });
+
         let options = Options {
             cache,
-            attempts: attempts.map(u32::from),
+            attempts: attempts
+                .map(u32::from)
+                .filter(|_| location.cloud == Cloud::Aws),
+            variables: variables.collect(),
+            directory: self.root.clone(),
+            logins: self.buckets.logins.clone(),
             has_proxy: ["HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"]
                 .into_iter()
                 .any(|name| self.platform.variable(name).is_some()),
@@ -83,7 +102,10 @@ impl Context {
     }
 
     fn used_buckets(&self) -> MutexGuard<'_, Used> {
-        self.buckets.lock().unwrap_or_else(PoisonError::into_inner)
+        self.buckets
+            .used
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Saves the local copies and the packs at the end of an operation, and emits the traffic.

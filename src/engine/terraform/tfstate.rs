@@ -91,10 +91,19 @@ pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
         return Ok(());
     };
 
-    let lock = place.lock_path();
-    match read_beside(context, place, &lock)? {
+    let lock = if let Some(path) = place.lock_path() {
+        read_beside(context, place, &path)?.map(|_| path)
+    } else if let Some(bucket) = &place.bucket {
+        let bucket = context.new_bucket(bucket, None)?;
+        let is_locked = context.wait(bucket.has_terraform_lock(&place.path))?;
+        is_locked.then(|| "its lease and its metadata terraformlockid".to_owned())
+    } else {
+        None
+    };
+
+    match lock {
         None => Ok(()),
-        Some(_) => Err(Error::locked(format!(
+        Some(lock) => Err(Error::locked(format!(
             "Terraform is working on {place}; wait for it, or delete {lock} if it was killed"
         ))),
     }

@@ -238,10 +238,27 @@ fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Er
             .collect());
     };
 
-    // Other roots have their workspaces in the same bucket.
     let bucket = context.new_bucket(bucket, None)?;
+    let mut candidates = context.wait(bucket.directories(before))?;
+    if !after.starts_with('/') {
+        // The workspace is part of the name of the file, and of pravo's directory beside it.
+        let parent = before.trim_end_matches(|c| c != '/');
+        let mut files = context.wait(bucket.list(before))?;
+        files.extend(
+            candidates
+                .iter()
+                .filter_map(|name| Some(format!("{parent}{}", name.strip_suffix(".pravo")?))),
+        );
+        candidates = files
+            .iter()
+            .filter_map(|key| key.strip_prefix(before)?.strip_suffix(after))
+            .map(str::to_owned)
+            .collect();
+    }
+
+    // Other roots have their workspaces in the same bucket.
     let mut names = BTreeSet::new();
-    for name in context.wait(bucket.directories(before))? {
+    for name in candidates {
         let key = format!("{before}{name}{after}");
         if context.wait(bucket.list(&key))?.contains(&key)
             || context

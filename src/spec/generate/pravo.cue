@@ -24,17 +24,27 @@ package pravo
 }
 
 // Where the state is kept.
-#State: *#LocalState | #S3State
+#State: *#LocalState | #BucketState | #AzureState
 #LocalState: {
 	backend: "local"
 	path:    *"pravo.state" | string & !=""
 }
-#S3State: {
-	backend:     "s3"
-	bucket!:     string & !=""
-	prefix?:     string
+#S3State: #BucketState & {backend: "s3"}
+#GoogleState: #BucketState & {backend: "gcs"}
+#BucketState: {
+	backend:   *"s3" | "gcs"
+	bucket!:   string & !=""
+	prefix?:   string
+	endpoint?: string
+
+	// Only for gcs.
+	access_token?:                string
+	credentials?:                 string
+	impersonate_service_account?: string
+	kms_encryption_key?:          string
+
+	// Only for s3.
 	region?:     string
-	endpoint?:   string
 	path_style?: bool
 	profile?:    string
 	access_key?: string
@@ -48,6 +58,35 @@ package pravo
 		duration?:     #Duration
 		policy?:       string
 	}
+}
+#AzureState: {
+	backend:               "azurerm"
+	storage_account_name!: string
+	container_name!:       string
+	prefix?:               string
+	endpoint?:             string
+
+	resource_group_name?:                string
+	subscription_id?:                    string
+	tenant_id?:                          string
+	environment?:                        string
+	access_key?:                         string
+	sas_token?:                          string
+	use_azuread_auth?:                   bool
+	client_id?:                          string
+	client_id_file_path?:                string
+	client_secret?:                      string
+	client_secret_file_path?:            string
+	use_oidc?:                           bool
+	oidc_token?:                         string
+	oidc_token_file_path?:               string
+	oidc_request_url?:                   string
+	oidc_request_token?:                 string
+	ado_pipeline_service_connection_id?: string
+	use_aks_workload_identity?:          bool
+	use_msi?:                            bool
+	msi_endpoint?:                       string
+	use_cli?:                            bool
 }
 
 // A value that the state publishes.

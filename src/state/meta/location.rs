@@ -1,5 +1,6 @@
 //! The location of a state: a directory or a bucket.
 
+use super::{Cloud, CloudSettings};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::PathBuf;
@@ -13,17 +14,25 @@ pub enum StateLocation {
     Bucket(Box<BucketLocation>),
 }
 
-/// A bucket and its connection settings. Settings that are not given come from the AWS
-/// configuration.
+/// A bucket and its connection settings. Settings that are not given come from the environment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketLocation {
-    /// The name of the bucket.
+    /// The kind of store.
+    #[serde(default)]
+    pub cloud: Cloud,
+    /// The storage account on Azure, and empty elsewhere.
+    #[serde(default)]
+    pub account: String,
+    /// The optional settings of Azure or Google.
+    #[serde(default)]
+    pub settings: CloudSettings,
+    /// The name of the bucket or container.
     pub bucket: String,
     /// The start of every key: empty, or with a final slash.
     pub prefix: String,
     /// The region.
     pub region: Option<String>,
-    /// The URL of a store other than AWS.
+    /// The URL of the store, if it is not the usual one.
     pub endpoint: Option<String>,
     /// True to put the bucket name into the path of a URL instead of its host.
     pub path_style: bool,
@@ -74,9 +83,12 @@ pub struct StaticKeys {
 }
 
 impl StateLocation {
-    /// Returns true if the specification contains the access keys.
+    /// Returns true if the specification contains credentials.
     pub fn has_keys(&self) -> bool {
-        matches!(self, Self::Bucket(bucket) if bucket.keys.is_some())
+        match self {
+            Self::Local(_) => false,
+            Self::Bucket(bucket) => bucket.keys.is_some() || bucket.settings.has_secrets(),
+        }
     }
 
     /// Returns a name that includes the endpoint, so that buckets with the same name differ.
@@ -106,7 +118,12 @@ impl fmt::Display for StateLocation {
 
 impl fmt::Display for BucketLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(format!("s3://{}/{}", self.bucket, self.prefix).trim_end_matches('/'))
+        let start = match self.cloud {
+            Cloud::Aws => "s3://".to_owned(),
+            Cloud::Azure => format!("az://{}/", self.account),
+            Cloud::Google => "gs://".to_owned(),
+        };
+        f.write_str(format!("{start}{}/{}", self.bucket, self.prefix).trim_end_matches('/'))
     }
 }
 
@@ -114,4 +131,35 @@ impl fmt::Debug for StaticKeys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("StaticKeys(sensitive)")
     }
+}
+
+/// Returns true for the name or the ARN of an S3 bucket.
+pub fn is_bucket_name(name: &str) -> bool {
+    name.starts_with("arn:") || !name.is_empty() && !name.contains(['/', ' '])
+}
+
+/// Returns true for names between single slashes. Stores and proxies fold `a//b` and `a/../b`, and
+/// would then list other keys than were written.
+pub fn is_prefix(prefix: &str) -> bool {
+    let mut names = prefix.trim_matches('/').split_terminator('/');
+    names.all(|name| !matches!(name, "" | "." | "..") && !name.contains(char::is_control))
+}
+
+/// Returns true for a URL without a password or a query, so that messages can show it.
+pub fn is_endpoint(url: &str) -> bool {
+    let rest = url.strip_prefix("https://").or(url.strip_prefix("http://"));
+    rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(['@', '?', ' ']))
+}
+
+/// Returns true for the name of a storage account, which becomes part of a host name.
+pub fn is_account_name(name: &str) -> bool {
+    (3..=24).contains(&name.len()) && name.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9'))
+}
+
+/// Returns true for the name of a container or of a bucket of Google, which becomes part of a URL.
+pub fn is_plain_name(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name
+            .chars()
+            .all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-' | '_' | '.'))
 }

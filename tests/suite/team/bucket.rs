@@ -9,7 +9,7 @@ use crate::world::{KEYS, has, text};
 use pravo_test_bucket::{Fault, Quirk};
 use serde_json::json;
 
-fn whole_life(estate: &Estate) {
+pub(super) fn whole_life(estate: &Estate) {
     edit(
         estate,
         r#"a: T; b: T & {note: a.id}; list: "é /+": T & {name: "odd"}; o: #Output & {value: 1}"#,

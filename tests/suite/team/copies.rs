@@ -11,14 +11,10 @@ fn a_state_moves_to_any_store_and_back_byte_by_byte() {
         standing("a: T; b: T & {note: a.id}; o: #Output & {value: b.id}"),
         Site::any(&[]),
     );
-    keep_at(
-        &estate,
-        &site.endpoint,
-        &format!("prefix: {:?}", site.prefix),
-    );
+    site.keep(&estate);
     has(
         &estate.ends(1, "state pull copy"),
-        "there is no state at s3://",
+        &format!("there is no state at {}", site.location),
     );
     has(
         &estate.ends(0, "state push pravo.state"),

@@ -1,8 +1,9 @@
 //! Processes that race for one lock. Each racer is this test program, started once more.
 
 use super::{MINIO, Site, times};
-use crate::world::{KEYS, World};
-use pravo_state::{Address, BucketLocation, ClockAndRng, Lock, StaticKeys, Time};
+use crate::world::World;
+use pravo_state::meta::Cloud;
+use pravo_state::{Address, ClockAndRng, Lock, Time};
 use pravo_store::{
     DirStore, Ending, LockError, Locker, ObjectStore, Purpose, State, SystemProcesses, block_on,
 };
@@ -27,26 +28,18 @@ impl ClockAndRng for Machine {
     }
 }
 
-/// Opens `directory`, or `ENDPOINT PREFIX`.
+/// Opens a directory, or a bucket whose location is given as JSON.
 fn open(place: &str) -> Arc<dyn ObjectStore> {
-    let Some((endpoint, prefix)) = place.split_once(' ') else {
+    let Ok(location) = serde_json::from_str(place) else {
         return Arc::new(DirStore::new(place, place));
-    };
-    let location = BucketLocation {
-        bucket: pravo_test_bucket::BUCKET.into(),
-        prefix: prefix.into(),
-        endpoint: Some(endpoint.into()),
-        path_style: true,
-        keys: Some(StaticKeys {
-            access: KEYS.0.into(),
-            secret: KEYS.1.into(),
-        }),
-        ..BucketLocation::default()
     };
     let options = pravo_bucket::Options {
         has_proxy: false,
         cache: Some("cache".into()),
         attempts: None,
+        variables: std::env::vars().collect(),
+        directory: ".".into(),
+        logins: pravo_bucket::Logins::default(),
         clock: Arc::new(Machine),
     };
     Arc::new(pravo_bucket::Bucket::new(location, options).unwrap())
@@ -119,7 +112,7 @@ fn order(racers: &mut [Child], orders: &[(usize, &str)]) -> Vec<usize> {
     orders.iter().map(answer).collect()
 }
 
-fn race(place: &str) {
+fn race(place: &str, rounds: usize) {
     let world = World::new("races");
     let mut command = world.command(std::env::current_exe().unwrap().to_str().unwrap());
     command
@@ -130,7 +123,7 @@ fn race(place: &str) {
         .stdout(Stdio::null())
         .stderr(Stdio::piped());
     let mut racers: Vec<Child> = (0..64).map(|_| command.spawn().unwrap()).collect();
-    for round in 0..100 * times() {
+    for round in 0..rounds * times() {
         // Every third race is for a lock that a dead command left.
         if round % 3 == 0 {
             order(&mut racers, &[(0, "leave")]);
@@ -161,11 +154,16 @@ fn race(place: &str) {
 
 #[test]
 fn each_race_in_a_directory_has_one_winner() {
-    race("directory");
+    race("directory", 100);
 }
 
 #[test]
 fn each_race_on_any_store_has_one_winner() {
     let site = Site::any(&MINIO);
-    race(&format!("{} {}", site.endpoint, site.prefix));
+    // Google's limit on writes makes each round take seconds, so each size races once.
+    let rounds = match site.location.cloud {
+        Cloud::Google => SIZES.len(),
+        _ => 100,
+    };
+    race(&serde_json::to_string(&site.location).unwrap(), rounds);
 }

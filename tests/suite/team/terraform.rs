@@ -38,7 +38,7 @@ resource "test_thing" "part" {
 
 const KEY: &str = "shop/state";
 
-fn folder() -> Estate {
+pub(super) fn folder() -> Estate {
     let estate = fresh("");
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
     estate.world.write("main.tf", THINGS);

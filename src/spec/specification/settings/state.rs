@@ -6,12 +6,15 @@ use crate::view::{Shape, View};
 use crate::{Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::meta::{AssumeRole, Encryption};
+use pravo_state::meta::{
+    AssumeRole, Cloud, Encryption, SettingKind, is_account_name, is_bucket_name, is_endpoint,
+    is_plain_name, is_prefix,
+};
 use pravo_state::{BucketLocation, StateLocation, StaticKeys};
 
 const EITHER: &str = "want {path: FOLDER} or {bucket: NAME}";
 
-const OF_BUCKET: [&str; 11] = [
+const OF_S3: [&str; 11] = [
     "bucket",
     "prefix",
     "region",
@@ -41,27 +44,21 @@ pub(crate) fn wrong_parts(view: &mut View, state: VId, name: &str) -> Vec<(VId, 
     let Some(inner) = view.composite(state) else {
         return Vec::new();
     };
-    let is_bucket = match view.named(inner, "backend").map(|v| view.shape(v)) {
-        Some(Shape::String(backend)) => backend != "local",
-        _ => view.named(inner, "bucket").is_some(),
-    };
+
+    let cloud = cloud_of(view, inner);
+    let known = fields_of(cloud);
     let problem = |part: VId| {
         let field = view.label(view.ev.label(part));
-        let is_own = if is_bucket {
-            OF_BUCKET.contains(&&*field)
-        } else {
-            field == "path"
-        };
-        if is_own || field == "backend" {
-            return wanted(view, &field, part).map(|want| format!("{name}.{field}: want {want}"));
+        if known.contains(&&*field) || field == "backend" {
+            return wanted(view, cloud, &field, part)
+                .map(|want| format!("{name}.{field}: want {want}"));
         }
-        Some(if is_bucket {
-            format!(
+        Some(match cloud {
+            Some(_) => format!(
                 "{name} has no field {field:?}; a bucket has {}",
-                OF_BUCKET.join(", ")
-            )
-        } else {
-            format!("{name} has no field {field:?}; {EITHER}")
+                known.join(", ")
+            ),
+            None => format!("{name} has no field {field:?}; {EITHER}"),
         })
     };
     let parts = view.children(state).into_iter();
@@ -77,27 +74,75 @@ pub(crate) fn wrong_parts(view: &mut View, state: VId, name: &str) -> Vec<(VId, 
                 part,
                 format!("{name}.assume_role has no field {field:?}; it has {known}"),
             ));
-        } else if let Some(want) = wanted(view, &field, part) {
+        } else if let Some(want) = wanted(view, cloud, &field, part) {
             wrong.push((part, format!("{name}.assume_role.{field}: want {want}")));
         }
     }
     wrong
 }
 
+/// Returns the cloud that a state names or implies, or `None` for a directory.
+fn cloud_of(view: &mut View, state: VId) -> Option<Cloud> {
+    match view.named(state, "backend").map(|v| view.shape(v)) {
+        Some(Shape::String(backend)) if backend == "local" => None,
+        Some(Shape::String(backend)) => Some(Cloud::of_backend(&backend).unwrap_or_default()),
+        _ if view.named(state, "container_name").is_some() => Some(Cloud::Azure),
+        _ => view.named(state, "bucket").map(|_| Cloud::Aws),
+    }
+}
+
+fn fields_of(cloud: Option<Cloud>) -> Vec<&'static str> {
+    let mut fields = match cloud {
+        None => vec!["path"],
+        Some(Cloud::Aws) => OF_S3.to_vec(),
+        Some(Cloud::Azure) => vec![
+            "storage_account_name",
+            "container_name",
+            "prefix",
+            "endpoint",
+        ],
+        Some(Cloud::Google) => vec!["bucket", "prefix", "endpoint"],
+    };
+    fields.extend(
+        cloud
+            .into_iter()
+            .flat_map(Cloud::settings)
+            .map(|setting| setting.name),
+    );
+    fields
+}
+
 /// Describes what a field takes, if its value is something else.
-fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
+fn wanted(view: &View, cloud: Option<Cloud>, field: &str, v: VId) -> Option<&'static str> {
     let text = |fits: fn(&str) -> bool| match view.shape(v) {
         Shape::String(text) => fits(&text),
         _ => may_be_text(view, v),
     };
+    let is_flag = match cloud.and_then(|cloud| cloud.setting(field)) {
+        Some(setting) => setting.kind == SettingKind::Flag,
+        None => matches!(field, "path_style" | "encrypt"),
+    };
+
     let (fits, want) = match field {
         "backend" => (
-            text(|name| matches!(name, "local" | "s3")),
-            "\"local\" or \"s3\"",
+            text(|name| name == "local" || Cloud::of_backend(name).is_some()),
+            r#""local", "s3", "azurerm" or "gcs""#,
         ),
         "path" => (
             text(|path| !path.is_empty()),
             "the path of a directory, such as \"states/dev\"",
+        ),
+        "storage_account_name" => (
+            text(is_account_name),
+            "3 to 24 lower-case letters and digits",
+        ),
+        "container_name" => (
+            text(is_plain_name),
+            "the name of a container, without a prefix",
+        ),
+        "bucket" if cloud == Some(Cloud::Google) => (
+            text(is_plain_name),
+            "the name of a bucket, without gs:// and without a prefix",
         ),
         "bucket" => (
             text(is_bucket_name),
@@ -120,7 +165,7 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
             text(|text| parse_duration(text).is_some_and(|time| (900..=43_200).contains(&time))),
             "a duration from \"15m\" to \"12h\"",
         ),
-        "path_style" | "encrypt" => (
+        _ if is_flag => (
             matches!(
                 view.shape(v),
                 Shape::Bool(_) | Shape::Open | Shape::Error(_)
@@ -132,27 +177,10 @@ fn wanted(view: &View, field: &str, v: VId) -> Option<&'static str> {
     (!fits).then_some(want)
 }
 
-pub(crate) fn is_bucket_name(name: &str) -> bool {
-    name.starts_with("arn:") || !name.is_empty() && !name.contains(['/', ' '])
-}
-
-/// Stores and proxies fold `a//b` and `a/../b`, and would then list other keys than were written.
-pub(crate) fn is_prefix(prefix: &str) -> bool {
-    let mut names = prefix.trim_matches('/').split_terminator('/');
-    names.all(|name| !matches!(name, "" | "." | "..") && !name.contains(char::is_control))
-}
-
-pub(crate) fn is_endpoint(url: &str) -> bool {
-    let rest = url.strip_prefix("https://").or(url.strip_prefix("http://"));
-    rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(['@', '?', ' ']))
-}
-
 /// Reads the field `state` of the struct at a path.
 pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, SpecErrors> {
-    let (name, position) = (
-        view.text(top),
-        view.vertex(top).and_then(|v| view.position(v)),
-    );
+    let name = view.text(top);
+    let position = view.vertex(top).and_then(|v| view.position(v));
     let wrong = |problem| {
         Err(SpecErrors::at(
             format!("{name}.state: {problem}"),
@@ -171,17 +199,51 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
     let mut text = |field| -> Result<_, SpecErrors> {
         Ok(match setting(view, top, &["state", field])? {
             Some(Shape::String(text)) => Some(text),
+            Some(Shape::Bool(flag)) => Some(flag.to_string()),
             _ => None,
         })
     };
-    let bucket = match (text("backend")?.as_deref(), text("bucket")?) {
+
+    let backend = text("backend")?;
+    let account = text("storage_account_name")?;
+    let cloud = match backend.as_deref().and_then(Cloud::of_backend) {
+        Some(cloud) => Some(cloud),
+        None => text("container_name")?.map(|_| Cloud::Azure),
+    };
+    let bucket = match (cloud, text("bucket")?.or(text("container_name")?)) {
+        (Some(Cloud::Azure), container) if container.is_none() || account.is_none() => {
+            return wrong("Azure needs a storage_account_name and a container_name");
+        }
         (_, Some(bucket)) => bucket,
-        (Some("s3"), None) => return wrong("the backend \"s3\" needs a bucket"),
-        (_, None) => {
+        (Some(Cloud::Google), None) => return wrong("the backend \"gcs\" needs a bucket"),
+        (Some(_), None) => return wrong("the backend \"s3\" needs a bucket"),
+        (None, None) => {
             let named = text("path")?.map(|path| StateLocation::Local(path.into()));
             return Ok(named.unwrap_or(Settings::default().state));
         }
     };
+    let prefix = match text("prefix")?.unwrap_or_default().trim_matches('/') {
+        "" => String::new(),
+        prefix => format!("{prefix}/"),
+    };
+    let mut location = BucketLocation {
+        cloud: cloud.unwrap_or_default(),
+        account: account.unwrap_or_default(),
+        bucket,
+        prefix,
+        endpoint: text("endpoint")?,
+        ..BucketLocation::default()
+    };
+
+    if location.cloud != Cloud::Aws {
+        for setting in location.cloud.settings() {
+            if let Some(value) = text(setting.name)? {
+                location.settings.insert(setting, value);
+            }
+        }
+        return Ok(StateLocation::Bucket(Box::new(location)));
+    }
+
     let keys = match (text("access_key")?, text("secret_key")?) {
         (Some(access), Some(secret)) => Some(StaticKeys { access, secret }),
         (None, None) => None,
@@ -195,21 +257,14 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         (Some(Shape::Bool(true)), None) => Some(Encryption::Managed),
         (_, None) => None,
     };
-    let prefix = match text("prefix")?.unwrap_or_default().trim_matches('/') {
-        "" => String::new(),
-        prefix => format!("{prefix}/"),
-    };
-    let (region, endpoint, profile) = (text("region")?, text("endpoint")?, text("profile")?);
     Ok(StateLocation::Bucket(Box::new(BucketLocation {
-        bucket,
-        prefix,
-        region,
-        endpoint,
+        region: text("region")?,
+        profile: text("profile")?,
         path_style,
-        profile,
         encryption,
         assume_role,
         keys,
+        ..location
     })))
 }
 

@@ -3,6 +3,7 @@
 use super::profiles::Profiles;
 use super::role::AssumedRole;
 use crate::lock;
+use crate::secrets::Secrets;
 use aws_config::SdkConfig;
 use aws_config::profile::ProfileFileCredentialsProvider;
 use aws_config::provider_config::ProviderConfig;
@@ -10,41 +11,13 @@ use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
 use pravo_state::BucketLocation;
-use std::collections::BTreeSet;
 use std::error::Error;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 
 /// The prefix of every message about missing credentials.
 pub(crate) const NO_CREDENTIALS: &str = "no credentials (";
 
 const GENERAL_ADVICE: &str = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile";
-
-/// The secret keys and tokens that were used, to keep them out of messages.
-#[derive(Clone, Default)]
-pub(crate) struct Secrets(Arc<Mutex<BTreeSet<String>>>);
-
-impl Secrets {
-    fn add(&self, credentials: &Credentials) {
-        let secrets = [
-            Some(credentials.secret_access_key()),
-            credentials.session_token(),
-        ];
-        // A very short one would match parts of ordinary words.
-        let secrets = secrets.into_iter().flatten().filter(|text| text.len() > 5);
-        lock(&self.0).extend(secrets.map(str::to_owned));
-    }
-
-    pub(crate) fn mask(&self, text: String) -> String {
-        let hide = |text: String, secret: &String| text.replace(secret, "(sensitive)");
-        lock(&self.0).iter().rev().fold(text, hide)
-    }
-}
-
-impl std::fmt::Debug for Secrets {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Secrets(sensitive)")
-    }
-}
 
 /// Returns the source of credentials for a bucket.
 pub(super) async fn provider(
@@ -146,7 +119,11 @@ impl ProvideCredentials for Explained {
         future::ProvideCredentials::new(async {
             let found = self.source.provide_credentials().await;
             found
-                .inspect(|credentials| self.secrets.add(credentials))
+                .inspect(|credentials| {
+                    self.secrets.add(credentials.secret_access_key());
+                    self.secrets
+                        .add(credentials.session_token().unwrap_or_default());
+                })
                 .map_err(|error| CredentialsError::provider_error(self.explain(&error)))
         })
     }

@@ -6,9 +6,10 @@ mod encryption;
 mod profiles;
 mod role;
 
-pub(crate) use credentials::{NO_CREDENTIALS, Secrets};
+pub(crate) use credentials::NO_CREDENTIALS;
 
-use crate::lock;
+use crate::meter::Meter;
+use crate::secrets::Secrets;
 use aws_config::SdkConfig;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::interceptors::{
@@ -20,13 +21,11 @@ use aws_sdk_s3::config::{
     ResponseChecksumValidation, RuntimeComponents,
 };
 use aws_sdk_s3::error::BoxError;
-use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
 use aws_types::service_config::ServiceConfigKey;
 use connections::Connections;
 use encryption::EncryptionHeaders;
-use pravo_state::{BucketLocation, Time};
+use pravo_state::BucketLocation;
 use profiles::Profiles;
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// The timeout of a `credential_process`, which may ask for a second factor. It is just below
@@ -98,34 +97,6 @@ fn configured_endpoint(shared: &SdkConfig, service: &str) -> Option<String> {
         .filter(|endpoint| !endpoint.is_empty())
 }
 
-/// The requests to a bucket, and the bytes of their bodies.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Traffic {
-    /// Requests, with their repeats.
-    pub requests: u64,
-    /// Bytes to the store.
-    pub sent: u64,
-    /// Bytes from the store, in answers that state their length.
-    pub received: u64,
-}
-
-/// Counts the traffic and notes the clock of the store.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Meter {
-    traffic: Arc<Mutex<Traffic>>,
-    clock: Arc<Mutex<Option<Time>>>,
-}
-
-impl Meter {
-    pub(crate) fn traffic(&self) -> Traffic {
-        *lock(&self.traffic)
-    }
-
-    pub(crate) fn clock(&self) -> Option<Time> {
-        *lock(&self.clock)
-    }
-}
-
 impl Intercept for Meter {
     fn name(&self) -> &'static str {
         "Meter"
@@ -137,9 +108,7 @@ impl Intercept for Meter {
         _: &RuntimeComponents,
         _: &mut ConfigBag,
     ) -> Result<(), BoxError> {
-        let mut traffic = lock(&self.traffic);
-        traffic.requests += 1;
-        traffic.sent += context.request().body().content_length().unwrap_or(0);
+        self.note_request(context.request().body().content_length().unwrap_or(0));
         Ok(())
     }
 
@@ -153,13 +122,7 @@ impl Intercept for Meter {
         let length = headers
             .get("content-length")
             .and_then(|text| text.parse().ok());
-        lock(&self.traffic).received += length.unwrap_or(0);
-        if let Some(Ok(date)) = headers
-            .get("date")
-            .map(|text| DateTime::from_str(text, DateTimeFormat::HttpDate))
-        {
-            *lock(&self.clock) = date.to_millis().ok().and_then(Time::from_unix_ms);
-        }
+        self.note_answer(length.unwrap_or(0), headers.get("date"));
         Ok(())
     }
 }

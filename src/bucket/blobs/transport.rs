@@ -1,0 +1,185 @@
+//! Authorises, sends and meters the requests of OpenDAL, and judges the answers.
+//!
+//! An object counts as missing, and a race as lost, only if the store says just that.
+
+use super::login::{Grant, Login};
+use super::settings::Settings;
+use super::web::{Refusal, Web};
+use super::{azure, google};
+use crate::Options;
+use crate::failure::{Cause, Failure};
+use crate::meter::Meter;
+use bytes::Bytes;
+use futures_util::stream;
+use http::{Request, Response, StatusCode};
+use opendal_core::raw::Operation;
+use opendal_core::{Buffer, Error, ErrorKind, HttpBody, HttpTransport};
+use pravo_state::BucketLocation;
+use pravo_state::meta::Cloud;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The meaning of an answer that is no success.
+pub(super) enum Verdict {
+    /// The object does not exist.
+    Missing,
+    /// The condition does not hold.
+    LostRace,
+    /// The request failed for this cause, and the text says what to do.
+    Failed(Cause, &'static str),
+}
+
+#[derive(Clone)]
+pub(super) struct Transport {
+    pub(super) endpoint: String,
+    settings: Arc<Settings>,
+    web: Web,
+    login: Login,
+    meter: Meter,
+    has_seen_bucket: Arc<AtomicBool>,
+}
+
+impl Transport {
+    pub(super) fn new(
+        location: &BucketLocation,
+        options: &Options,
+        meter: Meter,
+    ) -> Result<Self, Failure> {
+        let settings = Settings::new(location, options);
+        let endpoint = match location.cloud {
+            Cloud::Google => google::endpoint(&settings),
+            _ => azure::endpoint(&settings)?,
+        };
+        if !pravo_state::meta::is_endpoint(&endpoint) {
+            return Err(Failure::permanent(
+                "the endpoint is not a URL without a password or a query",
+            ));
+        }
+
+        Ok(Self {
+            endpoint: endpoint.trim_end_matches('/').to_owned(),
+            settings: Arc::new(settings),
+            web: Web::new(options.logins.secrets.clone())?,
+            login: options.logins.of(location),
+            meter,
+            has_seen_bucket: Arc::default(),
+        })
+    }
+
+    pub(super) fn is_google(&self) -> bool {
+        self.settings.location.cloud == Cloud::Google
+    }
+
+    /// Returns true if any request has succeeded.
+    pub(super) fn has_seen_bucket(&self) -> bool {
+        self.has_seen_bucket.load(Ordering::Relaxed)
+    }
+
+    pub(super) async fn log_out(&self) {
+        *self.login.lock().await = None;
+    }
+
+    async fn send(&self, request: Request<Buffer>) -> Result<Response<Bytes>, Failure> {
+        let (mut head, body) = request.into_parts();
+        if self.is_google() {
+            google::name_kms_key(&self.settings, &mut head)?;
+        }
+        // The URL of an upload comes from the store, and needs no credentials.
+        if head
+            .uri
+            .to_string()
+            .starts_with(&format!("{}/", self.endpoint))
+        {
+            self.grant().await?.authorise(&mut head).await?;
+        }
+
+        self.meter.note_request(body.len() as u64);
+        let response = self
+            .web
+            .send(Request::from_parts(head, body.to_bytes()))
+            .await?;
+        let date = response
+            .headers()
+            .get("date")
+            .and_then(|it| it.to_str().ok());
+        self.meter.note_answer(response.body().len() as u64, date);
+        Ok(response)
+    }
+
+    /// Returns the credentials. If there are none, one request logs in for all.
+    async fn grant(&self) -> Result<Grant, Failure> {
+        let mut login = self.login.lock().await;
+        if let Some(grant) = login.as_ref() {
+            return Ok(grant.clone());
+        }
+
+        let granted = if self.is_google() {
+            Box::pin(google::log_in(&self.settings, &self.web)).await
+        } else {
+            Box::pin(azure::log_in(&self.settings, &self.web)).await
+        };
+        match granted {
+            Ok(grant) => Ok(login.insert(grant).clone()),
+            Err(Failure { cause, text }) => Err(Failure {
+                cause,
+                text: format!("no credentials: {text}"),
+            }),
+        }
+    }
+
+    fn error_of(&self, response: &Response<Bytes>, is_listing: bool) -> Error {
+        let refusal = Refusal::read(response);
+        let verdict = match refusal.status {
+            429 => Verdict::Failed(Cause::Throttled, "try again later"),
+            408 | 500 | 502..=504 => Verdict::Failed(Cause::Temporary, "try again later"),
+            _ if self.is_google() => google::judge(&refusal, is_listing),
+            _ => azure::judge(&refusal, is_listing),
+        };
+
+        match verdict {
+            Verdict::Missing => Error::new(ErrorKind::NotFound, "the object does not exist"),
+            Verdict::LostRace => {
+                Error::new(ErrorKind::ConditionNotMatch, "the condition does not hold")
+            }
+            Verdict::Failed(cause, advice) => {
+                wrap(refusal.failure("the store", cause).with_advice(advice))
+            }
+        }
+    }
+}
+
+impl HttpTransport for Transport {
+    async fn fetch(&self, request: Request<Buffer>) -> Result<Response<HttpBody>, Error> {
+        let operation = request.extensions().get::<Operation>().copied();
+        let is_listing = operation == Some(Operation::List);
+        let response = self.send(request).await.map_err(wrap)?;
+
+        // Google answers a part of a large upload with 308.
+        let wants_more = response.status() == StatusCode::PERMANENT_REDIRECT
+            && self.is_google()
+            && operation == Some(Operation::Write);
+        if !response.status().is_success() && !wants_more {
+            return Err(self.error_of(&response, is_listing));
+        }
+
+        // OpenDAL would take the page of a proxy for an empty listing, or ask for it without end.
+        let mark = if self.is_google() {
+            "storage#objects"
+        } else {
+            "<NextMarker"
+        };
+        if is_listing && !String::from_utf8_lossy(response.body()).contains(mark) {
+            return Err(wrap(Failure::permanent(
+                "the store's response is no listing; check the endpoint",
+            )));
+        }
+
+        self.has_seen_bucket.store(true, Ordering::Relaxed);
+        Ok(response.map(|body| HttpBody::new(stream::iter([Ok(Buffer::from(body))]), None)))
+    }
+}
+
+/// Carries a failure through OpenDAL.
+fn wrap(failure: Failure) -> Error {
+    Error::new(ErrorKind::Unexpected, "the request failed").set_source(failure)
+}

@@ -1,0 +1,50 @@
+//! Counts the traffic of a bucket, and notes the clock of its store.
+
+use crate::lock;
+use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
+use pravo_state::Time;
+use std::sync::{Arc, Mutex};
+
+/// The requests to a bucket, and the bytes of their bodies.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Traffic {
+    /// Requests, with their repeats.
+    pub requests: u64,
+    /// Bytes to the store.
+    pub sent: u64,
+    /// Bytes from the store, in answers that state their length.
+    pub received: u64,
+}
+
+/// Counts the traffic and notes the clock of the store.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Meter {
+    traffic: Arc<Mutex<Traffic>>,
+    clock: Arc<Mutex<Option<Time>>>,
+}
+
+impl Meter {
+    pub(crate) fn note_request(&self, length: u64) {
+        let mut traffic = lock(&self.traffic);
+        traffic.requests += 1;
+        traffic.sent += length;
+    }
+
+    /// Notes an answer, with the value of its `Date` header.
+    pub(crate) fn note_answer(&self, length: u64, date: Option<&str>) {
+        lock(&self.traffic).received += length;
+        if let Some(date) = date
+            && let Ok(date) = DateTime::from_str(date, DateTimeFormat::HttpDate)
+        {
+            *lock(&self.clock) = date.to_millis().ok().and_then(Time::from_unix_ms);
+        }
+    }
+
+    pub(crate) fn traffic(&self) -> Traffic {
+        *lock(&self.traffic)
+    }
+
+    pub(crate) fn clock(&self) -> Option<Time> {
+        *lock(&self.clock)
+    }
+}

@@ -1,0 +1,202 @@
+//! Sends requests to S3, or to a store with its interface.
+
+mod client;
+mod failure;
+
+use crate::failure::{Failure, in_time};
+use crate::lock;
+use crate::meter::Meter;
+use crate::secrets::Secrets;
+use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Page, Tag};
+use aws_sdk_s3::Client;
+use aws_sdk_s3::error::{BuildError, ProvideErrorMetadata};
+use aws_sdk_s3::types::{Delete, ObjectIdentifier};
+use client::connect;
+use failure::status;
+use pravo_state::BucketLocation;
+use std::sync::Mutex;
+
+/// The name of the metadata that holds the nonce of a write.
+const NONCE: &str = "pravo-nonce";
+
+pub(crate) struct S3 {
+    pub(crate) endpoint: Option<String>,
+    location: BucketLocation,
+    /// The client, or what is wrong with the configuration of AWS.
+    client: Mutex<Result<Client, String>>,
+    has_proxy: bool,
+    meter: Meter,
+    secrets: Secrets,
+}
+
+impl S3 {
+    pub(crate) async fn new(
+        location: BucketLocation,
+        has_proxy: bool,
+        meter: Meter,
+        secrets: Secrets,
+    ) -> Self {
+        let (client, endpoint) = connect(&location, has_proxy, &meter, &secrets).await;
+        Self {
+            endpoint,
+            location,
+            client: Mutex::new(client),
+            has_proxy,
+            meter,
+            secrets,
+        }
+    }
+
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Failure> {
+        let request = self
+            .client()?
+            .get_object()
+            .bucket(&self.location.bucket)
+            .key(key);
+        let answer = match in_time(0, request.send()).await? {
+            // Any other 404, as of a missing bucket or a proxy, says nothing of the object.
+            Err(error) if error.code() == Some("NoSuchKey") => return Ok(None),
+            answer => answer?,
+        };
+
+        let tag = Tag::answered(answer.e_tag())?;
+        let nonce = answer.metadata().and_then(|all| all.get(NONCE)).cloned();
+        let body = in_time(size(answer.content_length()), answer.body.collect()).await?;
+        let bytes = body
+            .map_err(|error| Failure::unreachable(&error, "AWS_CA_BUNDLE"))?
+            .to_vec();
+        Ok(Some(Found { bytes, tag, nonce }))
+    }
+
+    pub(crate) async fn put(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        guard: Option<Guard<'_>>,
+    ) -> Result<Option<Tag>, Failure> {
+        let mut request = self
+            .client()?
+            .put_object()
+            .bucket(&self.location.bucket)
+            .key(key)
+            .body(bytes.to_vec().into());
+        if let Some(Guard { over, nonce }) = guard {
+            request = request
+                .content_type("application/json")
+                .metadata(NONCE, nonce);
+            request = match over {
+                Some(condition) => request.if_match(condition.header()),
+                None => request.if_none_match("*"),
+            };
+        }
+
+        match in_time(bytes.len(), request.send()).await? {
+            Err(error) if is_lost_race(status(&error), error.code()) => Ok(None),
+            answer => Tag::answered(answer?.e_tag()).map(Some),
+        }
+    }
+
+    pub(crate) async fn delete(
+        &self,
+        key: &str,
+        condition: Option<IfMatch<'_>>,
+    ) -> Result<Deleted, Failure> {
+        let request = self
+            .client()?
+            .delete_object()
+            .bucket(&self.location.bucket)
+            .key(key)
+            .set_if_match(condition.map(IfMatch::header));
+
+        match in_time(0, request.send()).await? {
+            Ok(_) => Ok(Deleted::Yes),
+            Err(error) if is_lost_race(status(&error), error.code()) => Ok(Deleted::No),
+            Err(error) if status(&error) == Some(501) && condition.is_some() => {
+                Ok(Deleted::Unsupported)
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Deletes up to 1,000 objects, each under its condition. Returns the keys of the deleted ones.
+    pub(crate) async fn delete_many(
+        &self,
+        objects: Vec<(String, IfMatch<'_>)>,
+    ) -> Result<Vec<String>, Failure> {
+        let invalid = |error: BuildError| Failure::permanent(error.to_string());
+        let mut body = Delete::builder();
+        for (key, condition) in objects {
+            let object = ObjectIdentifier::builder()
+                .key(key)
+                .e_tag(condition.header());
+            body = body.objects(object.build().map_err(invalid)?);
+        }
+
+        let request = self
+            .client()?
+            .delete_objects()
+            .bucket(&self.location.bucket)
+            .delete(body.build().map_err(invalid)?);
+        let answer = in_time(0, request.send()).await??;
+        Ok(answer
+            .deleted()
+            .iter()
+            .filter_map(|it| it.key.clone())
+            .collect())
+    }
+
+    pub(crate) async fn list(
+        &self,
+        prefix: &str,
+        after: Option<&str>,
+        token: Option<&str>,
+    ) -> Result<Page, Failure> {
+        let request = self
+            .client()?
+            .list_objects_v2()
+            .bucket(&self.location.bucket)
+            .prefix(prefix)
+            .delimiter("/")
+            .set_start_after(after.map(str::to_owned))
+            .set_continuation_token(token.map(str::to_owned));
+        let answer = in_time(0, request.send()).await??;
+
+        let next = match (answer.is_truncated, answer.next_continuation_token()) {
+            (Some(false), _) => None,
+            (_, Some(next)) if Some(next) != token => Some(next.to_owned()),
+            _ => return Err(Failure::permanent("the store's listing breaks off")),
+        };
+        let objects = answer.contents().iter().map(|entry| Listed {
+            key: entry.key().unwrap_or_default().to_owned(),
+            tag: entry.e_tag().and_then(Tag::new),
+            size: size(entry.size()),
+        });
+        let directories = answer
+            .common_prefixes()
+            .iter()
+            .filter_map(|it| it.prefix.clone());
+        Ok(Page {
+            objects: objects.collect(),
+            directories: directories.collect(),
+            next,
+        })
+    }
+
+    /// Reads the configuration again, since another program may have written new credentials.
+    pub(crate) async fn renew_credentials(&self) {
+        let (client, _) = connect(&self.location, self.has_proxy, &self.meter, &self.secrets).await;
+        *lock(&self.client) = client;
+    }
+
+    fn client(&self) -> Result<Client, Failure> {
+        lock(&self.client).clone().map_err(Failure::permanent)
+    }
+}
+
+fn is_lost_race(status: Option<u16>, code: Option<&str>) -> bool {
+    matches!(status, Some(409 | 412)) || code == Some("NoSuchKey")
+}
+
+fn size(stated: Option<i64>) -> usize {
+    stated.and_then(|size| size.try_into().ok()).unwrap_or(0)
+}

@@ -1,0 +1,94 @@
+//! A place for the state of one test, on a store of any cloud.
+
+use crate::estate::Estate;
+use crate::plans::fresh;
+use pravo_state::BucketLocation;
+use pravo_state::meta::Cloud;
+use pravo_test_bucket::{ACCOUNT, BUCKET, Quirk, Server};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// A prefix of its own on a server.
+pub(super) struct Site {
+    pub(super) location: BucketLocation,
+    server: Option<Server>,
+}
+
+impl Site {
+    /// Returns a site on the server at `PRAVO_TEST_S3` or `PRAVO_TEST_AZURE`, or else on a new one
+    /// with these quirks. That stands for Google if `PRAVO_TEST_GOOGLE` is set, and else for S3.
+    pub(super) fn any(quirks: &[Quirk]) -> Self {
+        for (variable, cloud) in [
+            ("PRAVO_TEST_S3", Cloud::Aws),
+            ("PRAVO_TEST_AZURE", Cloud::Azure),
+        ] {
+            if let Ok(endpoint) = std::env::var(variable) {
+                return Self::at(cloud, endpoint, None);
+            }
+        }
+        if std::env::var("PRAVO_TEST_GOOGLE").is_err() {
+            return Self::new(Cloud::Aws, quirks);
+        }
+
+        let site = Self::new(Cloud::Google, &[quirks, &[Quirk::ShortPages]].concat());
+        site.server().store().write_interval = Duration::from_secs(1);
+        site
+    }
+
+    /// Returns a site on a new server.
+    pub(super) fn new(cloud: Cloud, quirks: &[Quirk]) -> Self {
+        let server = Server::start(quirks);
+        Self::at(cloud, server.endpoint(), Some(server))
+    }
+
+    fn at(cloud: Cloud, mut endpoint: String, server: Option<Server>) -> Self {
+        if cloud == Cloud::Azure {
+            endpoint = format!("{endpoint}/{ACCOUNT}");
+        }
+        let location = BucketLocation {
+            cloud,
+            account: ACCOUNT.into(),
+            bucket: BUCKET.into(),
+            prefix: format!("teams/{}/", uuid::Uuid::new_v4()),
+            endpoint: Some(endpoint),
+            path_style: true,
+            ..BucketLocation::default()
+        };
+        Self { location, server }
+    }
+
+    pub(super) fn server(&self) -> &Server {
+        self.server.as_ref().unwrap()
+    }
+
+    /// Returns the value of a field `state` for this site.
+    pub(super) fn state(&self) -> Value {
+        let mut state = match self.location.cloud {
+            Cloud::Aws => json!({"bucket": BUCKET, "path_style": true}),
+            Cloud::Azure => json!({"storage_account_name": ACCOUNT, "container_name": BUCKET}),
+            Cloud::Google => json!({"backend": "gcs", "bucket": BUCKET}),
+        };
+        state["prefix"] = json!(self.location.prefix);
+        state["endpoint"] = json!(self.location.endpoint);
+        state
+    }
+
+    /// Makes this site the place of the state of an estate.
+    pub(super) fn keep(&self, estate: &Estate) {
+        set_state(estate, &self.state());
+    }
+
+    pub(super) fn estate(&self, short: &str) -> Estate {
+        let estate = fresh(short);
+        self.keep(&estate);
+        estate
+    }
+}
+
+pub(super) fn set_state(estate: &Estate, state: &Value) {
+    let head = "package main\nimport \"pravo.dev/pravo\"";
+    estate.world.write(
+        "state.cue",
+        format!("{head}\n$settings: pravo.#Settings & {{state: {state}}}\n"),
+    );
+}
