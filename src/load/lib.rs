@@ -5,7 +5,7 @@
 //! - [`Set::files`] lists every file that was read.
 //!
 //! All of a specification's disk access happens here. Errors are
-//! [`Report`](pravo_cue::print::Report)s.
+//! [`Report`]s.
 
 mod args;
 mod assemble;

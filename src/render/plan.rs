@@ -4,7 +4,7 @@
 //! show the same blocks through [`change`], so a diff reads alike everywhere.
 //!
 //! People approve what they see here, so every destroy has a heading, also that of a deposed
-//! object. No sensitive value is shown: those of resources are hidden by the [`Differ`], and
+//! object. No sensitive value is shown: those of resources are hidden by the `Differ`, and
 //! outputs in this file.
 //!
 //! Read next: `diff.rs` compares two values line by line.

@@ -52,7 +52,10 @@ impl Store {
 
         // An upload is checked when it starts, and again when it ends.
         let wanted = request.query.get("ifGenerationMatch")?;
-        let holds = *wanted == found.map_or(0, |object| object.generation).to_string();
+        let Ok(wanted) = wanted.parse::<usize>() else {
+            return Some(error(400, "invalid", "A generation is a number."));
+        };
+        let holds = wanted == found.map_or(0, |object| object.generation);
         let is_ignored = request.method == "DELETE" && self.has(Quirk::DeletesAnyway);
         (!holds && !is_ignored).then(|| error(412, "conditionNotMet", "The generation differs."))
     }

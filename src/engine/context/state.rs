@@ -139,10 +139,10 @@ impl Context {
     }
 
     /// Opens a state for reading its objects as stored, without opening its seal.
-    pub(crate) fn open_as_stored(&self, origin: &StateLocation) -> Result<State, Error> {
-        let state = self.wait(State::open_read(self.objects(origin)?))?;
-        if let StateLocation::Bucket(location) = origin {
-            self.follow_clock(self.bucket(location)?.as_ref());
+    pub(crate) fn open_as_stored(&self, location: &StateLocation) -> Result<State, Error> {
+        let state = self.wait(State::open_read(self.objects(location)?))?;
+        if let StateLocation::Bucket(bucket) = location {
+            self.follow_clock(self.bucket(bucket)?.as_ref());
         }
         Ok(state)
     }

@@ -31,9 +31,9 @@ impl StateEditor {
     /// Fails if a race has no single winner.
     pub fn check_store(&self) -> Result<StoreCheck, Error> {
         let context = &Context::begin(&self.project);
-        let origin = context.settings()?.state;
+        let location = context.settings()?.state;
         let (objects, directory) = (
-            context.objects(&origin)?,
+            context.objects(&location)?,
             format!("check-{}", Uuid::new_v4()),
         );
         let check = async {
@@ -43,11 +43,11 @@ impl StateEditor {
                 .map_err(|error| match error {
                     conformance::Failure::Error(error) => error.into(),
                     wrong => Error::failed(format!(
-                        "state at {origin} cannot be locked safely: {wrong}; use another store"
+                        "state at {location} cannot be locked safely: {wrong}; use another store"
                     )),
                 })
         };
-        let conditional_deletes = match &origin {
+        let conditional_deletes = match &location {
             StateLocation::Local(path) => {
                 let (checked, path) = (
                     context.wait(check),
@@ -58,8 +58,8 @@ impl StateEditor {
                 cleared.map_err(|error| format!("cannot remove {}: {error}", path.display()))?;
                 true
             }
-            StateLocation::Bucket(location) => {
-                let bucket = context.bucket(location)?;
+            StateLocation::Bucket(bucket) => {
+                let bucket = context.bucket(bucket)?;
                 let support = context.wait(bucket.probe())?;
                 context
                     .wait(check)
@@ -68,7 +68,7 @@ impl StateEditor {
             }
         };
         Ok(StoreCheck {
-            location: origin.to_string(),
+            location: location.to_string(),
             conditional_deletes,
         })
     }

@@ -13,7 +13,8 @@ pub(super) async fn check(backend: &Backend) -> Result<(), Failure> {
 }
 
 async fn absent(backend: &Backend) -> Result<(), Failure> {
-    let version = Version::new("0123456789abcdef0123456789abcdef");
+    // Google takes only a number as a version.
+    let version = Version::new("1234567890123456");
     let got = backend.get("absent").await?;
     holds("an absent object reads as none", got.is_none(), &got)?;
     let written = backend.replace("absent", b"x", &version).await?;
