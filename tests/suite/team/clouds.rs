@@ -206,7 +206,7 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
     let run = |code, line| run_at(&site, &estate, code, line);
     estate
         .world
-        .write("size.tf", "output \"size\" { value = var.size }");
+        .write("size.tf", "output \"size\" { value = tonumber(var.size) }");
     estate.apply();
     estate.ends(0, "state export-tfstate exported");
     estate.forget();
