@@ -25,9 +25,9 @@ const FEW_ATTEMPTS: u32 = 4;
 /// The maximum number of times that a request reloads expired credentials.
 const RENEWALS: u32 = 3;
 
-/// The maximum number of times that a request waits for a rate limit, which is about five minutes.
+/// The maximum number of times that a write waits for a rate limit, which is about three minutes.
 /// Google takes one write a second to an object, and many applies may queue for the outputs.
-const THROTTLES: u32 = 240;
+const THROTTLES: u32 = 120;
 
 pub(crate) struct Requests {
     pub(crate) backend: String,

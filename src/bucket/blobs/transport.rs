@@ -127,11 +127,14 @@ impl Transport {
         }
     }
 
-    fn error_of(&self, response: &Response<Bytes>, is_listing: bool) -> Error {
+    fn error_of(&self, response: &Response<Bytes>, operation: Option<Operation>) -> Error {
+        let is_listing = operation == Some(Operation::List);
+        let is_change = matches!(operation, Some(Operation::Write | Operation::Delete));
+
         let refusal = Refusal::read(response);
         let verdict = match refusal.status {
-            429 => Verdict::Failed(Cause::Throttled, "try again later"),
-            408 | 500 | 502..=504 => Verdict::Failed(Cause::Temporary, "try again later"),
+            429 if is_change => Verdict::Failed(Cause::Throttled, "try again later"),
+            408 | 429 | 500 | 502..=504 => Verdict::Failed(Cause::Temporary, "try again later"),
             _ if self.is_google() => google::judge(&refusal, is_listing),
             _ => azure::judge(&refusal, is_listing),
         };
@@ -159,7 +162,7 @@ impl HttpTransport for Transport {
             && self.is_google()
             && operation == Some(Operation::Write);
         if !response.status().is_success() && !wants_more {
-            return Err(self.error_of(&response, is_listing));
+            return Err(self.error_of(&response, operation));
         }
 
         // OpenDAL would take the page of a proxy for an empty listing, or ask for it without end.
