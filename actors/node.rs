@@ -50,7 +50,7 @@ pub(crate) enum NodeState {
     Waiting(Vec<DependencyChanged>),
     /// In an apply: it holds its planned change and its record until its next step.
     Planned(Box<ApplyWork>),
-    /// It owes the planner a report.
+    /// The node is planning or applying, and has not yet reported to the planner.
     Working,
     /// The node has sent its planned change to the planner.
     Done,

@@ -73,7 +73,7 @@ pub struct Session {
     /// Runs futures on the thread of the actors.
     arbiter: ArbiterHandle,
     options: Options,
-    /// That thread, for as long as a drop has to wait for it.
+    /// The actors' thread. Dropping the session joins it, unless it has been detached.
     thread: Option<JoinHandle<()>>,
 }
 

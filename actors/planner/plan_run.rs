@@ -252,7 +252,7 @@ impl<'a> PlanRun<'a> {
         let summary = planned.as_ref().map(|plan| plan.summary.recorded());
         let log_warning = self.log(summary).await;
 
-        // There is no plan to carry the warnings after a failure, so the error does.
+        // If planning failed, the warnings are added to the error so that the user still sees them.
         let mut plan = planned.map_err(|mut error| {
             let warnings = self.findings.warnings.values().flatten();
             error.diagnostics.extend(warnings.map(Diagnostic::warning));

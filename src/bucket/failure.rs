@@ -51,6 +51,11 @@ impl Failure {
         }
     }
 
+    pub(crate) fn with_context(mut self, context: &str) -> Self {
+        self.text = format!("{context}: {}", self.text);
+        self
+    }
+
     pub(crate) fn with_advice(mut self, advice: &str) -> Self {
         self.text = format!("{}; {advice}", self.text);
         self

@@ -18,7 +18,7 @@ use std::collections::HashMap;
 pub struct Explanation {
     /// Its address.
     pub address: Address,
-    /// That address, spelt as in the language of the root.
+    /// The address as the user writes it, in the syntax of CUE or of Terraform.
     pub spelling: String,
     /// The planned action.
     pub action: Action,

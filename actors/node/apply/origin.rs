@@ -107,12 +107,8 @@ impl Run<'_> {
         let resource_type = &node.decl.resource_type;
         let provider = self.instance(&resource_type.provider_key).await?;
         let plugin = self.plugin(&provider, &resource_type.source).await?;
-        let asked = ResourceClient {
-            plugin: &plugin,
-            type_name: &resource_type.type_name,
-            typed: &node.typed,
-            named: self.context.graph.named(&resource_type.source),
-        };
+        let asked = self.client_for(node, &plugin);
+
         // A plan holds no identities, and some providers give one only when they read.
         let read = async {
             asked

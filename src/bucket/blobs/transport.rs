@@ -84,7 +84,7 @@ impl Transport {
         if self.is_google() {
             google::name_kms_key(&self.settings, &mut head)?;
         }
-        // The URL of an upload comes from the store, and needs no credentials.
+        // Credentials go only to the endpoint, because the URL of an upload may name another host.
         if head
             .uri
             .to_string()
@@ -118,13 +118,8 @@ impl Transport {
         } else {
             Box::pin(azure::log_in(&self.settings, &self.web)).await
         };
-        match granted {
-            Ok(grant) => Ok(login.insert(grant).clone()),
-            Err(Failure { cause, text }) => Err(Failure {
-                cause,
-                text: format!("no credentials: {text}"),
-            }),
-        }
+        let grant = granted.map_err(|failure| failure.with_context("no credentials"))?;
+        Ok(login.insert(grant).clone())
     }
 
     fn error_of(&self, response: &Response<Bytes>, operation: Option<Operation>) -> Error {

@@ -97,10 +97,7 @@ impl Web {
         let response = self
             .send(request)
             .await
-            .map_err(|Failure { cause, text }| Failure {
-                cause,
-                text: format!("cannot reach {host}: {text}"),
-            })?;
+            .map_err(|failure| failure.with_context(&format!("cannot reach {host}")))?;
         let cause = match response.status().as_u16() {
             200..300 => return Ok(response),
             408 | 429 | 500.. => Cause::Temporary,

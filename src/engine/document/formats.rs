@@ -91,8 +91,8 @@ impl PlanDocument {
 
     /// Returns the plan in the format of `terraform show -json`, with null for sensitive values.
     ///
-    /// That format also has the unchanged resources and the configuration, which are read from the
-    /// project. A part that can't be read is left out, with a warning to the listener.
+    /// Terraform's JSON includes unchanged resources and the configuration, which are read from
+    /// `project`. A part that can't be read is left out, with a warning to the listener.
     pub fn to_terraform_json(&self, project: &Project) -> Value {
         self.terraform_json(project, Secrets::Redacted)
     }

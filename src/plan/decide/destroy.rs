@@ -126,11 +126,11 @@ pub enum DestroyDecision {
 /// The reason why an object is not destroyed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Objection {
-    /// It has `prevent_destroy: true`.
+    /// The resource has `prevent_destroy: true`.
     Protected,
-    /// It has `destroy: false`.
+    /// The resource has `destroy: false`.
     Kept,
-    /// It was imported, and no apply has confirmed that.
+    /// The object was imported, and no apply has confirmed that.
     UnconfirmedImport,
     /// The record at this address holds it too.
     AlsoHeld(Address),

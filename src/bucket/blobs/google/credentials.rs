@@ -50,13 +50,9 @@ async fn own_token(settings: &Settings, web: &Web) -> Result<Option<String>, Fai
     }
 
     if let Some((name, given)) = find_file(settings) {
-        let token =
-            token_of_file(settings, web, &given)
-                .await
-                .map_err(|Failure { cause, text }| Failure {
-                    cause,
-                    text: format!("{name}: {text}"),
-                })?;
+        let token = token_of_file(settings, web, &given)
+            .await
+            .map_err(|failure| failure.with_context(&name))?;
         return Ok(Some(token));
     }
 

@@ -85,7 +85,7 @@ impl Routes {
     }
 
     pub(super) fn locate(&self, module: &str, version: &str) -> Result<Location, String> {
-        // Of the prefixes that fit, the longest is sorted last.
+        // The map is sorted, so a search from its end finds the longest matching prefix first.
         for (prefix, route) in self.module_registries.iter().rev() {
             if let Some(rest) = module.strip_prefix(prefix)
                 && (rest.is_empty() || rest.starts_with('/'))
