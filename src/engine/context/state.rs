@@ -70,8 +70,8 @@ impl Context {
         let attempts = self
             .platform
             .variable("AWS_MAX_ATTEMPTS")
-            .map(|text| text.parse::<std::num::NonZeroU32>());
-        let attempts = attempts
+            .filter(|_| location.cloud == Cloud::Aws)
+            .map(|text| text.parse::<std::num::NonZeroU32>())
             .transpose()
             .map_err(|_| "AWS_MAX_ATTEMPTS: want a positive integer")?;
         let variables = self
@@ -84,9 +84,7 @@ impl Context {
 
         let options = Options {
             cache,
-            attempts: attempts
-                .map(u32::from)
-                .filter(|_| location.cloud == Cloud::Aws),
+            attempts: attempts.map(u32::from),
             variables: variables.collect(),
             directory: self.root.clone(),
             logins: self.buckets.logins.clone(),

@@ -38,6 +38,18 @@ fn a_state_lives_through_lost_answers_and_short_pages() {
 }
 
 #[test]
+fn a_wrong_number_of_attempts_for_aws_stops_no_other_cloud() {
+    for (cloud, code) in [(Cloud::Aws, 1), (Cloud::Azure, 0), (Cloud::Google, 0)] {
+        let site = Site::new(cloud, &[]);
+        let estate = site.estate("a: T");
+
+        let mut plan = estate.command(&["plan"]);
+        let output = plan.env("AWS_MAX_ATTEMPTS", "many").output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
 fn writes_wait_for_the_limit_of_google() {
     let site = Site::new(Cloud::Google, &[]);
     site.server().store().write_interval = Duration::from_secs(1);
