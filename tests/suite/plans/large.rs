@@ -317,10 +317,12 @@ fn an_interrupt_leaves_no_doubt_about_creates_that_did_not_begin() {
 #[test]
 fn a_lock_that_was_removed_stops_its_create() {
     let mut estate = fresh(&format!("{} late: T & {{note: t0.id}}", things(200, 1)));
-    estate.rules = json!([{"call": "apply", "name": "t0", "delay": 3000}]);
+    estate.rules = json!([{"call": "apply", "name": "t0", "until": estate.world.dir.join("go")}]);
     let apply = start(&estate);
     estate.wait_for("apply");
     fs::remove_file(estate.world.dir.join("pravo.state/locks/late.lock")).unwrap();
+    estate.world.write("go", "");
+
     let ended = apply.wait_with_output().unwrap();
     has(&crate::world::text(&ended.stderr), "lock lost: late");
     assert_eq!(ended.status.code(), Some(4));

@@ -125,7 +125,7 @@ fn a_lock_that_is_not_renewed_for_ten_minutes_is_reclaimed() {
 #[test]
 fn an_apply_that_lost_its_lock_in_a_bucket_creates_nothing_and_leaves_the_new_one() {
     let (mut estate, server) = served(&super::MINIO, "a: T; b: T & {note: a.id}");
-    estate.rules = json!([{"call": "apply", "name": "a", "delay": 1500}]);
+    estate.rules = json!([{"call": "apply", "name": "a", "until": estate.world.dir.join("go")}]);
     let apply = estate.start(APPLY);
     estate.wait_for("apply");
     let other = json!({
@@ -134,6 +134,8 @@ fn an_apply_that_lost_its_lock_in_a_bucket_creates_nothing_and_leaves_the_new_on
     server
         .store()
         .plant("locks/b.lock", other.to_string().into());
+    estate.world.write("go", "");
+
     let (code, reported) = ended(apply);
     has(&reported, "lock lost: b is now held by other");
     assert_eq!((code, estate.deeds()), (4, vec!["create a".to_owned()]));
@@ -147,12 +149,16 @@ fn a_create_and_the_delete_of_what_it_reads_do_not_overlap() {
         let mut estate = fresh("net: T");
         estate.apply();
         estate.forget();
-        estate.rules = json!([{"call": "apply", "delay": 6000}]);
+        estate.rules = json!([{"call": "apply", "until": estate.world.dir.join("go")}]);
         edit(&estate, first);
         let running = estate.start(APPLY);
         estate.wait_for("apply");
+
+        estate.rules = json!([]);
         edit(&estate, second);
         has(&estate.ends(4, APPLY), "that the other builds on");
+
+        estate.world.write("go", "");
         assert_eq!((ended(running).0, estate.deeds().len()), (0, 1));
     }
 }
