@@ -3,8 +3,9 @@
 use crate::context::Context;
 use crate::error::Error;
 use pravo_plan::saved::Saved;
+use pravo_state::Liveness;
 use pravo_state::diagnostic::shell_word;
-use pravo_store::State;
+use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -100,19 +101,46 @@ impl PlanFile {
         known: &Saved,
         change: impl FnOnce(&mut Saved),
     ) -> Result<Saved, Error> {
+        self.with_latest(context, known, |target, mut saved| {
+            change(&mut saved);
+            target.write(state, &saved).map(|()| saved)
+        })
+    }
+
+    /// Reads the plan again, for the progress of other applies.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read twice, or now holds another plan than `known`.
+    pub(crate) fn latest(&self, context: &Context, known: &Saved) -> Result<Saved, Error> {
+        self.with_latest(context, known, |_, saved| Ok(saved))
+    }
+
+    /// Locks the file behind any links, and passes it to `work` with its present content.
+    fn with_latest(
+        &self,
+        context: &Context,
+        known: &Saved,
+        work: impl FnOnce(&Self, Saved) -> Result<Saved, Error>,
+    ) -> Result<Saved, Error> {
         let target = fs::canonicalize(&self.absolute)
             .ok()
             .filter(|target| target.is_file());
         let target = target.ok_or_else(|| self.unwritten("it is not a regular file"))?;
         let target = Self::new(context, &target);
+
         // Where files can't be locked a mark may be lost, which makes the plan stale.
         let _turn = target.lock();
         let mut saved = self.read(context)?;
         if saved.plan.header != known.plan.header {
             return Err(Error::failed(format!("{self} holds another plan by now")));
         }
-        change(&mut saved);
-        target.write(state, &saved).map(|()| saved)
+
+        // Under the lock no part can leave its marks and exit, which would look like a kill.
+        let processes = SystemProcesses::new();
+        saved.running.retain(|part| {
+            processes.liveness(&part.host, part.pid, part.pid_start.as_deref()) != Liveness::Gone
+        });
+        work(&target, saved)
     }
 
     /// Locks the file against other commands. Each change replaces the file.

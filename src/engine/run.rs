@@ -43,14 +43,15 @@ use std::time::Duration;
 const EVENT_PAUSE: Duration = Duration::from_millis(10);
 
 /// The kind of input that a run starts from, which decides the checks before it starts.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) enum StartMode<'a> {
     /// A whole specification.
     Whole,
     /// One that may lack parts: for a destroy, or while a configuration is still to be written.
     Unfinished,
-    /// The part of a saved plan that has to be current.
-    Saved(&'a Plan),
+    /// A saved plan. The function returns the part of it that has to be current. It is called after
+    /// the records are read, so that it knows of every other part that has written one of them.
+    Saved(&'a dyn Fn() -> Plan),
 }
 
 /// A running session of the engine.
@@ -68,8 +69,8 @@ pub(crate) struct Run {
     policies: RefCell<Option<Policies>>,
     /// The values that the specification read from this machine.
     pub(crate) inputs: Inputs,
-    /// True if other plans have moved records of the saved plan.
-    has_moved_records: bool,
+    /// The saved plan, if other plans have moved its records.
+    plan_with_moved_records: Option<Plan>,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
@@ -130,14 +131,16 @@ impl Run {
         let sources = sources(context, &specification, &loaded.records);
         let (installed, plugins) = installer.installed(&context.root, sources)?;
 
-        let mut has_moved_records = false;
+        let mut plan_with_moved_records = None;
         let mut baseline = Baseline::default();
-        if let StartMode::Saved(plan) = mode {
+        if let StartMode::Saved(must_be_current) = mode {
+            let plan = must_be_current();
+
             // Another plan may have moved records since. That alone does not make this one stale.
-            has_moved_records = moves::as_expected(&mut loaded.records, &expected(plan));
+            let has_moved_records = moves::as_expected(&mut loaded.records, &expected(&plan));
 
             let reasons = why_stale(
-                plan,
+                &plan,
                 &specification,
                 &opened.state,
                 &loaded.records,
@@ -147,6 +150,7 @@ impl Run {
                 return Err(RunError::stale(true, &reasons).into());
             }
             options.deciding_values = Some(plan.deciding_values.clone());
+            plan_with_moved_records = has_moved_records.then_some(plan);
         } else {
             baseline = Baseline::of(loaded.records.clone());
         }
@@ -185,7 +189,7 @@ impl Run {
             lock_timeout,
             policies: RefCell::default(),
             inputs,
-            has_moved_records,
+            plan_with_moved_records,
             backend,
             is_temporary: opened.is_temporary,
         })
@@ -283,10 +287,10 @@ impl Run {
     ///
     /// # Errors
     /// Fails if one of them is locked.
-    pub(crate) fn move_back(&self, plan: &Plan) -> Result<(), Error> {
-        if !self.has_moved_records {
+    pub(crate) fn move_back(&self) -> Result<(), Error> {
+        let Some(plan) = &self.plan_with_moved_records else {
             return Ok(());
-        }
+        };
         self.context.wait(async {
             let moved = self.locker.move_back(&expected(plan)).await;
             moved.map_err(|refusal| RunError::rejected("apply", &refusal))

@@ -30,7 +30,7 @@ use pravo_state::diagnostic::shell_word;
 use pravo_state::event::SavedPart;
 use pravo_state::policy::Approved;
 use pravo_state::{Address, Diagnostic, Event};
-use pravo_store::State;
+use pravo_store::{Locker, State};
 
 /// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown
 /// a file passes its header as `expected`, so that no other plan is applied.
@@ -75,7 +75,7 @@ fn apply_selection(
     }
 
     let context = &context.as_planned(saved);
-    let must_be_current = source.current(saved, &part);
+    let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)?;
     request.repeat_warnings(context, &saved.plan);
 
@@ -86,7 +86,8 @@ fn apply_selection(
         .admit(approved)?;
     source.add_to(&mut options);
 
-    run.move_back(&must_be_current)?;
+    run.move_back()?;
+    source.begin(context, &run.locker, saved, &part);
     request.announce(context, &name, saved, &part);
 
     let selected = part.count();
@@ -117,9 +118,7 @@ trait Source {
     fn command(&self) -> String;
 
     /// Returns the changes and reads that must not be stale when a part is applied.
-    fn current(&self, saved: &Saved, _part: &Part) -> Plan {
-        saved.rest().plan
-    }
+    fn current(&self, context: &Context, saved: &Saved, part: &Part) -> Plan;
 
     /// Returns the approvals of the plan.
     fn approved(&self) -> Approved {
@@ -128,6 +127,9 @@ trait Source {
 
     /// Adds what the log records of the plan.
     fn add_to(&self, _options: &mut pravo_actors::ApplyOptions) {}
+
+    /// Tells other applies of the plan that this part is about to write its records.
+    fn begin(&mut self, _context: &Context, _locker: &Locker, _saved: &Saved, _part: &Part) {}
 
     /// Marks what was applied. Returns how many changes remain.
     fn mark(
@@ -200,7 +202,7 @@ impl Request {
 fn start_unless_stale(
     context: &Context,
     saved: &Saved,
-    current: &Plan,
+    current: &dyn Fn() -> Plan,
     request: &Request,
 ) -> Result<Run, Error> {
     context.emit(&Event::SavedPlanRead {

@@ -4,8 +4,10 @@
 pub(crate) mod forms;
 mod overview;
 mod part;
+mod running;
 
 pub use part::{Part, Selection, Unselectable, closure, reversed};
+pub use running::RunningPart;
 
 use crate::{Change, Plan};
 use pravo_state::{Address, Block, Data, Published, Record, Revision, Time, TransactionId};
@@ -86,6 +88,9 @@ pub struct Saved {
     /// The recorded objects of the resources that have drifted, from before the plan read them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub before_drift: BTreeMap<Address, Data>,
+    /// The parts of a file that have begun and not ended. A stored plan has claims instead.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub running: Vec<RunningPart>,
 }
 
 /// The fields that all versions of the format share.
@@ -128,6 +133,7 @@ impl Saved {
             notices: Vec::new(),
             satisfied_policies: 0,
             before_drift: BTreeMap::new(),
+            running: Vec::new(),
         }
     }
 

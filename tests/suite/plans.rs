@@ -10,6 +10,7 @@ mod messages;
 mod moves;
 mod order;
 mod partial;
+mod parts;
 mod processes;
 mod random;
 mod reads;

@@ -1,4 +1,4 @@
-//! Applies a plan from a file, and marks in the file what is done.
+//! Applies a plan from a file, and notes in the file what is running and what is done.
 
 use super::{Outcome, Request, Source, is_whole};
 use crate::applied::Applied;
@@ -6,14 +6,21 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::stored::{listed_tags, tag_flags};
-use pravo_plan::Header;
-use pravo_plan::saved::Saved;
-use pravo_store::State;
+use pravo_plan::saved::{Part, RunningPart, Saved};
+use pravo_plan::{Header, Plan};
+use pravo_store::{Locker, State};
+
+/// A plan file that this command applies.
+struct FileSource {
+    file: PlanFile,
+    /// The part that the file lists as running for this command, and the state that seals the file.
+    running: Option<(RunningPart, State)>,
+}
 
 /// Applies the plan in a file.
 pub(super) fn run(
     context: &Context,
-    mut file: PlanFile,
+    file: PlanFile,
     expected: Option<&Header>,
     request: &Request,
 ) -> Result<Applied, Error> {
@@ -21,6 +28,7 @@ pub(super) fn run(
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
     }
+
     // A plan brings its own tags; others would mean another specification, or another state.
     let given = tag_flags(&context.tags, context.inject_vars);
     let planned = tag_flags(&saved.plan.header.tags, saved.plan.header.inject_vars);
@@ -30,16 +38,67 @@ pub(super) fn run(
             listed_tags(&planned)
         )));
     }
-    super::apply_selection(context, &mut file, &saved, request)
+
+    let mut source = FileSource {
+        file,
+        running: None,
+    };
+    let result = super::apply_selection(context, &mut source, &saved, request);
+    source.end_unmarked(context, &saved);
+    result
 }
 
-impl Source for PlanFile {
+impl FileSource {
+    /// Takes a part off the list of running ones if it has ended without marks.
+    fn end_unmarked(self, context: &Context, saved: &Saved) {
+        if let Some((part, state)) = &self.running
+            && let Err(error) = self
+                .file
+                .update(context, state, saved, |saved| saved.end_part(part))
+        {
+            context.warn_of_errors(
+                &format!("the end of this apply is not noted in {}", self.file),
+                error.diagnostics(),
+            );
+        }
+    }
+}
+
+impl Source for FileSource {
     fn name(&self) -> String {
-        self.to_string()
+        self.file.to_string()
     }
 
     fn command(&self) -> String {
-        PlanFile::command(self)
+        self.file.command()
+    }
+
+    fn current(&self, context: &Context, saved: &Saved, part: &Part) -> Plan {
+        if part.later.is_empty() {
+            return part.plan.clone();
+        }
+
+        match self.file.latest(context, saved) {
+            Ok(latest) => saved.rest_beside_others(part, &latest),
+            // A pipe can't be read again. Without news of other parts, every record is checked.
+            Err(_) => saved.rest().plan,
+        }
+    }
+
+    fn begin(&mut self, context: &Context, locker: &Locker, saved: &Saved, part: &Part) {
+        if part.later.is_empty() {
+            return;
+        }
+
+        let running = RunningPart::new(locker.holder(), part);
+        let noted = self.file.update(context, locker.state(), saved, |saved| {
+            saved.running.push(running.clone());
+        });
+
+        // A file that can't be written is still applied. The warning comes when its marks fail.
+        if noted.is_ok() {
+            self.running = Some((running, locker.state().clone()));
+        }
     }
 
     fn mark(
@@ -52,11 +111,17 @@ impl Source for PlanFile {
         let Some(txn) = &outcome.txn else {
             return Ok(saved.remaining());
         };
+
         let is_whole = is_whole(saved, outcome);
-        let saved = self.update(context, state, saved, |saved| {
+        let running = self.running.take();
+        let saved = self.file.update(context, state, saved, |saved| {
+            if let Some((part, _)) = &running {
+                saved.end_part(part);
+            }
             saved.mark(txn, &outcome.done);
             saved.finished |= is_whole && outcome.error.is_none();
         })?;
+
         if saved.remaining() == 0 && !is_whole {
             let what = match (saved.plan.outputs.len(), saved.plan.policies.len()) {
                 (0, 0) => return Ok(0),
@@ -65,7 +130,7 @@ impl Source for PlanFile {
             };
             context.warn(&format!(
                 "{what} are not recorded yet; run \"{}\"",
-                Source::command(self)
+                self.command()
             ));
         }
         Ok(saved.remaining())

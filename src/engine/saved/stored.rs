@@ -158,7 +158,7 @@ impl Source for Claimed<'_> {
         apply_command(self.summary)
     }
 
-    fn current(&self, saved: &Saved, part: &Part) -> Plan {
+    fn current(&self, _: &Context, saved: &Saved, part: &Part) -> Plan {
         let mut plan = part.plan.clone();
         plan.reads.extend(saved.plan.reads.clone());
         plan

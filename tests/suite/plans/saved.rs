@@ -298,25 +298,6 @@ fn a_verbose_apply_names_the_files_that_make_a_plan_stale() {
 }
 
 #[test]
-fn parts_that_are_applied_at_once_all_leave_their_marks() {
-    let estate = fresh(&super::things(12, 1));
-    estate.ends(0, "plan -out p");
-    let parts: Vec<_> = (0..12)
-        .map(|n| estate.start(&format!("apply p -only t{n}")))
-        .collect();
-    let ended = parts
-        .into_iter()
-        .map(|part| part.wait_with_output().unwrap().status.code());
-    // A part that starts between the record and the mark of another finds the plan stale.
-    let done = ended
-        .filter(|code| *code != Some(3))
-        .inspect(|code| assert_eq!(*code, Some(0)))
-        .count();
-    let file: Value = serde_json::from_str(&estate.world.read("p")).unwrap();
-    assert_eq!(file["applied"].as_object().unwrap().len(), done);
-}
-
-#[test]
 fn the_blast_radius_follows_recorded_edges_where_the_declared_ones_differ() {
     let estate = standing("a: T; b: T & {$depends_on: [a]}; c: T & {$depends_on: [b]}; d: T");
     let radius = |short| {
