@@ -10,6 +10,7 @@ use pravo_proto::{json, plugin, schema, types, value};
 use pravo_state::{Data, Schema, Type};
 use serde_json::json;
 use std::io::Write;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use tonic::{Request, Response, Status};
@@ -40,8 +41,12 @@ impl Service {
     /// Does what a rule says before the answer.
     async fn obey(&self, rule: &Rule) -> Result<(), Status> {
         tokio::time::sleep(Duration::from_millis(rule.delay)).await;
+
+        // A test that fails removes its directory, and must not leave its commands waiting.
+        let may_still_appear =
+            |file: &Path| !file.exists() && file.parent().is_some_and(Path::exists);
         while rule.until_stop && !self.stopped.load(Ordering::SeqCst)
-            || rule.until.as_ref().is_some_and(|file| !file.exists())
+            || rule.until.as_deref().is_some_and(may_still_appear)
         {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
