@@ -29,6 +29,16 @@ impl PlanFile {
         }
     }
 
+    /// Returns the file behind any links. They are followed only once, because one such as
+    /// `/dev/stdin` leads nowhere after the file has been replaced.
+    pub(crate) fn to_apply(context: &Context, path: &Path) -> Self {
+        let mut file = Self::new(context, path);
+        if let Ok(target) = fs::canonicalize(&file.absolute) {
+            file.absolute = target;
+        }
+        file
+    }
+
     /// Checks that a plan can be saved at a path. This happens first, because planning may take
     /// long.
     ///
@@ -101,9 +111,9 @@ impl PlanFile {
         known: &Saved,
         change: impl FnOnce(&mut Saved),
     ) -> Result<Saved, Error> {
-        self.with_latest(context, known, |target, mut saved| {
+        self.with_latest(context, known, |mut saved| {
             change(&mut saved);
-            target.write(state, &saved).map(|()| saved)
+            self.write(state, &saved).map(|()| saved)
         })
     }
 
@@ -112,24 +122,22 @@ impl PlanFile {
     /// # Errors
     /// Fails if the file can't be read twice, or now holds another plan than `known`.
     pub(crate) fn latest(&self, context: &Context, known: &Saved) -> Result<Saved, Error> {
-        self.with_latest(context, known, |_, saved| Ok(saved))
+        self.with_latest(context, known, Ok)
     }
 
-    /// Locks the file behind any links, and passes it to `work` with its present content.
+    /// Locks the file, and passes its present content to `work`.
     fn with_latest(
         &self,
         context: &Context,
         known: &Saved,
-        work: impl FnOnce(&Self, Saved) -> Result<Saved, Error>,
+        work: impl FnOnce(Saved) -> Result<Saved, Error>,
     ) -> Result<Saved, Error> {
-        let target = fs::canonicalize(&self.absolute)
-            .ok()
-            .filter(|target| target.is_file());
-        let target = target.ok_or_else(|| self.unwritten("it is not a regular file"))?;
-        let target = Self::new(context, &target);
+        if !self.absolute.is_file() || self.absolute.is_symlink() {
+            return Err(self.unwritten("it is not a regular file"));
+        }
 
         // Where files can't be locked a mark may be lost, which makes the plan stale.
-        let _turn = target.lock();
+        let _turn = self.lock();
         let mut saved = self.read(context)?;
         if saved.plan.header != known.plan.header {
             return Err(Error::failed(format!("{self} holds another plan by now")));
@@ -140,7 +148,7 @@ impl PlanFile {
         saved.running.retain(|part| {
             processes.liveness(&part.host, part.pid, part.pid_start.as_deref()) != Liveness::Gone
         });
-        work(&target, saved)
+        work(saved)
     }
 
     /// Locks the file against other commands. Each change replaces the file.

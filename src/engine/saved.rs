@@ -51,9 +51,12 @@ fn apply(
     while_locked(options.lock_timeout, &options.cancel, |time_left| {
         request.options.lock_timeout = time_left;
         match plan {
-            PlanRef::File(path) => {
-                file::run(context, PlanFile::new(context, path), expected, &request)
-            }
+            PlanRef::File(path) => file::run(
+                context,
+                PlanFile::to_apply(context, path),
+                expected,
+                &request,
+            ),
             PlanRef::Stored(id) => stored::run(context, id, &request),
         }
     })

@@ -3,6 +3,7 @@
 use super::{edit, fresh, has, standing, things, wait_until};
 use crate::estate::Estate;
 use serde_json::{Value, json};
+use std::fs::File;
 use std::process::Child;
 
 const BEFORE: &str = "old: T; kept: T";
@@ -75,6 +76,24 @@ fn a_rejected_part_leaves_the_file_as_it_was() {
 
     estate.ends(4, "apply p -only a --actor two");
     assert_eq!(estate.world.read("p"), before);
+}
+
+#[test]
+fn a_part_marks_the_file_behind_a_link() {
+    let estate = fresh("a: T; b: T; c: T");
+    estate.ends(0, "plan -out p");
+    let path = estate.world.dir.join("p");
+    std::os::unix::fs::symlink(&path, estate.world.dir.join("link")).unwrap();
+
+    estate.ends(0, "apply link -only a");
+    if cfg!(target_os = "linux") {
+        let mut apply = estate.command(&["apply", "/dev/stdin", "-only", "b"]);
+        let output = apply.stdin(File::open(&path).unwrap()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+
+    estate.ends(0, "apply p");
+    assert_eq!(estate.deeds().len(), 3);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Applies that meet on one state.
 
-use super::{APPLY, Site, assert_unlocked, ended, served, together};
+use super::{APPLY, Site, assert_unlocked, ended, seal, served, together};
 use crate::plans::{edit, fresh, standing, things, wait_until};
 use crate::world::has;
 use pravo_state::Time;
@@ -61,6 +61,23 @@ fn on_any_store_applies_of_other_nodes_all_succeed_and_keep_their_outputs() {
     }
     assert_eq!(estate.json("output").as_object().unwrap().len(), 8);
     assert_unlocked(&estate);
+}
+
+#[test]
+fn parts_of_a_sealed_file_run_at_once_and_keep_it_sealed() {
+    let mut estate = seal(fresh("a: T; slow: T & {note: a.id}; b: T"));
+    estate.ends(0, "plan -out p");
+    estate.rules = json!([{"call": "apply", "name": "slow", "until": estate.world.dir.join("go")}]);
+    let running = estate.start("apply p -except b");
+    wait_until(|| estate.count_asked("apply") == 2);
+
+    let bytes = std::fs::read(estate.world.dir.join("p")).unwrap();
+    assert!(!String::from_utf8_lossy(&bytes).contains("test_thing"));
+    estate.ends(0, "apply p -only b");
+
+    estate.world.write("go", "");
+    assert_eq!(ended(running).0, 0);
+    estate.ends(0, "plan -detailed-exitcode");
 }
 
 #[test]
