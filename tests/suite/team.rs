@@ -37,6 +37,7 @@ use crate::world::text;
 use pravo_test_bucket::{BUCKET, Quirk, Server};
 use site::Site;
 use std::process::Child;
+use std::time::Instant;
 
 const APPLY: &str = "apply -auto-approve";
 
@@ -144,14 +145,37 @@ fn shell(estate: &Estate, script: &str) {
 /// Runs a command that must succeed, and returns its requests, such as `GET meta.json`.
 #[track_caller]
 fn requests(estate: &Estate, server: &Server, line: &str) -> Vec<String> {
+    let sent = traffic(estate, server, line);
+    sent.into_iter().map(|(request, _)| request).collect()
+}
+
+/// Runs a command, and returns its requests with their bytes.
+///
+/// Between its first and its last write, a transaction may write its progress every two seconds.
+/// Those writes depend on the speed of the machine, so they are checked here and left out.
+fn traffic(estate: &Estate, server: &Server, line: &str) -> Vec<(String, usize)> {
     server.store().clear_counts();
+    let started = Instant::now();
     estate.ends(0, line);
-    server
-        .store()
-        .log
-        .iter()
-        .map(|(request, _)| request.clone())
-        .collect()
+    let allowed = usize::try_from(started.elapsed().as_secs() / 2).unwrap();
+
+    let log = server.store().log.clone();
+    let mut sent = Vec::new();
+    for (index, (request, bytes)) in log.iter().enumerate() {
+        let is_same = |(other, _): &(String, usize)| other == request;
+        let is_progress = request.starts_with("PUT txn/")
+            && log[..index].iter().any(is_same)
+            && log[index + 1..].iter().any(is_same);
+        if !is_progress {
+            sent.push((request.clone(), *bytes));
+        }
+    }
+
+    assert!(
+        log.len() - sent.len() <= allowed,
+        "too many writes of progress: {log:#?}"
+    );
+    sent
 }
 
 /// Counts the requests that start with a text.

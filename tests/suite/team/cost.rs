@@ -1,6 +1,6 @@
 //! The requests and bytes of commands follow the change, not the estate.
 
-use super::{APPLY, served};
+use super::{APPLY, served, traffic};
 use crate::estate::Estate;
 use crate::plans::{edit, standing, things};
 use crate::world::has;
@@ -10,9 +10,7 @@ use std::time::Duration;
 
 /// The requests of a command other than listings, sorted, and their bytes.
 fn cost(estate: &Estate, server: &Server, line: &str) -> (Vec<String>, usize) {
-    server.store().log.clear();
-    estate.ends(0, line);
-    let mut log = server.store().log.clone();
+    let mut log = traffic(estate, server, line);
     log.retain(|(request, _)| !request.starts_with("LIST"));
     let name = |request: &str| request.split_inclusive("txn/").next().unwrap().to_owned();
     let mut requests: Vec<String> = log.iter().map(|(request, _)| name(request)).collect();
@@ -44,7 +42,9 @@ fn estates_of_two_sizes_differ_by_the_listing_alone() {
 #[test]
 fn in_bulk_a_create_takes_four_requests_and_a_delete_three() {
     let [small, large] = [40, 60].map(|size| {
-        let (estate, server) = served(&[], &things(size, 1));
+        let (mut estate, server) = served(&[], &things(size, 1));
+        // The larger estate always takes long enough to write its progress.
+        estate.rules = json!([{"call": "apply", "name": "t59", "delay": 2000}]);
         [APPLY, "destroy -auto-approve"].map(|line| cost(&estate, &server, line).0.len())
     });
     assert_eq!([large[0] - small[0], large[1] - small[1]], [20 * 4, 20 * 3]);
