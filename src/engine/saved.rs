@@ -48,18 +48,20 @@ fn apply(
         is_closing: false,
     };
 
-    while_locked(options.lock_timeout, &options.cancel, |time_left| {
-        request.options.lock_timeout = time_left;
-        match plan {
-            PlanRef::File(path) => file::run(
-                context,
-                PlanFile::to_apply(context, path),
-                expected,
-                &request,
-            ),
-            PlanRef::Stored(id) => stored::run(context, id, &request),
+    let mut retry = |attempt: &dyn Fn(&Request) -> Result<Applied, Error>| {
+        while_locked(options.lock_timeout, &options.cancel, |time_left| {
+            request.options.lock_timeout = time_left;
+            attempt(&request)
+        })
+    };
+
+    match plan {
+        PlanRef::File(path) => {
+            let file = PlanFile::to_apply(context, path);
+            retry(&|request| file::run(context, file.clone(), expected, request))
         }
-    })
+        PlanRef::Stored(id) => retry(&|request| stored::run(context, id, request)),
+    }
 }
 
 /// Applies the selected part of a plan.

@@ -153,6 +153,7 @@ fn requests(estate: &Estate, server: &Server, line: &str) -> Vec<String> {
 ///
 /// Between its first and its last write, a transaction may write its progress every two seconds.
 /// Those writes depend on the speed of the machine, so they are checked here and left out.
+#[track_caller]
 fn traffic(estate: &Estate, server: &Server, line: &str) -> Vec<(String, usize)> {
     server.store().clear_counts();
     let started = Instant::now();
