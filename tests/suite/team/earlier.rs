@@ -17,6 +17,9 @@ const ARCHIVES: [&str; 5] = [
     "07a6207-sealed",
 ];
 
+/// The archives of Terraform folders. Their plans each replace a resource by giving a variable.
+const FOLDERS: [&str; 2] = ["3e36180-folder", "3e36180-named"];
+
 /// The files of one archive, with those below `bucket/` on a server.
 struct Earlier {
     world: World,
@@ -124,9 +127,39 @@ fn earlier_states_open_whole_and_their_plans_apply() {
 
 #[test]
 fn earlier_states_match_their_specification() {
-    for name in ARCHIVES {
+    for name in ARCHIVES.into_iter().chain(FOLDERS) {
         Earlier::unpack(name).ok("plan -detailed-exitcode -full -refresh=all");
     }
+}
+
+#[test]
+fn earlier_folders_open_whole_and_their_plans_apply() {
+    for name in FOLDERS {
+        let earlier = Earlier::unpack(name);
+        earlier.assert_opens_whole();
+
+        let plans = earlier.printed("plans");
+        let id = plans["plans"][0]["id"].as_str().unwrap();
+        for plan in [id, "secret.plan"] {
+            has(&earlier.ok(&format!("apply {plan}")), "Apply complete!");
+        }
+        earlier.ok("plan -detailed-exitcode -var release=2 -var rotation=2");
+        earlier.ok("state verify");
+    }
+}
+
+#[test]
+fn an_earlier_folder_keeps_its_other_workspace() {
+    let earlier = Earlier::unpack("3e36180-folder");
+    has(&earlier.ok("workspace list"), "blue");
+
+    earlier.ok("workspace select blue");
+    earlier.ok("plan -detailed-exitcode");
+    has(
+        &earlier.ok("apply -auto-approve -var rotation=2"),
+        "1 added, 0 changed, 1 destroyed",
+    );
+    has(&earlier.ok("output place"), "blue");
 }
 
 #[test]
