@@ -17,19 +17,19 @@ use crate::Options;
 use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
 use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Page, Tag};
+use bytes::Bytes;
+use http::{Method, Response};
 use opendal_core::options::{DeleteOptions, ListOptions, WriteOptions};
 use opendal_core::{ErrorKind, HttpTransporter, Metadata, OperationContext, Operator};
 use opendal_service_azblob::Azblob;
 use opendal_service_gcs::Gcs;
 use pravo_state::BucketLocation;
+use pravo_state::meta::is_prefix;
 use std::error::Error;
 use transport::Transport;
 
 /// The name of the metadata that holds the nonce of a write. Azure allows no hyphen in it.
 const NONCE: &str = "pravononce";
-
-/// The metadata that Terraform sets on Azure while it holds the lease of a state.
-const TERRAFORM_LOCK: &str = "terraformlockid";
 
 pub(crate) struct Blobs {
     operator: Operator,
@@ -73,6 +73,11 @@ impl Blobs {
     }
 
     pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Failure> {
+        let is_plain = is_prefix(key) && key.trim().trim_matches('/') == key;
+        if !is_plain && !self.transport.is_google() {
+            return self.get_exactly(key).await;
+        }
+
         let reader = self.operator.reader(key).await?;
         let body = match reader.read(..).await {
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -94,6 +99,18 @@ impl Blobs {
         }))
     }
 
+    /// Reads a blob on Azure whose name OpenDAL would change, such as `/a` or `a//b`.
+    async fn get_exactly(&self, key: &str) -> Result<Option<Found>, Failure> {
+        let Some(blob) = self.transport.ask_for_blob(Method::GET, key).await? else {
+            return Ok(None);
+        };
+        Ok(Some(Found {
+            tag: Tag::answered(header(&blob, "etag"))?,
+            bytes: blob.into_body().to_vec(),
+            nonce: None,
+        }))
+    }
+
     /// Returns the nonce of an object, if it still has this tag.
     pub(crate) async fn nonce(&self, key: &str, tag: &Tag) -> Result<Option<String>, Failure> {
         let Some(metadata) = self.stat(key).await? else {
@@ -103,9 +120,10 @@ impl Blobs {
         Ok(user_value(&metadata, NONCE).filter(|_| is_same))
     }
 
-    pub(crate) async fn has_terraform_lock(&self, key: &str) -> Result<bool, Failure> {
-        let metadata = self.stat(key).await?;
-        Ok(metadata.is_some_and(|metadata| user_value(&metadata, TERRAFORM_LOCK).is_some()))
+    /// Returns true if somebody holds the lease of a blob on Azure.
+    pub(crate) async fn is_leased(&self, key: &str) -> Result<bool, Failure> {
+        let blob = self.transport.ask_for_blob(Method::HEAD, key).await?;
+        Ok(blob.is_some_and(|it| header(&it, "x-ms-lease-status") == Some("locked")))
     }
 
     pub(crate) async fn put(
@@ -200,6 +218,10 @@ impl Blobs {
             metadata.etag()
         }
     }
+}
+
+fn header<'a>(response: &'a Response<Bytes>, name: &str) -> Option<&'a str> {
+    response.headers().get(name)?.to_str().ok()
 }
 
 fn user_value(metadata: &Metadata, name: &str) -> Option<String> {

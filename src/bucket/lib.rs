@@ -204,13 +204,13 @@ impl Bucket {
         .await
     }
 
-    /// Returns true if Terraform has marked a blob on Azure as locked.
+    /// Returns true if a blob on Azure is leased, which is Terraform's lock there.
     ///
     /// # Errors
     /// Fails if the blob can't be read.
-    pub async fn has_terraform_lock(&self, key: &str) -> Result<bool, Error> {
+    pub async fn is_leased(&self, key: &str) -> Result<bool, Error> {
         let key = key.to_owned();
-        self.run(async move |store| store.requests.has_terraform_lock(&key).await)
+        self.run(async move |store| store.requests.is_leased(&key).await)
             .await
     }
 

@@ -98,13 +98,13 @@ impl Requests {
             .await
     }
 
-    /// Returns true if an object has the metadata with which Terraform marks its lock on Azure.
-    pub(crate) async fn has_terraform_lock(&self, key: &str) -> Result<bool, Error> {
+    /// Returns true if somebody holds the lease of an object. Only Azure has leases.
+    pub(crate) async fn is_leased(&self, key: &str) -> Result<bool, Error> {
         let Service::Blobs(blobs) = &self.service else {
             return Ok(false);
         };
         let full_key = self.full_key(key);
-        self.repeat("read", key, |_| blobs.has_terraform_lock(&full_key))
+        self.repeat("read", key, |_| blobs.is_leased(&full_key))
             .await
     }
 

@@ -116,7 +116,7 @@ pub(crate) struct Adopt {
     /// Also read values of variables from this file; may be repeated
     #[arg(long, value_name = "FILE")]
     pub(crate) var_file: Vec<PathBuf>,
-    /// Adopt this workspace
+    /// Adopt this workspace instead of the selected one
     #[arg(long, value_name = "NAME")]
     pub(crate) workspace: Option<String>,
     /// Only translate, and write the CUE files into this new directory

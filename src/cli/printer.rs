@@ -103,6 +103,11 @@ impl Terminal {
                 self.ui.quote_warning(&diagnostic.summary)
             }
             Event::Diagnosed { diagnostic, .. } => self.ui.report(diagnostic),
+            Event::StateIsEmpty { places } if !self.ui.quiet => {
+                let places = places.join(" or ");
+                self.ui
+                    .note(&format!("No resources are recorded in {places}."));
+            }
             Event::StopRequested { running } => {
                 // A second signal ends the process, which would leave the view standing.
                 self.live = None;

@@ -35,7 +35,7 @@ pub struct AdoptOptions {
     pub plan: Option<PathBuf>,
     /// Further files with values of variables.
     pub var_files: Vec<PathBuf>,
-    /// The workspace, unless it is the default one.
+    /// The workspace, if it is not the selected one.
     pub workspace: Option<String>,
     /// If set, the translation is only evaluated, and written to this new directory.
     pub out: Option<PathBuf>,
@@ -76,7 +76,12 @@ impl Project {
     /// Fails if the HCL is wrong, or if the translation does not evaluate or would change something
     /// that Terraform would not. The translation is then left in `adopt.rejected`.
     pub fn adopt(&self, options: &AdoptOptions) -> Result<Adoption, Error> {
-        let context = &Context::begin(self);
+        let project = self.with_options(|own| {
+            own.workspace = options.workspace.clone().or(own.workspace.take());
+        });
+        let context = &Context::begin(&project);
+        let workspace = &crate::terraform::workspace::of(context)?;
+
         let only_looks = options.dry_run || options.out.is_some();
         let wrong = |ReadError(error)| Error::Specification(vec![error]);
         let mut folder = Folder::read(&context.root).map_err(wrong)?;
@@ -91,7 +96,7 @@ impl Project {
             check_complete(&folder, &inputs)?;
             refuse_outdated_file(context, options)?;
         }
-        let mut recorded = match state_path(&context.root, &folder, options) {
+        let mut recorded = match state_path(&context.root, &folder, options, workspace) {
             Err(_) if only_looks && options.state.is_none() => Recorded::default(),
             path => Recorded::read(context, &folder, path?)?,
         };
@@ -103,7 +108,6 @@ impl Project {
         let mut draft = Draft::new(self, folder.package(), only_looks)?;
         let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
         let schemas = schema_reader(draft.project.root());
-        let workspace = options.workspace.as_deref().unwrap_or("default");
         let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
         let mut job = Job {
             folder,
@@ -238,21 +242,22 @@ fn reject(
     Error::Failed([error.diagnostics(), &[Diagnostic::error(summary)]].concat())
 }
 
-fn state_path(root: &Path, folder: &Folder, options: &AdoptOptions) -> Result<PathBuf, Error> {
+fn state_path(
+    root: &Path,
+    folder: &Folder,
+    options: &AdoptOptions,
+    workspace: &str,
+) -> Result<PathBuf, Error> {
     const PULL: &str = "run \"terraform state pull > state.json\" and give -state state.json";
-    let path = match (
-        &options.state,
-        folder.backend(),
-        options.workspace.as_deref(),
-    ) {
+    let path = match (&options.state, folder.backend(), workspace) {
         (Some(path), ..) => return Ok(path.clone()),
         (_, Some(kind), _) => {
             return Err(Error::failed(format!(
                 "the state is in the backend {kind:?}; {PULL}"
             )));
         }
-        (_, _, None | Some("default")) => PathBuf::from("terraform.tfstate"),
-        (_, _, Some(name)) => Path::new("terraform.tfstate.d")
+        (_, _, "default") => PathBuf::from("terraform.tfstate"),
+        (_, _, name) => Path::new("terraform.tfstate.d")
             .join(name)
             .join("terraform.tfstate"),
     };

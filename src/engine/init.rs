@@ -32,6 +32,23 @@ pub struct InitOptions {
     /// For a Terraform folder, the values of `-backend-config`. They are kept for all later
     /// operations. With `None`, those of an earlier `init` stay.
     pub backend: Option<Vec<crate::Assignment>>,
+    /// For a Terraform folder, what to do if its backend names another place than before.
+    pub backend_change: BackendChange,
+}
+
+/// What [`Project::init`] does if the backend of a Terraform folder has changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BackendChange {
+    /// Fails.
+    #[default]
+    Refuse,
+    /// Takes the new place, and leaves the old state where it is, as `-reconfigure` does.
+    Reconfigure,
+    /// Copies the states of all workspaces to the new place, as `-migrate-state` does.
+    MigrateState,
+    /// Does not look at the backend unless it is given settings, as `-backend=false` does.
+    Ignore,
 }
 
 /// A provider that is ready to use.

@@ -43,7 +43,7 @@ pub use drift::{Drift, DriftOptions, Drifted};
 pub use error::Error;
 pub use eval::EvalOptions;
 pub use import::{ImportOptions, Imported};
-pub use init::{InitOptions, InitReport, InstalledProvider};
+pub use init::{BackendChange, InitOptions, InitReport, InstalledProvider};
 pub use plan::{PlanOptions, Planned, Purpose, SaveOptions};
 pub use pravo_actors::LogMask;
 pub use pravo_plan::document::{PlanSummary, PolicyChanges};

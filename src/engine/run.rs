@@ -27,10 +27,10 @@ use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
-use pravo_spec::CachedConfig;
 use pravo_spec::terraform::Backend;
+use pravo_spec::{CachedConfig, Settings};
 use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Data, Event, StateLocation};
+use pravo_state::{Address, Data, Event, Severity, StateLocation};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, moves};
 use std::cell::RefCell;
@@ -115,13 +115,22 @@ impl Run {
         let will_plan = !matches!(mode, StartMode::Saved(_));
         let opened = open_state(context, &specification, &options)?;
         let mut loaded = read_state(context, &opened, will_plan, &mut options.writes)?;
-        if loaded.records.is_empty() {
-            context.warn_of_state_left_behind(&specification.settings().state);
+        if loaded.records.is_empty() && will_plan {
+            report_empty_state(context, specification.settings());
+        }
+
+        // A stray file must not make a Terraform folder look like a root with nothing to do.
+        let is_whole = matches!(mode, StartMode::Whole);
+        if (is_whole || options.destroy && loaded.records.is_empty())
+            && specification.declarations().is_empty()
+            && let Some(error) = context.hidden_folder(Severity::Error)
+        {
+            return Err(Error::Failed(vec![error]));
         }
 
         // A wrong specification must not create a state.
         let is_new_state = opened.state.meta().is_none();
-        if is_new_state && matches!(mode, StartMode::Whole) {
+        if is_new_state && is_whole {
             validate_in_advance(context, &mut specification)?;
         }
 
@@ -228,6 +237,10 @@ impl Run {
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
         if plan.has_changes() || moves_or_imports {
             self.begin_changes()?;
+        }
+        if !self.is_temporary {
+            self.context
+                .note_place(self.backend.as_ref(), self.locker.state())?;
         }
 
         self.call(|session| session.apply_under(options, plan))
@@ -369,6 +382,16 @@ fn open_state(
         context.bucket(location)?.expect_writes();
     }
     Ok(opened)
+}
+
+/// Says where a plan that starts from no records has looked for them.
+fn report_empty_state(context: &Context, settings: &Settings) {
+    match &settings.backend {
+        None => context.warn_of_state_left_behind(&settings.state),
+        Some(backend) => context.emit(&Event::StateIsEmpty {
+            places: vec![backend.place.to_string(), settings.state.to_string()],
+        }),
+    }
 }
 
 /// Reads the records, and finishes the moves of a command that was killed.

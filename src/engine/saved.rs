@@ -80,6 +80,8 @@ fn apply_selection(
     }
 
     let context = &context.as_planned(saved);
+    crate::terraform::workspace::warn_of_other_selection(context)?;
+
     let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)?;
     request.repeat_warnings(context, &saved.plan);

@@ -3,23 +3,27 @@
 
 mod host;
 pub(crate) mod init;
+mod initialised;
 pub(crate) mod installation;
 pub(crate) mod recorded;
 mod remote_state;
+mod shelter;
+mod switch;
 pub(crate) mod take_over;
 mod tfstate;
 pub(crate) mod workspace;
 
 use crate::context::Context;
 use crate::error::Error;
+use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::LocalExec;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::saved::TerraformInputs;
 use pravo_spec::modules::Loader;
-use pravo_spec::terraform::Options;
+use pravo_spec::terraform::{Options, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, LoadOptions};
-use pravo_state::Diagnostic;
+use pravo_state::{Diagnostic, Severity};
 use pravo_terraform::{Configuration, Inputs};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -54,11 +58,19 @@ impl Context {
     }
 
     pub(crate) fn folder_options(&self, variables: Variables) -> Result<Options, Error> {
+        self.folder_options_with(&Initialised::read(self)?, variables)
+    }
+
+    fn folder_options_with(
+        &self,
+        files: &Initialised,
+        variables: Variables,
+    ) -> Result<Options, Error> {
         Ok(Options {
             host: Arc::new(self.clone()),
             installation: Arc::new(Installed::new(self)),
             inputs: self.folder_inputs()?,
-            initialised: init::backend_settings(self)?,
+            completion: files.completion(),
             needs_values: variables == Variables::Required,
             is_lenient: false,
         })
@@ -127,6 +139,16 @@ impl Context {
             workspace: inputs.workspace,
             time: inputs.plan_time,
         }))
+    }
+
+    /// Returns a diagnostic if the root has `.tf` files, which a `.cue` file keeps from being read.
+    pub(crate) fn hidden_folder(&self, severity: Severity) -> Option<Diagnostic> {
+        let file = pravo_spec::terraform::hiding_file(&self.root)?;
+        let summary = format!("{file} makes this a root in CUE, so its .tf files are not read");
+        Some(Diagnostic::new(severity, summary).with_help(format!(
+            "remove the .cue files, and put settings into {SETTINGS_FILE}; if CUE is meant, remove \
+             the .tf files"
+        )))
     }
 
     /// Returns the directory in which Terraform keeps its own files, from the root.

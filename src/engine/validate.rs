@@ -54,6 +54,9 @@ impl Project {
         let mut warnings = check(context, specification)?;
         warnings.extend(unusable_imports(specification));
         warnings.extend(specification.warnings());
+        if declared.is_empty() {
+            warnings.extend(context.hidden_folder(Severity::Warning));
+        }
         for (address, rule) in &declared.rules {
             warnings.extend(
                 rule_warnings(address, rule)

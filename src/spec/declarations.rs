@@ -58,6 +58,11 @@ impl Declarations {
         &self.fingerprint.whole
     }
 
+    /// Returns true if there is no resource, data source or output, and none may still appear.
+    pub fn is_empty(&self) -> bool {
+        self.nodes.is_empty() && self.outputs.is_empty() && self.open.is_empty()
+    }
+
     /// Returns the direct dependencies of the node with this index, sorted.
     pub fn dependencies_at(&self, index: usize) -> Vec<Address> {
         let address = |above: &u32| self.nodes[*above as usize].address.clone();

@@ -10,7 +10,7 @@ mod opinion;
 mod settings;
 mod watched;
 
-pub use backend::{Backend, Tfstate};
+pub use backend::{Backend, Completion, Place, SHELTER, Tfstate, place};
 pub(crate) use declare::node_declaration;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};
@@ -23,8 +23,10 @@ use crate::{
     SpecErrors,
 };
 use flow::{ConfigSecrets, add_scalars};
-use pravo_state::{Address, AttributePath, Data, Diagnostic, Entries, Schema, SecretOrigins};
-use pravo_terraform::{Configuration, Evaluation, Host, Inputs, Installation, Moves};
+use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
+use pravo_terraform::{
+    Configuration, Evaluation, Host, Inputs, Installation, Moves, is_configuration_file,
+};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,22 +44,11 @@ pub struct Options {
     /// Its variables and its workspace.
     pub inputs: Inputs,
     /// The settings of its backend that an `init` was given.
-    pub initialised: Option<Initialised>,
+    pub completion: Option<Completion>,
     /// If false, a variable without a value is unknown, and not an error.
     pub needs_values: bool,
     /// If true, a wrong local or output is an error only when it is read.
     pub is_lenient: bool,
-}
-
-/// The settings that complete a `backend` block.
-#[derive(Clone)]
-pub struct Initialised {
-    /// The type of the backend that they were given for.
-    pub kind: String,
-    /// The settings.
-    pub settings: Entries,
-    /// True if Terraform has saved them. They then repeat the block as it was at that time.
-    pub is_of_terraform: bool,
 }
 
 /// The declarations that only a Terraform folder has.
@@ -87,14 +78,25 @@ pub struct Folder {
 /// Returns true if a root is in Terraform's language. One with a file that CUE would read is not,
 /// since an adopted folder keeps its `.tf` files.
 pub fn is_folder(root: &Path) -> bool {
-    let entries = std::fs::read_dir(root).into_iter().flatten().flatten();
-    let names = Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()));
+    let names = file_names(root);
+    !names.iter().any(|name| is_cue_file(name)) && names.iter().any(|it| is_configuration_file(it))
+}
 
-    let is_cue = |name: &String| name.ends_with(".cue") && !name.starts_with(['_', '.']);
-    !names.iter().any(is_cue)
-        && names
-            .iter()
-            .any(|name| pravo_terraform::is_configuration_file(name))
+/// Returns a `.cue` file that keeps a root with `.tf` files from being a folder.
+pub fn hiding_file(root: &Path) -> Option<String> {
+    let names = file_names(root);
+    let has_configuration = names.iter().any(|name| is_configuration_file(name));
+    let hiding = names.into_iter().filter(|name| is_cue_file(name));
+    hiding.min().filter(|_| has_configuration)
+}
+
+fn file_names(root: &Path) -> Vec<String> {
+    let entries = std::fs::read_dir(root).into_iter().flatten().flatten();
+    Vec::from_iter(entries.map(|it| it.file_name().to_string_lossy().into_owned()))
+}
+
+fn is_cue_file(name: &str) -> bool {
+    name.ends_with(".cue") && !name.starts_with(['_', '.'])
 }
 
 impl Folder {

@@ -35,6 +35,11 @@ pub enum Operation {
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Event {
+    /// A plan of a Terraform folder starts from no records.
+    StateIsEmpty {
+        /// The places that were looked at: Terraform's state, and pravo's.
+        places: Vec<String>,
+    },
     /// A Terraform folder was loaded for a run.
     FolderLoaded {
         /// The types of its resources and data sources. They tell the keys in an address from its

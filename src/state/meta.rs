@@ -1,9 +1,11 @@
 //! The metadata of a state, which is stored as `meta.json`.
 
+mod backends;
 mod cloud;
 mod location;
 
-pub use cloud::{Cloud, CloudSettings, Setting, SettingKind};
+pub use backends::{Purpose, Setting, SettingKind, settings_of};
+pub use cloud::{Cloud, CloudSettings};
 pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
@@ -46,6 +48,10 @@ pub struct Meta {
 pub struct TakeOver {
     /// The workspace that the state belongs to.
     pub workspace: String,
+    /// The digest of the place in Terraform's backend that it belongs to. Earlier releases wrote
+    /// none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
     /// The version of the state file that was imported last. It has no digest while an import is
     /// unfinished.
     pub tfstate: Option<Stamp>,

@@ -11,13 +11,16 @@ use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
 use bytes::Bytes;
 use futures_util::stream;
-use http::{Request, Response, StatusCode};
-use opendal_core::raw::Operation;
+use http::{Method, Request, Response, StatusCode};
+use opendal_core::raw::{Operation, percent_encode_path};
 use opendal_core::{Buffer, Error, ErrorKind, HttpBody, HttpTransport};
 use pravo_state::BucketLocation;
 use pravo_state::meta::Cloud;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The version of Azure's interface, for the requests that OpenDAL does not build.
+const AZURE_VERSION: &str = "2022-11-02";
 
 /// The meaning of an answer that is no success.
 pub(super) enum Verdict {
@@ -77,6 +80,32 @@ impl Transport {
 
     pub(super) async fn log_out(&self) {
         *self.login.lock().await = None;
+    }
+
+    /// Asks Azure for the blob with exactly this name. Returns `None` if there is none.
+    pub(super) async fn ask_for_blob(
+        &self,
+        method: Method,
+        name: &str,
+    ) -> Result<Option<Response<Bytes>>, Failure> {
+        // With its slashes encoded, nothing on the way takes the name for a path to clean.
+        let name = percent_encode_path(name).replace('/', "%2F");
+        let container = &self.settings.location.bucket;
+        let request = Request::builder()
+            .method(method)
+            .uri(format!("{}/{container}/{name}", self.endpoint))
+            .header("x-ms-version", AZURE_VERSION)
+            .body(Buffer::new())
+            .map_err(|error| Failure::permanent(error.to_string()))?;
+
+        let response = self.send(request).await?;
+        if response.status().is_success() {
+            return Ok(Some(response));
+        }
+        match self.error_of(&response, Some(Operation::Read)) {
+            error if error.kind() == ErrorKind::NotFound => Ok(None),
+            error => Err(error.into()),
+        }
     }
 
     async fn send(&self, request: Request<Buffer>) -> Result<Response<Bytes>, Failure> {

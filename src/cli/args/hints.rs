@@ -107,7 +107,7 @@ const PEER_COMMANDS: [(&str, &str); 13] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 15] = [
+const IN_FOLDER: [(&[&str], &str); 14] = [
     (
         &["show", "state pull"],
         "\"pravo state export-tfstate FILE\" writes the state in Terraform's form",
@@ -129,12 +129,10 @@ const IN_FOLDER: [(&[&str], &str); 15] = [
             "-backup-out",
             "-backend-config",
             "-reconfigure",
+            "-migrate-state",
+            "-force-copy",
         ],
         "the backend block and \"pravo init -backend-config\" say where the state is",
-    ),
-    (
-        &["-migrate-state", "-force-copy"],
-        "move the state with \"pravo state pull\" and \"pravo state push\"",
     ),
     (
         &["-lockfile"],

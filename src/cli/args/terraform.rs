@@ -6,7 +6,7 @@
 
 use super::plans::between_commas;
 use clap::{Command, Subcommand};
-use pravo_engine::{Assignment, parse_terraform_address};
+use pravo_engine::{Assignment, BackendChange, parse_terraform_address};
 use std::path::Path;
 
 /// The end of each help text in a folder.
@@ -16,7 +16,8 @@ Flags in a Terraform folder:
       --var-file <FILE>         Set the variables in a file; may be repeated
       --workspace <NAME>        Use this workspace
       --backend-config <VALUE>  With init: complete the backend by NAME=VALUE or a file
-      --reconfigure             With init: forget the earlier --backend-config
+      --reconfigure             With init: take a changed backend, and leave the old state
+      --migrate-state           With init: take a changed backend, and copy the state to it
       --chdir, --target and --exclude are other names of -C, --only and --except
 ";
 
@@ -39,6 +40,7 @@ pub(crate) struct FolderFlags {
     pub(crate) variables: Vec<Assignment>,
     pub(crate) workspace: Option<String>,
     pub(crate) backend: Option<Vec<Assignment>>,
+    pub(crate) backend_change: BackendChange,
 }
 
 /// Commands below `workspace`.
@@ -145,7 +147,17 @@ impl FolderFlags {
                 None
             }
             ("reconfigure", None | Some("true")) if command == "init" => {
-                self.backend.get_or_insert_default();
+                self.change_backend(BackendChange::Reconfigure)?;
+                None
+            }
+            ("migrate-state" | "force-copy", None | Some("true")) if command == "init" => {
+                self.change_backend(BackendChange::MigrateState)?;
+                None
+            }
+            ("backend", Some("false")) if command == "init" => {
+                if self.backend_change == BackendChange::Refuse {
+                    self.backend_change = BackendChange::Ignore;
+                }
                 None
             }
 
@@ -163,6 +175,16 @@ impl FolderFlags {
             (_, None) => Some(flag.to_owned()),
         };
         Ok(rewritten)
+    }
+
+    fn change_backend(&mut self, change: BackendChange) -> Result<(), String> {
+        let before = std::mem::replace(&mut self.backend_change, change);
+        if before != change && !matches!(before, BackendChange::Refuse | BackendChange::Ignore) {
+            return Err(
+                "-reconfigure leaves the state and -migrate-state copies it; give one".into(),
+            );
+        }
+        Ok(())
     }
 }
 

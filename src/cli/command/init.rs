@@ -11,6 +11,7 @@ pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> 
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
     options.backend = context.global.folder.backend.clone();
+    options.backend_change = context.global.folder.backend_change;
     let report = context.project.init_with_report(&options)?;
     context.report(&text(&report), &json!(report));
     Ok(Code::Done)

@@ -31,7 +31,9 @@ impl Context {
         });
 
         let options = self.options_for_root(Variables::Required)?;
-        Ok(self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?)
+        let specification = self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?;
+        self.check_place(specification.settings())?;
+        Ok(specification)
     }
 
     /// Loads and evaluates the specification in the root without reading any state. The outputs of
@@ -64,10 +66,9 @@ impl Context {
     pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
         if self.is_terraform {
             let own = self.folder_options(Variables::MayBeUnknown)?;
-            return Ok((
-                pravo_spec::terraform::settings(&self.load_options(), &own)?,
-                None,
-            ));
+            let settings = pravo_spec::terraform::settings(&self.load_options(), &own)?;
+            self.check_place(&settings)?;
+            return Ok((settings, None));
         }
 
         match self.cached_config() {

@@ -98,6 +98,7 @@ impl StateEditor {
                     *own = TakeOver {
                         has_changes: true,
                         exported: None,
+                        place: own.place.clone().or(theirs.place.clone()),
                         ..theirs.clone()
                     };
                     true

@@ -1,6 +1,6 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! No backend is contacted, and Terraform's lock file is never written.
+//! A backend is contacted only if it has changed, and Terraform's lock file is never written.
 
 use super::installation::wanted;
 use super::take_over::Access;
@@ -16,10 +16,8 @@ use pravo_install::Installer;
 use pravo_install::modules::Modules;
 use pravo_spec::generate::{schema_path, stored_schema};
 use pravo_spec::modules;
-use pravo_spec::terraform::Initialised;
-use pravo_state::{Data, StateLocation, json};
-use pravo_terraform::{Assignment, Configuration, Requirement};
-use serde::{Deserialize, Serialize};
+use pravo_state::StateLocation;
+use pravo_terraform::{Configuration, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Permissions};
 use std::io::{self, Write};
@@ -27,29 +25,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The file with the values of `-backend-config`, in the form in which Terraform keeps its own.
-const BACKEND_FILE: &str = ".pravo/backend.json";
-
-#[derive(Serialize, Deserialize)]
-struct BackendFile {
-    backend: Option<SavedBackend>,
-}
-
-#[derive(Serialize, Deserialize)]
-struct SavedBackend {
-    #[serde(rename = "type")]
-    kind: String,
-    config: serde_json::Value,
-}
-
 pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
     warn_of_missing_configuration(context);
     let root = Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
         .map_err(Error::Specification)?;
     write(&context.root.join(".pravo/.gitignore"), b"*\n", 0o644)?;
-    if let Some(flags) = &arguments.backend {
-        save_backend_settings(context, &root, flags)?;
-    }
+    super::switch::initialise(context, &root, arguments)?;
     let terraform_lock = seed_lock_file(context)?;
 
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
@@ -175,7 +156,7 @@ fn install(
 fn recorded_providers(context: &Context) -> BTreeSet<String> {
     let read = || {
         let settings = context.settings().ok()?;
-        let tfstate = settings.backend.as_ref()?.tfstate.as_ref();
+        let tfstate = settings.backend.as_ref()?.place.tfstate.as_ref();
         if !matches!(settings.state, StateLocation::Local(_))
             || tfstate.is_some_and(|it| it.bucket.is_some())
         {
@@ -192,60 +173,6 @@ fn recorded_providers(context: &Context) -> BTreeSet<String> {
         )
     };
     read().unwrap_or_default()
-}
-
-fn save_backend_settings(
-    context: &Context,
-    root: &Configuration,
-    flags: &[Assignment],
-) -> Result<(), Error> {
-    let kind = match root.backend().map_err(Error::Specification)? {
-        Some(block) => block.kind,
-        None if flags.is_empty() => "local".to_owned(),
-        None => return Err(Error::failed("-backend-config needs a backend block")),
-    };
-
-    let settings = Data::Map(root.backend_flags(flags).map_err(Error::Specification)?);
-    let config = json::to_plain(&settings).map_err(|error| format!("-backend-config: {error}"))?;
-    let file = BackendFile {
-        backend: Some(SavedBackend { kind, config }),
-    };
-    write(
-        &context.root.join(BACKEND_FILE),
-        json::pretty(&file).as_bytes(),
-        0o600,
-    )
-}
-
-/// Returns the settings that pravo's `init` was given, or else those of Terraform's.
-pub(super) fn backend_settings(context: &Context) -> Result<Option<Initialised>, Error> {
-    for path in [
-        BACKEND_FILE,
-        &format!("{}/terraform.tfstate", context.data_directory()),
-    ] {
-        let Some(bytes) = context.read_optional(path)? else {
-            continue;
-        };
-
-        let damaged = || {
-            Error::failed(format!(
-                "{path} is damaged; run \"pravo init -reconfigure\""
-            ))
-        };
-        let file: BackendFile = serde_json::from_slice(&bytes).map_err(|_| damaged())?;
-        let Some(SavedBackend { kind, config }) = file.backend else {
-            continue;
-        };
-        let Ok(Data::Map(settings)) = json::from_plain(&config) else {
-            return Err(damaged());
-        };
-        return Ok(Some(Initialised {
-            kind,
-            settings,
-            is_of_terraform: path != BACKEND_FILE,
-        }));
-    }
-    Ok(None)
 }
 
 /// Writes a file atomically, and makes its directory.

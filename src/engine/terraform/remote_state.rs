@@ -5,7 +5,7 @@
 
 use super::tfstate::{read_beside, supersedes};
 use crate::context::Context;
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::record::tfstate::Stamp;
 use pravo_state::{Address, Published, Type, json};
@@ -34,12 +34,9 @@ struct Output {
 }
 
 pub(super) fn outputs(context: &Context, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-    let place = Tfstate::of_remote(state)?;
+    let place = Place::of_remote(&state, context)?;
     let pinned = context.pinned_outputs(
-        format!(
-            "terraform_remote_state {}",
-            place.state_beside().full_name()
-        ),
+        format!("terraform_remote_state {}", place.usual_state().full_name()),
         || {
             let values = read(context, &place)?
                 .into_iter()
@@ -106,7 +103,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 
     let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
     let mut outputs = BTreeMap::new();
-    for (address, output) in context.read_outputs(&place.state_beside())?.0 {
+    for (address, output) in context.read_outputs(&place.state_beside(context))?.0 {
         let label = Address::parse(&address)
             .ok()
             .filter(|it| it.steps().len() == 1);
@@ -133,7 +130,7 @@ fn is_managed_by_pravo(
     place: &Tfstate,
     file: Option<&Stamp>,
 ) -> Result<bool, String> {
-    let location = place.state_beside();
+    let location = place.state_beside(context);
     let Some(meta) = context.foreign_meta(&location)? else {
         return Ok(false);
     };

@@ -5,16 +5,17 @@
 //! memory. From then on each command compares the file with the version that was imported. If it
 //! has changed, it is imported again, unless pravo has changed something too.
 
+use super::initialised::Initialised;
 use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
 use crate::state::{StateEditor, require_admin};
 use pravo_seal::Sealed;
-use pravo_spec::terraform::{Backend, SETTINGS_FILE};
+use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::TakeOver;
 use pravo_state::record::tfstate::Whole;
-use pravo_state::{Address, Diagnostic, Severity};
+use pravo_state::{Address, Diagnostic, Severity, StateLocation};
 use pravo_store::{Locker, MemoryStore, RECORDS, State};
 use std::collections::HashMap;
 use std::path::Path;
@@ -25,6 +26,8 @@ use std::sync::Arc;
 pub(crate) enum Access {
     /// The operation shows the state, and only warns of a conflict with the state file.
     Look,
+    /// The operation hands the state to Terraform, which would lose its own changes by a conflict.
+    Export,
     /// The operation makes a plan that is not kept.
     Plan,
     /// The operation needs a state that lasts.
@@ -63,10 +66,13 @@ impl Context {
             is_temporary: false,
         };
         let Some(backend) = &settings.backend else {
-            return refuse_other_language(stored, access);
+            return self.refuse_other_language(stored, access);
         };
+        if access == Access::Write && link(&stored.state).is_some() {
+            self.settle_in(backend, &settings.state);
+        }
 
-        let mut file = match self.due_import(backend, &stored.state) {
+        let mut file = match self.due_import(backend, settings, &stored.state) {
             Err(Error::Stale(reasons)) if access == Access::Look => {
                 for mut reason in reasons {
                     reason.severity = Severity::Warning;
@@ -77,12 +83,13 @@ impl Context {
             Err(Error::Stale(reasons)) => return Err(Error::Failed(reasons)),
             other => other?,
         };
-        if file.is_none() && (link(&stored.state).is_some() || access == Access::Look) {
+        let is_only_read = matches!(access, Access::Look | Access::Export);
+        if file.is_none() && (link(&stored.state).is_some() || is_only_read) {
             return Ok(stored);
         }
         if let Some(file) = &mut file {
             if access != Access::Look {
-                refuse_if_locked(self, backend.tfstate.as_ref())?;
+                refuse_if_locked(self, backend.place.tfstate.as_ref())?;
             }
             file.link(&edges(declared));
         }
@@ -109,16 +116,25 @@ impl Context {
 
     /// Returns the state file if it has to be imported. [`Error::Stale`] says that the state does
     /// not fit it.
-    fn due_import(&self, backend: &Backend, state: &State) -> Result<Option<Whole>, Error> {
+    fn due_import(
+        &self,
+        backend: &Backend,
+        settings: &Settings,
+        state: &State,
+    ) -> Result<Option<Whole>, Error> {
         let link = self.checked_link(backend, state)?;
-        let Some(place) = &backend.tfstate else {
+        if link.workspace.is_empty() {
+            self.refuse_state_left_behind(&backend.place, &settings.state)?;
+        }
+
+        let Some(place) = &backend.place.tfstate else {
             if link.tfstate.is_some_and(|it| !it.sha256.is_empty()) {
                 return Ok(None);
             }
             return Err(Error::failed(format!(
                 "pravo can't read the backend {}; give a pulled copy of its state to \"pravo state \
                  import-tfstate\"",
-                backend.kind
+                backend.place.kind
             )));
         };
         let Some(file) = read_if_changed(self, place, link.tfstate.as_ref())? else {
@@ -136,8 +152,32 @@ impl Context {
         )]))
     }
 
-    /// Returns the link of a state, after checking that the state belongs to this folder and
-    /// workspace.
+    /// Fails if pravo has the records of a place in another location than `empty`, as it has after
+    /// an edit of `$settings.state`.
+    fn refuse_state_left_behind(&self, place: &Place, empty: &StateLocation) -> Result<(), Error> {
+        for location in Initialised::read(self)?.locations_of(self, place) {
+            if location.full_name() == empty.full_name() {
+                continue;
+            }
+            match self.has_records_at(&location) {
+                Ok(false) => {}
+                Ok(true) => {
+                    let error = Diagnostic::error(format!(
+                        "{empty} is empty, and {location} has the records of {place}"
+                    ));
+                    let help = "run \"pravo init -migrate-state\" to copy them, with any \
+                                -backend-config";
+                    return Err(Error::Stale(vec![error.with_help(help)]));
+                }
+                Err(error) => self.warn_once(format!(
+                    "pravo can't tell if {location} has records of this folder: {error}"
+                )),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the link of a state, after checking that the state belongs to this place.
     fn checked_link(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
         let location = state.location();
         if let Some(position) = &backend.encryption
@@ -153,13 +193,19 @@ impl Context {
             ]));
         }
 
+        // A state beside the file belongs to it by lying there, also after both were moved.
+        let place = &backend.place;
+        let is_other_place = |digest: &String| backend.is_state_named && *digest != place.digest();
         match link(state) {
-            Some(link) if link.workspace == backend.workspace => Ok(link.clone()),
-            Some(link) => Err(Error::failed(format!(
+            Some(link) if link.workspace != place.workspace => Err(Error::failed(format!(
                 "{location} is the state of the workspace {}; in {SETTINGS_FILE}, name the state \
                  after a field with @tag(workspace)",
                 link.workspace
             ))),
+            Some(link) if link.place.as_ref().is_some_and(is_other_place) => {
+                Err(belongs_elsewhere(location, backend))
+            }
+            Some(link) => Ok(link.clone()),
             None if self.is_of_cue(state)? => Err(Error::stale(format!(
                 "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
                      .cue files back"
@@ -170,14 +216,14 @@ impl Context {
 
     /// Returns true if a state without a link has records. Another command may just be taking it
     /// over, so the link is looked for once more.
-    fn is_of_cue(&self, state: &State) -> Result<bool, Error> {
+    pub(super) fn is_of_cue(&self, state: &State) -> Result<bool, Error> {
         if state.meta().is_none() || !self.has_records(state)? {
             return Ok(false);
         }
         Ok(link(&self.wait(State::open_read(Arc::clone(state.objects())))?).is_none())
     }
 
-    fn has_records(&self, state: &State) -> Result<bool, Error> {
+    pub(super) fn has_records(&self, state: &State) -> Result<bool, Error> {
         Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
     }
 
@@ -196,15 +242,60 @@ impl Context {
         })
     }
 
-    /// Creates a state if needed, and marks it as that of a folder's workspace.
-    fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
+    /// Creates a state if needed, and marks it as that of a place.
+    pub(super) fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
         let locker = self.writer(state)?;
         self.wait(locker.state().change_link(|link| {
             let is_new = link.workspace.is_empty();
-            link.workspace.clone_from(&backend.workspace);
+            link.workspace.clone_from(&backend.place.workspace);
+            link.place = Some(backend.place.digest());
             is_new
         }))?;
         Ok(locker)
+    }
+
+    /// Lets the folder remember where its state is, and keeps that state out of Terraform's reach.
+    fn settle_in(&self, backend: &Backend, location: &StateLocation) {
+        self.remember_place(&backend.place, location);
+        self.shelter_state(backend);
+    }
+
+    /// Gives the link of a state the digest of its place, if an earlier release left that out or
+    /// the state was moved by hand.
+    pub(crate) fn note_place(&self, backend: Option<&Backend>, state: &State) -> Result<(), Error> {
+        let digest = backend.map(|it| it.place.digest());
+        if digest.is_some() && link(state).is_some_and(|link| link.place != digest) {
+            self.wait(state.change_link(|link| {
+                link.place.clone_from(&digest);
+                true
+            }))?;
+        }
+        Ok(())
+    }
+
+    /// Keeps a stray `.cue` file from planning to delete all that a folder manages.
+    fn refuse_other_language(&self, opened: Opened, access: Access) -> Result<Opened, Error> {
+        if matches!(access, Access::Look | Access::Export) {
+            if opened.state.meta().is_none()
+                && let Some(warning) = self.hidden_folder(Severity::Warning)
+            {
+                self.report(warning);
+            }
+            return Ok(opened);
+        }
+        if link(&opened.state).is_none() {
+            return Ok(opened);
+        }
+
+        let error = Diagnostic::error(format!(
+            "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
+            opened.state.location()
+        ));
+        let help = format!(
+            "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
+             state and run \"pravo adopt\""
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     /// Has to be called before pravo changes the objects or records of a folder. It checks that
@@ -227,8 +318,8 @@ impl Context {
             ))
         };
 
-        refuse_if_locked(self, backend.tfstate.as_ref())?;
-        if let Some(place) = &backend.tfstate
+        refuse_if_locked(self, backend.place.tfstate.as_ref())?;
+        if let Some(place) = &backend.place.tfstate
             && read_if_changed(self, place, opened.tfstate.as_ref())?.is_some()
         {
             return Err(outdated());
@@ -287,7 +378,7 @@ impl StateEditor {
         }
 
         require_admin(context, "state import-tfstate")?;
-        refuse_if_locked(context, backend.tfstate.as_ref())?;
+        refuse_if_locked(context, backend.place.tfstate.as_ref())?;
         let locker = context.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
             context.wait(locker.state().change_link(|link| {
@@ -302,25 +393,22 @@ impl StateEditor {
             ));
             context.wait(locker.import_tfstate(&file, |_| true))?;
         }
+        context.settle_in(backend, &settings.state);
         Ok(file.records.len())
     }
 }
 
-/// Keeps a stray `.cue` file from planning to delete all that a folder manages.
-fn refuse_other_language(opened: Opened, access: Access) -> Result<Opened, Error> {
-    if link(&opened.state).is_none() || access == Access::Look {
-        return Ok(opened);
-    }
-
+fn belongs_elsewhere(location: &str, backend: &Backend) -> Error {
     let error = Diagnostic::error(format!(
-        "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
-        opened.state.location()
+        "{location} belongs to another place than {}",
+        name_of(backend)
     ));
     let help = format!(
-        "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
-         state and run \"pravo adopt\""
+        "give each environment its own $settings.state in {SETTINGS_FILE}; if the state has moved, \
+         run \"pravo init -reconfigure\" for the old place, and then \"pravo init -migrate-state\" \
+         for the new one"
     );
-    Err(Error::Failed(vec![error.with_help(help)]))
+    Error::Failed(vec![error.with_help(help)])
 }
 
 pub(crate) fn link(state: &State) -> Option<&TakeOver> {
@@ -328,10 +416,10 @@ pub(crate) fn link(state: &State) -> Option<&TakeOver> {
 }
 
 fn name_of(backend: &Backend) -> String {
-    backend.tfstate.as_ref().map_or_else(
-        || format!("the state in the backend {}", backend.kind),
-        ToString::to_string,
-    )
+    match &backend.place.tfstate {
+        Some(tfstate) => tfstate.to_string(),
+        None => format!("the state in {}", backend.place),
+    }
 }
 
 fn edges(declared: Option<&Declarations>) -> HashMap<Address, Vec<Address>> {

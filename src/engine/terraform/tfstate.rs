@@ -66,6 +66,7 @@ pub(super) fn read_named(
 ) -> Result<Whole, Error> {
     let Some(path) = copy else {
         let own = backend
+            .place
             .tfstate
             .as_ref()
             .map(|place| read_if_changed(context, place, None));
@@ -77,7 +78,7 @@ pub(super) fn read_named(
     let text = crate::state::tfstate::read(context, path)?;
     let mut file =
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
-    if let Some(place) = &backend.tfstate
+    if let Some(place) = &backend.place.tfstate
         && let Some(bytes) = read_beside(context, place, &place.path)?
     {
         file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes());
@@ -91,20 +92,20 @@ pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
         return Ok(());
     };
 
-    let lock = if let Some(path) = place.lock_path() {
-        read_beside(context, place, &path)?.map(|_| path)
+    let way_out = if let Some(path) = place.lock_path() {
+        read_beside(context, place, &path)?.map(|_| format!("delete {path}"))
     } else if let Some(bucket) = &place.bucket {
         let bucket = context.new_bucket(bucket, None)?;
-        let is_locked = context.wait(bucket.has_terraform_lock(&place.path))?;
-        is_locked.then(|| "its lease and its metadata terraformlockid".to_owned())
+        let is_leased = context.wait(bucket.is_leased(&place.path))?;
+        is_leased.then(|| "break its lease".to_owned())
     } else {
         None
     };
 
-    match lock {
+    match way_out {
         None => Ok(()),
-        Some(lock) => Err(Error::locked(format!(
-            "Terraform is working on {place}; wait for it, or delete {lock} if it was killed"
+        Some(way_out) => Err(Error::locked(format!(
+            "Terraform is working on {place}; wait for it, or {way_out} if it was killed"
         ))),
     }
 }

@@ -8,11 +8,13 @@ use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_spec::Settings;
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::terraform::{SHELTER, Tfstate};
+use pravo_state::meta::Cloud;
 use pravo_state::{Mode, StateLocation};
 use pravo_store::{META, OUTPUTS, ObjectStore, RECORDS};
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 
 const DEFAULT: &str = "default";
 
@@ -165,30 +167,48 @@ impl Workspaces {
     }
 }
 
-pub(super) fn of(context: &Context) -> Result<String, Error> {
-    let planned = context.planned.as_ref().map(|it| it.workspace.clone());
-    let name = match planned.or_else(|| overriding(context)) {
-        Some(name) => name,
-        None => {
-            let selected = context
-                .read_optional(&selection_file(context))?
-                .unwrap_or_default();
-            let name = pravo_spec::decode(selected).text.trim().to_owned();
-            if name.is_empty() {
-                DEFAULT.to_owned()
-            } else {
-                name
-            }
-        }
+/// Returns the workspace of an operation. A saved plan stays with the one that it was made for.
+pub(crate) fn of(context: &Context) -> Result<String, Error> {
+    let name = match &context.planned {
+        Some(planned) => planned.workspace.clone(),
+        None => selected(context)?,
     };
 
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.~$&+=:@".contains(c);
-    if !name.chars().all(is_allowed) || name.chars().all(|c| c == '.') {
+    if !name.chars().all(is_allowed) || name.chars().all(|c| c == '.') || name == SHELTER {
         return Err(Error::failed(format!(
             "{name:?} is not the name of a workspace; use letters, digits, - and _"
         )));
     }
     Ok(name)
+}
+
+/// Warns if a saved plan is about to be applied to another workspace than the current one.
+pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
+    if let Some(planned) = context.planned.as_ref().filter(|_| context.is_terraform) {
+        let current = selected(context)?;
+        if current != planned.workspace {
+            context.warn_once(format!(
+                "the plan was made for the workspace {}, and is applied there although {current} \
+                 is selected",
+                planned.workspace
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn selected(context: &Context) -> Result<String, Error> {
+    if let Some(name) = overriding(context) {
+        return Ok(name);
+    }
+
+    let bytes = context.read_optional(&selection_file(context))?;
+    let text = pravo_spec::decode(bytes.unwrap_or_default()).text;
+    Ok(match text.trim() {
+        "" => DEFAULT.to_owned(),
+        name => name.to_owned(),
+    })
 }
 
 /// The directories of a state that is not sealed.
@@ -198,7 +218,13 @@ const DIRECTORIES: [&str; 5] = [RECORDS, "txn/", "locks/", "plans/", "policies/"
 fn remove_directories(context: &Context, settings: &Settings) {
     let mut directories = Vec::new();
     if let StateLocation::Local(path) = &settings.state {
-        let state = context.root.join(path);
+        let mut state = context.root.join(path);
+        if let Some(sheltered) = tfstate(settings).and_then(Tfstate::sheltered_state)
+            && state.is_symlink()
+        {
+            fs::remove_file(&state).ok();
+            state = context.root.join(sheltered);
+        }
         fs::remove_file(state.join(".gitignore")).ok();
         directories.extend(DIRECTORIES.map(|it| state.join(it)));
         directories.push(state);
@@ -225,18 +251,30 @@ fn require(project: &Project, name: &str) -> Result<(), Error> {
     )))
 }
 
-fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Error> {
-    let (before, after) = &place.around_workspace;
+/// Returns the workspaces that have a state of either tool, without the default one.
+pub(super) fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Error> {
+    let (before, after) = &place.around_workspace();
     let Some(bucket) = &place.bucket else {
-        let entries = fs::read_dir(context.root.join(before))
-            .into_iter()
-            .flatten()
-            .flatten();
-        return Ok(entries
-            .filter(|it| it.path().is_dir())
-            .filter_map(|it| it.file_name().into_string().ok())
-            .collect());
+        let directory = context.root.join(before);
+        let mut names = directories_in(&directory);
+        names.remove(SHELTER);
+
+        let sheltered = directories_in(&directory.join(SHELTER));
+        names.extend(
+            sheltered
+                .iter()
+                .filter_map(|it| it.strip_suffix(".state"))
+                .map(str::to_owned),
+        );
+        return Ok(names);
     };
+
+    if bucket.cloud == Cloud::Azure && !place.has_plain_name() {
+        context.warn(&format!(
+            "pravo can't list the workspaces of {place}, because its key is no plain path"
+        ));
+        return Ok(BTreeSet::new());
+    }
 
     let bucket = context.new_bucket(bucket, None)?;
     let mut candidates = context.wait(bucket.directories(before))?;
@@ -271,6 +309,14 @@ fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Er
     Ok(names)
 }
 
+fn directories_in(directory: &Path) -> BTreeSet<String> {
+    let entries = fs::read_dir(directory).into_iter().flatten().flatten();
+    entries
+        .filter(|it| it.path().is_dir())
+        .filter_map(|it| it.file_name().into_string().ok())
+        .collect()
+}
+
 fn begin_in(project: &Project, name: &str) -> ContextGuard {
     Context::begin(&project.with_options(|options| options.workspace = Some(name.to_owned())))
 }
@@ -288,5 +334,5 @@ fn selection_file(context: &Context) -> String {
 }
 
 fn tfstate(settings: &Settings) -> Option<&Tfstate> {
-    settings.backend.as_ref()?.tfstate.as_ref()
+    settings.backend.as_ref()?.place.tfstate.as_ref()
 }

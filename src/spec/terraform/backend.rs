@@ -1,172 +1,116 @@
 //! Finds where Terraform keeps the state of a folder, and from that where pravo keeps its own.
 
 mod kinds;
+mod place;
+mod tfstate;
 mod written;
 
-use super::{Initialised, Options};
-use crate::{Position, SpecErrors};
-use pravo_state::meta::Cloud;
-use pravo_state::{BucketLocation, StateLocation};
-use pravo_terraform::{Configuration, RemoteState};
-use serde::{Deserialize, Serialize};
-use std::path::Path;
-use written::Written;
+pub use place::Place;
+pub use tfstate::{SHELTER, Tfstate};
 
-const DEFAULT_FILE: &str = "terraform.tfstate";
+use super::Options;
+use crate::{Position, SpecErrors};
+use pravo_state::Entries;
+use pravo_terraform::Configuration;
+use serde::{Deserialize, Serialize};
 
 /// The backend of a folder, for one workspace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backend {
-    /// Its type, such as `s3`.
-    pub kind: String,
+    /// The place of Terraform's state.
+    pub place: Place,
     /// The position of its block.
     pub position: Option<Position>,
-    /// The name of the workspace.
-    pub workspace: String,
-    /// Terraform's state, unless it is in a backend that pravo never contacts.
-    pub tfstate: Option<Tfstate>,
     /// The position of an `encryption` block, which asks for a sealed state.
     pub encryption: Option<Position>,
+    /// True if `$settings.state` says where pravo's state is, so that it does not follow the place.
+    pub is_state_named: bool,
 }
 
-/// The place of a state file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tfstate {
-    /// Its bucket, without a prefix. A local file has none.
-    pub bucket: Option<BucketLocation>,
-    /// Its key in the bucket, or its path from the root.
-    pub path: String,
-    /// The texts before and after the name of a workspace, in the path of any but the default one.
-    pub around_workspace: (String, String),
-}
-
-impl Tfstate {
-    /// Returns the place that a `terraform_remote_state` names.
-    ///
-    /// # Errors
-    /// Returns a sentence if its settings are wrong, or pravo can't read its backend.
-    pub fn of_remote(state: RemoteState) -> Result<Self, String> {
-        let required: &[&str] = match Cloud::of_backend(&state.backend) {
-            Some(Cloud::Aws) => &["bucket", "key"],
-            Some(Cloud::Azure) => &["storage_account_name", "container_name", "key"],
-            Some(Cloud::Google) => &["bucket"],
-            None => &[],
-        };
-        if let Some(name) = required
-            .iter()
-            .find(|name| state.settings.get(name).is_none())
-        {
-            return Err(format!("config: {name} is not set"));
-        }
-        let backend = Backend {
-            kind: state.backend,
-            position: None,
-            workspace: state.workspace,
-            tfstate: None,
-            encryption: None,
-        };
-        backend
-            .locate(Written(state.settings), None)?
-            .ok_or_else(|| format!("pravo does not support the backend {} yet", backend.kind))
-    }
-
-    /// Returns the default place of pravo's state.
-    pub fn state_beside(&self) -> StateLocation {
-        let path = Path::new(&self.path);
-        match &self.bucket {
-            Some(bucket) => StateLocation::Bucket(
-                BucketLocation {
-                    prefix: format!("{}.pravo/", self.path),
-                    ..bucket.clone()
-                }
-                .into(),
-            ),
-            None if path.ends_with(DEFAULT_FILE) => {
-                StateLocation::Local(path.with_file_name("pravo.state"))
-            }
-            None => StateLocation::Local(format!("{}.pravo", self.path).into()),
-        }
-    }
-
-    /// Returns the key or the path of the file that exists while Terraform holds its lock. On Azure
-    /// there is none, because Terraform marks the state itself.
-    pub fn lock_path(&self) -> Option<String> {
-        let path = &self.path;
-        match self.bucket.as_ref().map(|bucket| bucket.cloud) {
-            Some(Cloud::Aws) => Some(format!("{path}.tflock")),
-            Some(Cloud::Azure) => None,
-            Some(Cloud::Google) => Some(format!("{}.tflock", path.strip_suffix(".tfstate")?)),
-            None => Some(match path.rsplit_once('/') {
-                Some((directory, name)) => format!("{directory}/.{name}.lock.info"),
-                None => format!(".{path}.lock.info"),
-            }),
-        }
-    }
-}
-
-impl std::fmt::Display for Tfstate {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match &self.bucket {
-            Some(bucket) => write!(f, "{bucket}/{}", self.path),
-            None => f.write_str(&self.path),
-        }
-    }
+/// The settings that complete a `backend` block.
+#[derive(Clone)]
+pub struct Completion {
+    /// The type of the backend that they were given for.
+    pub kind: String,
+    /// The settings.
+    pub settings: Entries,
+    /// True if they win over those of the block, as flags do. What Terraform has saved does not,
+    /// because it repeats the block as it was at that time.
+    pub overrides: bool,
 }
 
 impl Backend {
-    pub(super) fn of(
-        root: &Configuration,
-        options: &Options,
-        opens_state: bool,
-    ) -> Result<Self, SpecErrors> {
-        let mut backend = Self {
-            kind: "local".to_owned(),
-            position: None,
-            workspace: options.inputs.workspace.clone(),
-            tfstate: None,
-            encryption: root.encryption(),
-        };
-        if !opens_state {
-            return Ok(backend);
-        }
+    /// Returns the backend of a root.
+    ///
+    /// # Errors
+    /// Fails if a setting is missing, wrong, or one that pravo can't obey.
+    pub(super) fn of(root: &Configuration, options: &Options) -> Result<Self, SpecErrors> {
+        let block = Block::of(root, options.completion.as_ref())?;
+        written::check_supported(&block.kind, &block.settings, &*options.host)
+            .map_err(|problem| block.error(&problem))?;
 
-        let mut settings = Written::default();
-        if let Some(block) = root.backend()? {
-            backend.kind = block.kind;
-            backend.position = Some(block.position);
-            settings.0 = block.settings;
+        Ok(Self {
+            place: block.place(options)?,
+            position: block.position,
+            encryption: root.encryption(),
+            is_state_named: false,
+        })
+    }
+}
+
+/// Returns the place that a root names, even if pravo could not use it.
+///
+/// # Errors
+/// Fails if a setting that says where it is, is missing or wrong.
+pub fn place(root: &Configuration, options: &Options) -> Result<Place, SpecErrors> {
+    Block::of(root, options.completion.as_ref())?.place(options)
+}
+
+/// A completed `backend` block, or the one that a root without any implies.
+struct Block {
+    kind: String,
+    settings: Entries,
+    position: Option<Position>,
+}
+
+impl Block {
+    fn of(root: &Configuration, completion: Option<&Completion>) -> Result<Self, SpecErrors> {
+        let Some(written) = root.backend()? else {
+            return Ok(Self {
+                kind: "local".to_owned(),
+                settings: Entries::default(),
+                position: None,
+            });
+        };
+
+        let mut settings = written.settings;
+        if let Some(completion) = completion.filter(|it| it.kind == written.kind) {
+            for (name, given) in &completion.settings {
+                let is_open = settings
+                    .get(name)
+                    .is_none_or(|it| it.is_null() || it.as_str() == Some(""));
+                if !given.is_null() && (is_open || completion.overrides) {
+                    settings.insert(name, given.clone());
+                }
+            }
         }
-        let located = backend.locate(settings, options.initialised.as_ref());
-        backend.tfstate = located.map_err(|problem| {
-            SpecErrors::at(
-                format!("the backend {}: {problem}", backend.kind),
-                backend.position.as_ref(),
-            )
-        })?;
-        Ok(backend)
+        Ok(Self {
+            kind: written.kind,
+            settings,
+            position: Some(written.position),
+        })
     }
 
-    fn locate(
-        &self,
-        mut settings: Written,
-        initialised: Option<&Initialised>,
-    ) -> Result<Option<Tfstate>, String> {
-        if let Some(initialised) = initialised {
-            settings.complete(&self.kind, initialised)?;
-        }
-        let mut tfstate = match self.kind.as_str() {
-            "local" => kinds::local(&mut settings)?,
-            "s3" => kinds::s3(&mut settings)?,
-            "azurerm" => kinds::azurerm(&mut settings)?,
-            "gcs" => kinds::gcs(&mut settings)?,
-            _ => return Ok(None),
-        };
-        settings.finish()?;
+    fn place(&self, options: &Options) -> Result<Place, SpecErrors> {
+        let workspace = &options.inputs.workspace;
+        Place::new(&self.kind, &self.settings, &*options.host, workspace)
+            .map_err(|problem| self.error(&problem))
+    }
 
-        if self.workspace != "default" {
-            let (before, after) = &tfstate.around_workspace;
-            tfstate.path = format!("{before}{}{after}", self.workspace);
-        }
-        Ok(Some(tfstate))
+    fn error(&self, problem: &str) -> SpecErrors {
+        SpecErrors::at(
+            format!("the backend {}: {problem}", self.kind),
+            self.position.as_ref(),
+        )
     }
 }

@@ -24,7 +24,8 @@ pub fn settings(options: &LoadOptions, own: &Options) -> Result<Settings, SpecEr
     Ok(declare(&root, &*own.host, options, own)?.settings)
 }
 
-/// Returns declarations that have only the settings and the policies.
+/// Returns declarations that have only the settings and the policies. For a command that reads no
+/// state, they have no backend.
 pub(super) fn declare(
     root: &Configuration,
     host: &dyn Host,
@@ -33,31 +34,33 @@ pub(super) fn declare(
 ) -> Result<Declarations, SpecErrors> {
     let mut cue = read_file(host, options, &own.inputs.workspace)?;
     let mut declared = cue.as_ref().map(Specification::summary).unwrap_or_default();
-    let opens_state = options.environment.reads_outputs;
-    let backend = Backend::of(root, own, opens_state)?;
+    if !options.environment.reads_outputs {
+        return Ok(declared);
+    }
 
-    if opens_state && !cue.as_mut().is_some_and(Specification::sets_state) {
-        match &backend.tfstate {
-            Some(tfstate) => declared.settings.state = tfstate.state_beside(),
-            None => {
-                let error = Diagnostic::error(format!(
-                    "pravo does not support the backend {} yet",
-                    backend.kind
-                ));
-                let help = format!(
-                    "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the \
-                     state to \"pravo state import-tfstate\""
-                );
-                return Err(error
-                    .with_code("unsupported")
-                    .at(backend.position.as_ref())
-                    .with_help(help)
-                    .into());
-            }
-        }
+    let mut backend = Backend::of(root, own)?;
+    backend.is_state_named = cue.as_mut().is_some_and(Specification::sets_state);
+    if !backend.is_state_named {
+        let tfstate = backend.place.tfstate.as_ref();
+        declared.settings.state = tfstate
+            .ok_or_else(|| unsupported(&backend))?
+            .state_beside(host);
     }
     declared.settings.backend = Some(backend);
     Ok(declared)
+}
+
+fn unsupported(backend: &Backend) -> SpecErrors {
+    let kind = &backend.place.kind;
+    let help = format!(
+        "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to \"pravo \
+         state import-tfstate\""
+    );
+    Diagnostic::error(format!("pravo does not support the backend {kind} yet"))
+        .with_code("unsupported")
+        .at(backend.position.as_ref())
+        .with_help(help)
+        .into()
 }
 
 fn read_file(

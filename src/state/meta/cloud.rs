@@ -2,7 +2,8 @@
 //!
 //! The settings have the names and the variables of Terraform's backends.
 
-use SettingKind::{Flag, Secret, Text};
+use super::backends::SettingKind::{Flag, Secret, Text};
+use super::backends::{Purpose, Setting, settings_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -30,40 +31,22 @@ impl Cloud {
         }
     }
 
-    /// Returns its optional settings. Those of AWS are fields of the location.
-    pub fn settings(self) -> &'static [Setting] {
-        match self {
-            Self::Aws => &[],
-            Self::Azure => AZURE,
-            Self::Google => GOOGLE,
-        }
+    /// Returns the optional settings of its logins. Those of AWS are fields of the location.
+    pub fn settings(self) -> impl Iterator<Item = &'static Setting> {
+        let all = match self {
+            Self::Aws => None,
+            Self::Azure => settings_of("azurerm"),
+            Self::Google => settings_of("gcs"),
+        };
+        all.into_iter()
+            .flatten()
+            .filter(|setting| setting.purpose == Purpose::Access)
     }
 
-    /// Returns the setting with this name.
+    /// Returns the one of these settings that has a name.
     pub fn setting(self, name: &str) -> Option<&'static Setting> {
-        self.settings().iter().find(|setting| setting.name == name)
+        self.settings().find(|setting| setting.name == name)
     }
-}
-
-/// An optional setting of a backend.
-pub struct Setting {
-    /// The name of its field.
-    pub name: &'static str,
-    /// The type of its value.
-    pub kind: SettingKind,
-    /// The environment variables that stand in for it, in the order in which they count.
-    pub variables: &'static [&'static str],
-}
-
-/// The type of a [`Setting`].
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum SettingKind {
-    /// A string.
-    Text,
-    /// True or false.
-    Flag,
-    /// A string that must not be shown or saved.
-    Secret,
 }
 
 /// The settings that a specification gives, as text. Secrets are never serialised or printed.
@@ -92,6 +75,13 @@ impl CloudSettings {
             .map(String::as_str)
     }
 
+    /// Takes over the secrets of other settings, unless these have their own.
+    pub fn add_secrets_of(&mut self, other: &Self) {
+        if !self.has_secrets() {
+            self.secret.clone_from(&other.secret);
+        }
+    }
+
     pub(super) fn has_secrets(&self) -> bool {
         !self.secret.is_empty()
     }
@@ -100,90 +90,5 @@ impl CloudSettings {
 impl fmt::Debug for CloudSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.plain.fmt(f)
-    }
-}
-
-const AZURE: &[Setting] = &[
-    setting("resource_group_name", Text, &[]),
-    setting("subscription_id", Text, &["ARM_SUBSCRIPTION_ID"]),
-    setting("tenant_id", Text, &["ARM_TENANT_ID"]),
-    setting("environment", Text, &["ARM_ENVIRONMENT"]),
-    setting("access_key", Secret, &["ARM_ACCESS_KEY"]),
-    setting("sas_token", Secret, &["ARM_SAS_TOKEN"]),
-    setting("use_azuread_auth", Flag, &["ARM_USE_AZUREAD"]),
-    setting("client_id", Text, &["ARM_CLIENT_ID"]),
-    setting("client_id_file_path", Text, &["ARM_CLIENT_ID_FILE_PATH"]),
-    setting("client_secret", Secret, &["ARM_CLIENT_SECRET"]),
-    setting(
-        "client_secret_file_path",
-        Text,
-        &["ARM_CLIENT_SECRET_FILE_PATH"],
-    ),
-    setting("use_oidc", Flag, &["ARM_USE_OIDC"]),
-    setting("oidc_token", Secret, &["ARM_OIDC_TOKEN"]),
-    setting("oidc_token_file_path", Text, &["ARM_OIDC_TOKEN_FILE_PATH"]),
-    setting(
-        "oidc_request_url",
-        Text,
-        &[
-            "ARM_OIDC_REQUEST_URL",
-            "ACTIONS_ID_TOKEN_REQUEST_URL",
-            "SYSTEM_OIDCREQUESTURI",
-        ],
-    ),
-    setting(
-        "oidc_request_token",
-        Secret,
-        &[
-            "ARM_OIDC_REQUEST_TOKEN",
-            "ACTIONS_ID_TOKEN_REQUEST_TOKEN",
-            "SYSTEM_ACCESSTOKEN",
-        ],
-    ),
-    setting(
-        "ado_pipeline_service_connection_id",
-        Text,
-        &[
-            "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
-            "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
-        ],
-    ),
-    setting(
-        "use_aks_workload_identity",
-        Flag,
-        &["ARM_USE_AKS_WORKLOAD_IDENTITY"],
-    ),
-    setting("use_msi", Flag, &["ARM_USE_MSI"]),
-    setting("msi_endpoint", Text, &["ARM_MSI_ENDPOINT", "MSI_ENDPOINT"]),
-    setting("use_cli", Flag, &["ARM_USE_CLI"]),
-];
-
-const GOOGLE: &[Setting] = &[
-    setting("access_token", Secret, &["GOOGLE_OAUTH_ACCESS_TOKEN"]),
-    setting(
-        "credentials",
-        Secret,
-        &["GOOGLE_BACKEND_CREDENTIALS", "GOOGLE_CREDENTIALS"],
-    ),
-    setting(
-        "impersonate_service_account",
-        Text,
-        &[
-            "GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT",
-            "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
-        ],
-    ),
-    setting("kms_encryption_key", Text, &["GOOGLE_KMS_ENCRYPTION_KEY"]),
-];
-
-const fn setting(
-    name: &'static str,
-    kind: SettingKind,
-    variables: &'static [&'static str],
-) -> Setting {
-    Setting {
-        name,
-        kind,
-        variables,
     }
 }

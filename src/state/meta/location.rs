@@ -71,6 +71,8 @@ pub struct AssumeRole {
     pub duration: Option<u64>,
     /// An IAM policy that restricts the session.
     pub policy: Option<String>,
+    /// The URL of the token service, if it is not the usual one.
+    pub endpoint: Option<String>,
 }
 
 /// An access key and its secret.

@@ -82,6 +82,7 @@ impl Locker {
                 let is_due = is_due(link);
                 *link = TakeOver {
                     workspace: link.workspace.clone(),
+                    place: link.place.clone(),
                     tfstate: Some(Stamp::default()),
                     ..TakeOver::default()
                 };

@@ -232,6 +232,8 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
         "backend.tf.json",
         json!({"terraform": {"backend": {backend: config}}}).to_string(),
     );
+    has(&run(6, "plan"), "the backend has changed");
+    run(0, "init -reconfigure");
     run(0, "plan -detailed-exitcode");
     run(0, "plan -detailed-exitcode -workspace=blue");
     assert_eq!(site.server().keys("").len(), 2);
@@ -244,13 +246,15 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
     reader.world.write("remote.tf.json", blocks.to_string());
     has(&run_at(&site, &reader, 0, APPLY), "seen: 2");
 
-    plant(
-        lock,
-        vec![("x-ms-meta-Terraformlockid".into(), "e30=".into())],
-    );
+    plant(lock, vec![("x-ms-lease-status".into(), "locked".into())]);
     has(&run(4, APPLY), "Terraform is working");
     site.server().store().objects.remove(lock);
-    plant(key, Vec::new());
+
+    // A broken lease leaves the description of the lock behind.
+    plant(
+        key,
+        vec![("x-ms-meta-Terraformlockid".into(), "e30=".into())],
+    );
 
     has(&run(0, "apply -auto-approve -var size=3"), "has taken over");
     assert_eq!(estate.deeds(), ["create part2"]);
@@ -259,7 +263,12 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
 
     run(0, "workspace new green");
     run(0, "workspace select blue");
-    assert_eq!(run(0, "workspace list"), "  default\n* blue\n  green\n");
+    let listed = run(0, "workspace list");
+    if backend == "azurerm" && key.starts_with('/') {
+        has(&listed, "can't list the workspaces");
+    } else {
+        assert_eq!(listed, "  default\n* blue\n  green\n");
+    }
 }
 
 #[test]
@@ -284,4 +293,15 @@ fn a_folder_with_the_backend_s3_is_taken_over_and_read() {
         &json!({"bucket": BUCKET, "key": "a", "use_path_style": true}),
         ["a", "env:/blue/a", "a.tflock"],
     );
+}
+
+#[test]
+fn a_state_file_with_an_odd_name_is_read_as_it_is_named() {
+    let config = json!({"storage_account_name": ACCOUNT, "container_name": BUCKET, "key": "/a//b"});
+    take_over("azurerm", &config, ["/a//b", "/a//benv:blue", "/a//b"]);
+
+    let config = json!({
+        "bucket": BUCKET, "key": "./a", "workspace_key_prefix": "envs/", "use_path_style": true,
+    });
+    take_over("s3", &config, ["./a", "envs/blue/a", "./a.tflock"]);
 }

@@ -60,7 +60,7 @@ fn with_tfstate_in(server: &Server) -> (Estate, Vec<u8>) {
         "backend.tf.json",
         json!({"terraform": {"backend": {"s3": backend}}}).to_string(),
     );
-    estate.ends(0, &format!("init -backend-config=key={KEY}"));
+    estate.ends(0, &format!("init -reconfigure -backend-config=key={KEY}"));
     estate.forget();
     (estate, tfstate)
 }
@@ -189,4 +189,17 @@ resource "test_thing" "reader" {
         );
         estate.ends(0, "plan -refresh=false -detailed-exitcode");
     }
+}
+
+#[test]
+fn a_state_is_taken_along_from_a_bucket_to_another_key() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    estate.ends(0, "apply -auto-approve -var size=17");
+
+    let refusal = estate.ends(6, "init -backend-config=key=moved");
+    has(&refusal, &format!("{KEY}.pravo has records"));
+    estate.ends(0, "init -migrate-state -backend-config=key=moved");
+    estate.ends(0, "plan -var size=17 -detailed-exitcode");
+    estate.ends(0, "state verify");
 }

@@ -29,7 +29,9 @@ impl AssumedRole {
         let store = location.endpoint.clone();
         let store = store.or_else(|| configured_endpoint(shared, "S3"));
         let store = store.filter(|endpoint| !endpoint.contains(".amazonaws."));
-        config.set_endpoint_url(configured_endpoint(shared, "STS").or(store));
+        let own = role.endpoint.clone();
+        let own = own.or_else(|| configured_endpoint(shared, "STS"));
+        config.set_endpoint_url(own.or(store));
         Self {
             client: aws_sdk_sts::Client::new(&config.build()),
             role: role.clone(),

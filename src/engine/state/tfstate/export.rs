@@ -35,10 +35,11 @@ impl StateEditor {
     /// Writes the state for OpenTofu or Terraform, to a new file that only its owner can read.
     ///
     /// # Errors
-    /// Fails if the file exists, or if an apply holds a lock, as its changes would be missing.
+    /// Fails if the file exists, or if it would lack changes: while an apply holds a lock, or
+    /// after Terraform has changed its own state.
     pub fn export_tfstate(&self, path: &Path) -> Result<TfstateExport, Error> {
         let context = &Context::begin(&self.project);
-        let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+        let opened = context.open_root(&context.settings()?, Access::Export, None)?;
         if opened.is_temporary {
             return Err(Error::failed(
                 "Terraform's state is up to date, so there is nothing to export",
@@ -70,7 +71,7 @@ impl StateEditor {
             names,
             outputs: renamed_outputs,
             providers,
-        } = tfstate::export(&records, &outputs, &restored);
+        } = tfstate::export(&records, &outputs, &restored)?;
         write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
             match error.kind() {
                 io::ErrorKind::AlreadyExists => format!(

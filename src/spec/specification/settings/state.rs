@@ -287,5 +287,6 @@ fn assume_role(view: &mut View, top: &[Label]) -> Result<Option<AssumeRole>, Spe
         external_id: text("external_id")?,
         duration: text("duration")?.and_then(|text| parse_duration(&text)),
         policy: text("policy")?,
+        endpoint: None,
     }))
 }

@@ -1,63 +1,77 @@
-//! Finds the state file from the settings of each backend that pravo can read.
+//! Finds the state file and the names of its place, for each kind of backend.
 
+use super::place::Names;
+use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
-use super::{DEFAULT_FILE, Tfstate};
 use crate::settings::parse_duration;
 use pravo_state::meta::{
-    AssumeRole, Cloud, CloudSettings, Encryption, is_account_name, is_bucket_name, is_endpoint,
-    is_plain_name, is_prefix,
+    AssumeRole, Cloud, CloudSettings, Encryption, Purpose, is_account_name, is_bucket_name,
+    is_endpoint, is_plain_name, is_prefix,
 };
-use pravo_state::{BucketLocation, Data, StaticKeys};
+use pravo_state::{BucketLocation, StaticKeys, json};
+use pravo_terraform::clean_path;
+use std::path::Path;
 
-/// The settings of `s3` that concern only Terraform's own locks, retries and checks.
-const WITHOUT_EFFECT: [&str; 12] = [
-    "dynamodb_table",
-    "dynamodb_endpoint",
-    "iam_endpoint",
-    "use_lockfile",
-    "lock_tags",
-    "max_retries",
-    "retry_mode",
-    "skip_credentials_validation",
-    "skip_metadata_api_check",
-    "skip_region_validation",
-    "skip_requesting_account_id",
-    "skip_s3_checksum",
-];
+/// The name, among those of a place, of a store that is not the usual one of its cloud.
+pub(super) const ENDPOINT: &str = "endpoint";
 
-pub(super) fn local(settings: &mut Written) -> Result<Tfstate, String> {
-    let directory = settings
-        .text("workspace_dir")?
-        .unwrap_or_else(|| format!("{DEFAULT_FILE}.d"));
-    Ok(Tfstate {
-        bucket: None,
-        path: settings
-            .text("path")?
-            .unwrap_or_else(|| DEFAULT_FILE.to_owned()),
-        around_workspace: (format!("{directory}/"), format!("/{DEFAULT_FILE}")),
-    })
+/// Returns the state file of the default workspace, if pravo can read it, and the names of its
+/// place. Two ways to write one place give the same names.
+pub(super) fn locate(
+    kind: &str,
+    settings: &Written<'_>,
+) -> Result<(Option<Tfstate>, Names), String> {
+    let (tfstate, names) = match kind {
+        "local" => local(settings)?,
+        "s3" => s3(settings)?,
+        "azurerm" => azurerm(settings)?,
+        "gcs" => gcs(settings)?,
+        _ => return Ok((None, unreadable(settings)?)),
+    };
+    Ok((Some(tfstate), names))
 }
 
-pub(super) fn s3(settings: &mut Written) -> Result<Tfstate, String> {
-    settings.0.retain(|name, value| {
-        !WITHOUT_EFFECT.contains(&name) && (name, value.as_str()) != ("acl", Some("private"))
-    });
-    let key = settings.required("key", is_prefix)?;
-    let before_workspace = match settings
-        .0
-        .remove("workspace_key_prefix")
-        .as_ref()
-        .and_then(Data::as_str)
-    {
+/// Returns the settings without which a backend names no state.
+pub(super) fn required(kind: &str) -> &'static [&'static str] {
+    match Cloud::of_backend(kind) {
+        Some(Cloud::Aws) => &["bucket", "key"],
+        Some(Cloud::Azure) => &["storage_account_name", "container_name", "key"],
+        Some(Cloud::Google) => &["bucket"],
+        None => &[],
+    }
+}
+
+fn local(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
+    let path = settings.text("path")?;
+    let path = path.unwrap_or_else(|| DEFAULT_FILE.to_owned());
+    let directory = settings.text("workspace_dir")?;
+    let directory = directory.unwrap_or_else(|| format!("{DEFAULT_FILE}.d"));
+
+    // Another checkout has another root.
+    let from_root = |path: &str| {
+        let path = clean_path(path);
+        match Path::new(&path).strip_prefix(settings.host.root()) {
+            Ok(inner) => Some(inner.display().to_string()),
+            Err(_) => Some(path),
+        }
+    };
+    let names = names([
+        ("path", from_root(&path)),
+        ("workspace_dir", from_root(&directory)),
+    ]);
+
+    let around_workspace = (format!("{directory}/"), format!("/{DEFAULT_FILE}"));
+    Ok((Tfstate::new(None, path, around_workspace), names))
+}
+
+fn s3(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
+    let key = settings.required("key", is_key)?;
+    let prefix = settings.values.get("workspace_key_prefix");
+    let before_workspace = match prefix.and_then(|it| it.as_str()) {
         Some("") => String::new(),
         prefix => format!("{}/", prefix.unwrap_or("env:")),
     };
 
-    let endpoint = settings
-        .nested("endpoints")?
-        .text("s3")?
-        .or(settings.text("endpoint")?);
-    let endpoint = endpoint.map(endpoint_url).transpose()?;
     let keys = match (settings.text("access_key")?, settings.text("secret_key")?) {
         (Some(access), Some(secret)) => Some(StaticKeys { access, secret }),
         (None, None) => None,
@@ -66,53 +80,65 @@ pub(super) fn s3(settings: &mut Written) -> Result<Tfstate, String> {
     let encryption = settings
         .text("kms_key_id")?
         .map_or(Encryption::Managed, Encryption::Kms);
-    let mut role = settings.nested("assume_role")?;
 
     let bucket = BucketLocation {
         bucket: settings.required("bucket", is_bucket_name)?,
-
         region: settings.text("region")?,
-        endpoint,
+        endpoint: aws_endpoint(settings, "endpoints.s3", "endpoint")?,
         path_style: settings.flag("use_path_style")? | settings.flag("force_path_style")?,
         profile: settings.text("profile")?,
         encryption: settings.flag("encrypt")?.then_some(encryption),
-        assume_role: assume_role(&mut role)?.or(assume_role(settings)?),
+        assume_role: assume_role(settings, "assume_role.")?.or(assume_role(settings, "")?),
         keys,
         ..BucketLocation::default()
     };
-    role.finish()?;
-    Ok(Tfstate {
-        bucket: Some(bucket),
-        around_workspace: (before_workspace, format!("/{key}")),
-        path: key,
-    })
+
+    // All endpoints of AWS itself lead to the same buckets.
+    let endpoint = bucket.endpoint.clone();
+    let endpoint = endpoint.or(settings.text_or_variable("endpoint")?);
+    let store = endpoint.filter(|url| !url.contains(".amazonaws.com") && !url.contains(".api.aws"));
+    let names = names([
+        ("bucket", Some(bucket.bucket.clone())),
+        ("key", Some(key.clone())),
+        ("workspace_key_prefix", Some(clean_path(&before_workspace))),
+        (ENDPOINT, store.map(store_name)),
+    ]);
+
+    let around_workspace = (before_workspace, format!("/{key}"));
+    Ok((Tfstate::new(Some(bucket), key, around_workspace), names))
 }
 
-/// Reads `assume_role`, or the older settings of the same names beside it.
-fn assume_role(settings: &mut Written) -> Result<Option<AssumeRole>, String> {
-    let Some(role_arn) = settings.text("role_arn")? else {
+/// Reads an endpoint of AWS by its two names. The variables that the SDK reads are left to it.
+fn aws_endpoint(settings: &Written<'_>, name: &str, older: &str) -> Result<Option<String>, String> {
+    let from_variable = settings
+        .variable(older)
+        .filter(|(variable, _)| !variable.starts_with("AWS_ENDPOINT_URL"))
+        .map(|(_, url)| url);
+    let written = settings.text(name)?.or(settings.text(older)?);
+    written.or(from_variable).map(endpoint_url).transpose()
+}
+
+/// Reads the settings of a role whose names begin with `prefix`.
+fn assume_role(settings: &Written<'_>, prefix: &str) -> Result<Option<AssumeRole>, String> {
+    let text = |name: &str| settings.text(&format!("{prefix}{name}"));
+    let Some(role_arn) = text("role_arn")? else {
         return Ok(None);
     };
 
-    let duration = settings
-        .text("duration")?
-        .map(|it| parse_duration(&it).ok_or("want a duration such as 1h"));
+    let duration =
+        text("duration")?.map(|it| parse_duration(&it).ok_or("want a duration such as 1h"));
     Ok(Some(AssumeRole {
         role_arn,
-        session_name: settings.text("session_name")?,
-        external_id: settings.text("external_id")?,
+        session_name: text("session_name")?,
+        external_id: text("external_id")?,
         duration: duration.transpose()?,
-        policy: settings.text("policy")?,
+        policy: text("policy")?,
+        endpoint: aws_endpoint(settings, "endpoints.sts", "sts_endpoint")?,
     }))
 }
 
-pub(super) fn azurerm(settings: &mut Written) -> Result<Tfstate, String> {
-    // OpenTofu ignores the first too, and the others concern only Terraform's own requests.
-    settings
-        .0
-        .retain(|name, _| !["endpoint", "snapshot", "timeout_seconds"].contains(&name));
-
-    let key = settings.required("key", is_prefix)?;
+fn azurerm(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
+    let key = settings.required("key", is_key)?;
     let bucket = BucketLocation {
         cloud: Cloud::Azure,
         account: settings.required("storage_account_name", is_account_name)?,
@@ -120,22 +146,30 @@ pub(super) fn azurerm(settings: &mut Written) -> Result<Tfstate, String> {
         settings: cloud_settings(settings, Cloud::Azure)?,
         ..BucketLocation::default()
     };
-    Ok(Tfstate {
-        bucket: Some(bucket),
-        around_workspace: (format!("{key}env:"), String::new()),
-        path: key,
-    })
+
+    let environment = settings.text_or_variable("environment")?;
+    let environment = environment
+        .map(|it| it.to_lowercase())
+        .filter(|it| !matches!(it.as_str(), "public" | "global"));
+    let names = names([
+        ("storage_account_name", Some(bucket.account.clone())),
+        ("container_name", Some(bucket.bucket.clone())),
+        ("key", Some(key.clone())),
+        ("environment", environment),
+    ]);
+
+    let around_workspace = (format!("{key}env:"), String::new());
+    Ok((Tfstate::new(Some(bucket), key, around_workspace), names))
 }
 
-pub(super) fn gcs(settings: &mut Written) -> Result<Tfstate, String> {
+fn gcs(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     // Terraform cleans the prefix as a path.
     let written = settings.text("prefix")?.unwrap_or_default();
-    let prefix: String = written
-        .split('/')
-        .filter(|name| !matches!(*name, "" | "."))
-        .flat_map(|name| [name, "/"])
-        .collect();
-    if !is_prefix(&prefix) {
+    let prefix = match clean_path(written.trim_start_matches('/')).as_str() {
+        "." => String::new(),
+        cleaned => format!("{cleaned}/"),
+    };
+    if !is_prefix(&prefix) || prefix.starts_with(char::is_whitespace) {
         return Err("the prefix is not valid".to_owned());
     }
 
@@ -147,14 +181,93 @@ pub(super) fn gcs(settings: &mut Written) -> Result<Tfstate, String> {
         settings: cloud_settings(settings, Cloud::Google)?,
         ..BucketLocation::default()
     };
-    Ok(Tfstate {
-        bucket: Some(bucket),
-        path: format!("{prefix}default.tfstate"),
-        around_workspace: (prefix, ".tfstate".to_owned()),
-    })
+
+    let endpoint = settings.text_or_variable("storage_custom_endpoint")?;
+    let store = endpoint.filter(|url| !url.contains(".googleapis.com"));
+    let names = names([
+        ("bucket", Some(bucket.bucket.clone())),
+        ("prefix", Some(prefix.clone())),
+        (ENDPOINT, store.map(store_name)),
+    ]);
+
+    let path = format!("{prefix}default.tfstate");
+    let around_workspace = (prefix, ".tfstate".to_owned());
+    Ok((Tfstate::new(Some(bucket), path, around_workspace), names))
 }
 
-fn cloud_settings(settings: &mut Written, cloud: Cloud) -> Result<CloudSettings, String> {
+/// Returns the names of a place in a backend that pravo never contacts. Of one that it does not
+/// know, each setting counts unless its name suggests a credential.
+fn unreadable(settings: &Written<'_>) -> Result<Names, String> {
+    let mut names = Names::new();
+    for row in settings
+        .rows
+        .iter()
+        .filter(|it| it.purpose == Purpose::Place)
+    {
+        let value = settings.text_or_variable(row.name)?;
+        if let Some(value) = value.as_deref().or(row.default) {
+            names.insert(row.name.to_owned(), without_credentials(value));
+        }
+    }
+
+    if settings.rows.is_empty() {
+        for (name, value) in settings.values.iter().filter(|it| !is_credential(it.0)) {
+            let plain = json::to_plain(value).map_err(|_| format!("{name} is not known"))?;
+            let text = value
+                .as_str()
+                .map_or_else(|| plain.to_string(), str::to_owned);
+            names.insert(name.clone(), without_credentials(&text));
+        }
+    }
+    Ok(names)
+}
+
+/// Removes the credentials from a URL, or from a connection string such as `host=a password=b`.
+fn without_credentials(text: &str) -> String {
+    let is_kept = |pair: &&str| !pair.split_once('=').is_some_and(|it| is_credential(it.0));
+    let Some((scheme, rest)) = text.split_once("://") else {
+        let words = shlex::split(text).filter(|_| text.contains('='));
+        let words = words.unwrap_or_else(|| vec![text.to_owned()]);
+        return Vec::from_iter(words.iter().map(String::as_str).filter(is_kept)).join(" ");
+    };
+
+    let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
+    let (authority, path) = address.split_at(address.find('/').unwrap_or(address.len()));
+    let host = authority.rsplit('@').next().unwrap_or_default();
+    let query = Vec::from_iter(query.split('&').filter(is_kept)).join("&");
+
+    let url = format!("{scheme}://{host}{path}?{query}");
+    url.trim_end_matches('?').to_owned()
+}
+
+/// Returns true if a name says that its value is about logging in. `key` alone names a state.
+fn is_credential(name: &str) -> bool {
+    let name = name.to_lowercase();
+    let is_part = |word| name.contains(word);
+    matches!(name.as_str(), "user" | "username" | "sig")
+        || name.starts_with("ssl")
+        || ["token", "secret", "password", "credential", "signature"]
+            .into_iter()
+            .any(is_part)
+        || (name.ends_with("key") && name != "key")
+}
+
+fn names<const COUNT: usize>(all: [(&str, Option<String>); COUNT]) -> Names {
+    all.into_iter()
+        .filter_map(|(name, value)| Some((name.to_owned(), value?)))
+        .collect()
+}
+
+/// Returns one spelling for the URL of a store.
+fn store_name(url: String) -> String {
+    without_credentials(url.trim_end_matches('/'))
+}
+
+fn is_key(key: &str) -> bool {
+    !key.contains(char::is_control)
+}
+
+fn cloud_settings(settings: &Written<'_>, cloud: Cloud) -> Result<CloudSettings, String> {
     let mut values = CloudSettings::default();
     for setting in cloud.settings() {
         if let Some(value) = settings.text(setting.name)? {

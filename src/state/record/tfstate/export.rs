@@ -1,7 +1,7 @@
 //! Writes records as a state file of format 4.
 
 use super::names::valid_label;
-use super::{InstanceName, Names, ProviderNames, Stamp, output_names};
+use super::{InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names};
 use crate::record::{Attributes, Opaque};
 use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
 use base64::Engine as _;
@@ -37,7 +37,14 @@ pub struct Export {
 
 /// Returns the state file. A name that is valid in Terraform is kept, and any other gets one of its
 /// own.
-pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> Export {
+///
+/// # Errors
+/// Returns a sentence if the instances of one block belong to different provider configurations.
+pub fn export(
+    records: &[&Record],
+    outputs: &Outputs,
+    restored: &Restored,
+) -> Result<Export, String> {
     let names = Names::of(
         records
             .iter()
@@ -66,6 +73,10 @@ pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> Ex
         };
         blocks.entry(block).or_default().push((&name.key, record));
     }
+    for (block, instances) in &blocks {
+        check_one_provider(block, instances.iter().map(|(_, it)| (*it, provider(it))))?;
+    }
+
     let resources = blocks.into_iter().map(|(block, mut instances)| {
         instances.sort_by_key(|(key, _)| *key);
         let objects = instances.iter().flat_map(|(key, record)| {
@@ -99,11 +110,33 @@ pub fn export(records: &[&Record], outputs: &Outputs, restored: &Restored) -> Ex
     let renamed = output_names(outputs.0.keys())
         .into_iter()
         .filter(|(name, label)| valid_label(name).as_ref() != Some(label));
-    Export {
+    Ok(Export {
         file,
         outputs: renamed.collect(),
         providers: providers.with_new_aliases(),
         names,
+    })
+}
+
+/// Fails unless the instances of a block share a provider configuration, apart from its key. A
+/// state file has room for only one, so the others would be looked for in the wrong account.
+fn check_one_provider<'a>(
+    block: &InstanceName,
+    instances: impl Iterator<Item = (&'a Record, ProviderName)>,
+) -> Result<(), String> {
+    let mut configurations =
+        instances.map(|(record, name)| (record, ProviderName { each: None, ..name }));
+    let Some((first, shared)) = configurations.next() else {
+        return Ok(());
+    };
+
+    match configurations.find(|(_, name)| *name != shared) {
+        None => Ok(()),
+        Some((other, _)) => Err(format!(
+            "{block} can have only one provider in a state file, but {} belongs to {} and {} to \
+             {}; move one to a name of its own with \"pravo state mv\"",
+            first.addr, first.origin.provider_key, other.addr, other.origin.provider_key
+        )),
     }
 }
 

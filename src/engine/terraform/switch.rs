@@ -1,0 +1,377 @@
+//! The part of `pravo init` that records the place of a folder's state, or changes it.
+//!
+//! Another place is taken only with `-reconfigure` or `-migrate-state`. pravo's file is written
+//! last, so the folder keeps its old place until every state has been copied.
+
+use super::Variables;
+use super::initialised::{
+    BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
+    set_terraform_file_aside,
+};
+use super::take_over::link;
+use super::tfstate::{read_beside, read_if_changed, refuse_if_locked};
+use super::workspace::in_backend;
+use crate::context::Context;
+use crate::error::Error;
+use crate::init::{BackendChange, InitOptions};
+use crate::state::tfstate::refuse_during_apply;
+use pravo_spec::Settings;
+use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};
+use pravo_state::meta::TakeOver;
+use pravo_state::record::tfstate::Whole;
+use pravo_state::{Data, StateLocation, json};
+use pravo_store::Overwrite;
+use pravo_terraform::{Assignment, Configuration};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+/// One run of `init` in a folder.
+struct Switch<'a> {
+    context: &'a Context,
+    root: &'a Configuration,
+    /// The files as they were.
+    before: Initialised,
+    /// The files as they will be.
+    after: Initialised,
+}
+
+/// The way of one workspace's records to a new place.
+struct Migration {
+    old: Place,
+    source: Source,
+    backend: Backend,
+    target: StateLocation,
+}
+
+enum Source {
+    State(StateLocation),
+    /// pravo has no state yet, and never writes Terraform's file. So it takes over the old one.
+    File(Box<Whole>),
+}
+
+/// Records the settings and the place of the backend.
+pub(super) fn initialise(
+    context: &Context,
+    root: &Configuration,
+    options: &InitOptions,
+) -> Result<(), Error> {
+    let change = options.backend_change;
+    if change == BackendChange::Ignore && options.backend.is_none() {
+        return Ok(());
+    }
+
+    let before = match Initialised::read(context) {
+        Ok(files) => files,
+        Err(_) if change == BackendChange::Reconfigure => Initialised {
+            terraform: Initialised::read_terraform(context).unwrap_or_default(),
+            ..Initialised::default()
+        },
+        Err(error) => return Err(error),
+    };
+    let mut switch = Switch {
+        context,
+        root,
+        after: before.clone(),
+        before,
+    };
+    let has_new_settings = switch.take_settings(options)?;
+
+    let place = match switch.place(&switch.after) {
+        Ok(place) => place,
+        // A folder whose backend is incomplete can still be validated.
+        Err(_) if !has_new_settings => return Ok(()),
+        Err(error) => return switch.finish_without_place(change, error),
+    };
+
+    let former = switch.former_place(&place)?;
+    match (change, &former) {
+        (BackendChange::Refuse | BackendChange::Ignore, None) => {}
+        (BackendChange::Refuse | BackendChange::Ignore, Some(former)) => {
+            let error = switch.before.refusal(context, former, &place);
+            return Err(Error::Specification(vec![error]));
+        }
+        (BackendChange::Reconfigure, _) => switch.leave(former.as_ref(), &place),
+        (BackendChange::MigrateState, _) => {
+            let old = former.map_or_else(|| place.clone(), |it| it.place);
+            switch.migrate(&old.reachable_from(&place))?;
+        }
+    }
+    switch.finish(place)
+}
+
+impl Switch<'_> {
+    /// Takes the values of `-backend-config`. Returns false if the earlier ones stay.
+    fn take_settings(&mut self, options: &InitOptions) -> Result<bool, Error> {
+        let starts_anew = matches!(
+            options.backend_change,
+            BackendChange::Reconfigure | BackendChange::MigrateState
+        );
+        let flags = match options.backend.as_deref() {
+            None if !starts_anew => return Ok(false),
+            flags => flags.unwrap_or_default(),
+        };
+
+        self.after.own.backend = None;
+        if !(flags.is_empty() && self.has_terraform_moved_on()) {
+            self.after.own.backend = Some(saved_settings(self.root, flags)?);
+        }
+        Ok(true)
+    }
+
+    /// Returns true if Terraform's own `init` has gone to another place since pravo's, and the
+    /// block fits that place. Its settings are then the ones that are meant.
+    fn has_terraform_moved_on(&self) -> bool {
+        let is_other = |place: &Place| {
+            let theirs = self.before.other_place_of_terraform(self.context, place);
+            theirs.is_some()
+        };
+        let own = self.before.own.place.as_ref();
+        own.is_some_and(is_other) && self.place(&self.after).is_ok_and(|it| !is_other(&it))
+    }
+
+    fn former_place(&mut self, now: &Place) -> Result<Option<FormerPlace>, Error> {
+        let mut before = self.before.clone();
+        if before.is_earlier {
+            before.own.place = self.place(&before).ok();
+
+            // New settings for one data directory say nothing about a file that all of them shared.
+            let is_other = |place: &Place| !place.has_same_backend(now);
+            if before.is_doubtful(self.context) && before.own.place.as_ref().is_none_or(is_other) {
+                before.own = BackendFile::default();
+                self.after.is_earlier = false;
+            }
+        }
+
+        let settings = self.settings(&self.after, &now.workspace).ok();
+        before.former_place(self.context, now, settings.as_ref().map(|it| &it.state))
+    }
+
+    /// Leaves the old state where it is. If it has no digest of its place yet, it gets one now, so
+    /// that the new place can't take it for its own.
+    fn leave(&mut self, former: Option<&FormerPlace>, now: &Place) {
+        self.after.own.state = None;
+        let Some(FormerPlace { place, .. }) = former else {
+            return;
+        };
+        let Ok(settings) = self.settings(&self.after, &now.workspace) else {
+            return;
+        };
+        if !settings.backend.is_some_and(|it| it.is_state_named) {
+            return;
+        }
+
+        let bound = self.bind(&settings.state, None, place);
+        if let Err(error) = bound {
+            let summary = format!("{} may still be the state of {place}", settings.state);
+            self.context.warn_of_errors(&summary, error.diagnostics());
+        }
+    }
+
+    /// Gives a state the digest of the place `to`, if it has none or that of `from`.
+    fn bind(
+        &self,
+        location: &StateLocation,
+        from: Option<&Place>,
+        to: &Place,
+    ) -> Result<(), Error> {
+        let state = self.context.open(location)?;
+        let is_due = link(&state).is_some_and(|link| {
+            link.workspace == to.workspace
+                && (link.place.is_none() || link.place == from.map(Place::digest))
+        });
+        if !is_due {
+            return Ok(());
+        }
+
+        let locker = self.context.writer(state)?;
+        self.context.wait(locker.state().change_link(|link| {
+            link.place = Some(to.digest());
+            true
+        }))?;
+        Ok(())
+    }
+
+    /// Takes the states of all workspaces along. Each step can be repeated after a failure.
+    fn migrate(&mut self, old: &Place) -> Result<(), Error> {
+        let mut workspaces = BTreeSet::from(["default".to_owned(), old.workspace.clone()]);
+        if let Some(tfstate) = &old.tfstate {
+            workspaces.extend(in_backend(self.context, tfstate)?);
+        }
+
+        let mut migrations = BTreeMap::<String, Migration>::new();
+        for workspace in workspaces {
+            let Some(migration) = self.migration(old.in_workspace(&workspace))? else {
+                continue;
+            };
+            let target = migration.target.full_name();
+            if let Some(other) = migrations.insert(target.clone(), migration) {
+                return Err(Error::failed(format!(
+                    "the workspaces {} and {workspace} would share {target}; in {SETTINGS_FILE}, \
+                     name the state after a field with @tag(workspace)",
+                    other.old.workspace
+                )));
+            }
+        }
+
+        for migration in migrations.into_values() {
+            self.carry_out(migration)?;
+        }
+        self.after.own.state = None;
+        Ok(())
+    }
+
+    /// Finds the records of one workspace. Returns `None` if nothing has to be taken along.
+    fn migration(&self, old: Place) -> Result<Option<Migration>, Error> {
+        let context = self.context;
+        let settings = self.settings(&self.after, &old.workspace)?;
+        let (target, Some(backend)) = (settings.state, settings.backend) else {
+            return Ok(None);
+        };
+        refuse_if_locked(context, old.tfstate.as_ref())?;
+
+        let mut source = None;
+        for location in self.before.locations_of(context, &old) {
+            if link(&context.open_as_stored(&location)?).is_some() {
+                source.get_or_insert(Source::State(location));
+            }
+        }
+
+        // A named state stays where it is, and only gets the digest of the new place.
+        let digests = [None, Some(old.digest()), Some(backend.place.digest())];
+        let is_own =
+            |link: &TakeOver| link.workspace == old.workspace && digests.contains(&link.place);
+        if backend.is_state_named && link(&context.open_as_stored(&target)?).is_some_and(is_own) {
+            source = Some(Source::State(target.clone()));
+        }
+
+        if source.is_none()
+            && let (Some(from), Some(to)) = (&old.tfstate, &backend.place.tfstate)
+            && read_beside(context, to, &to.path)?.is_none()
+        {
+            source = read_if_changed(context, from, None)?.map(|file| Source::File(file.into()));
+        }
+        Ok(source.map(|source| Migration {
+            old,
+            source,
+            backend,
+            target,
+        }))
+    }
+
+    fn carry_out(&self, migration: Migration) -> Result<(), Error> {
+        let context = self.context;
+        let Migration {
+            old,
+            source,
+            backend,
+            target,
+        } = migration;
+
+        match source {
+            Source::State(location) if location.full_name() == target.full_name() => {}
+            Source::State(location) => {
+                refuse_during_apply(context, &context.open(&location)?)?;
+                let objects = context.objects(&target)?;
+                let stored = context.open_as_stored(&location)?;
+                context.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;
+                context.warn(&format!(
+                    "{location} was copied to {target}; delete it once nobody uses it any more"
+                ));
+            }
+            Source::File(mut file) => {
+                let state = context.open(&target)?;
+                if link(&state).is_some_and(|it| it.has_changes) || context.is_of_cue(&state)? {
+                    return Err(Error::failed(format!(
+                        "{target} is in use, so {old} is not taken there; choose an empty place"
+                    )));
+                }
+
+                file.link(&HashMap::new());
+                let locker = context.claim(&backend, state)?;
+                context.wait(locker.import_tfstate(&file, |_| true))?;
+                context.warn(&format!(
+                    "pravo has taken over {old} into {target}; the file stays as it is"
+                ));
+            }
+        }
+
+        context.shelter_state(&backend);
+        self.bind(&target, Some(&old), &backend.place)
+    }
+
+    fn finish(mut self, place: Place) -> Result<(), Error> {
+        let theirs = self.before.other_place_of_terraform(self.context, &place);
+        if self.after.own.state.is_none() {
+            self.after.own.place = Some(place);
+        }
+        self.save()?;
+
+        if let Some(theirs) = theirs {
+            let aside = set_terraform_file_aside(self.context)?;
+            self.context.warn(&format!(
+                "Terraform was initialised for {theirs}, and now needs an init of its own; its \
+                 settings are in {aside}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Keeps settings that leave the backend incomplete, unless a place would be forgotten unasked.
+    fn finish_without_place(mut self, change: BackendChange, error: Error) -> Result<(), Error> {
+        let is_allowed = match change {
+            BackendChange::Refuse | BackendChange::Ignore => self.before.own.place.is_none(),
+            BackendChange::Reconfigure => true,
+            BackendChange::MigrateState => false,
+        };
+        if !is_allowed {
+            return Err(error);
+        }
+
+        self.after.own.place = None;
+        self.after.own.state = None;
+        self.save()
+    }
+
+    fn save(&self) -> Result<(), Error> {
+        self.after.save(self.context)?;
+        if self.after.is_earlier {
+            remove_earlier_file(self.context)?;
+        }
+        Ok(())
+    }
+
+    fn place(&self, files: &Initialised) -> Result<Place, Error> {
+        Ok(pravo_spec::terraform::place(
+            self.root,
+            &self.options(files)?,
+        )?)
+    }
+
+    fn settings(&self, files: &Initialised, workspace: &str) -> Result<Settings, Error> {
+        let mut options = self.options(files)?;
+        workspace.clone_into(&mut options.inputs.workspace);
+        Ok(pravo_spec::terraform::settings(
+            &self.context.load_options(),
+            &options,
+        )?)
+    }
+
+    fn options(&self, files: &Initialised) -> Result<Options, Error> {
+        self.context
+            .folder_options_with(files, Variables::MayBeUnknown)
+    }
+}
+
+fn saved_settings(root: &Configuration, flags: &[Assignment]) -> Result<SavedSettings, Error> {
+    let kind = match root.backend().map_err(Error::Specification)? {
+        Some(block) => block.kind,
+        None if flags.is_empty() => "local".to_owned(),
+        None => return Err(Error::failed("-backend-config needs a backend block")),
+    };
+
+    let settings = Data::Map(root.backend_flags(flags).map_err(Error::Specification)?);
+    let config = json::to_plain(&settings).map_err(|error| format!("-backend-config: {error}"))?;
+    Ok(SavedSettings {
+        kind,
+        config: config.as_object().cloned().unwrap_or_default(),
+    })
+}

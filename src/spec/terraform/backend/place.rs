@@ -1,0 +1,150 @@
+//! The place of a state in Terraform's backend.
+//!
+//! [`Place::new`] is the one function that turns settings into a place. The folder remembers its
+//! result, and the state remembers the digest. Everything else only compares two places.
+
+use super::written::{self, Written};
+use super::{Tfstate, kinds};
+use pravo_state::Entries;
+use pravo_state::hash::sha256_hex;
+use pravo_terraform::{Host, RemoteState};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The settings that tell the states of one kind of backend apart, without any credentials.
+pub(super) type Names = BTreeMap<String, String>;
+
+/// The place of one workspace's state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Place {
+    /// The type of the backend, such as `s3`.
+    pub kind: String,
+    /// The name of the workspace.
+    pub workspace: String,
+    /// The state file, unless it is in a backend that pravo never contacts.
+    pub tfstate: Option<Tfstate>,
+    names: Names,
+}
+
+impl Place {
+    /// Returns the place that the settings of a backend and the variables of `host` name.
+    ///
+    /// # Errors
+    /// Returns a sentence if a setting is missing or wrong. It quotes no value.
+    pub fn new(
+        kind: &str,
+        settings: &Entries,
+        host: &dyn Host,
+        workspace: &str,
+    ) -> Result<Self, String> {
+        let settings = Written::new(kind, settings, host);
+        let (tfstate, names) = kinds::locate(kind, &settings)?;
+        let place = Self {
+            tfstate,
+            names,
+            ..Self::unknown(kind)
+        };
+        Ok(place.in_workspace(workspace))
+    }
+
+    /// Returns a place of which only the type of the backend is known.
+    pub fn unknown(kind: &str) -> Self {
+        Self {
+            kind: kind.to_owned(),
+            workspace: "default".to_owned(),
+            tfstate: None,
+            names: Names::new(),
+        }
+    }
+
+    /// Returns the state file that a `terraform_remote_state` names.
+    ///
+    /// # Errors
+    /// Returns a sentence if its settings are wrong, or pravo can't read its backend.
+    pub fn of_remote(state: &RemoteState, host: &dyn Host) -> Result<Tfstate, String> {
+        let RemoteState {
+            backend,
+            settings,
+            workspace,
+        } = state;
+        let required = kinds::required(backend);
+        if let Some(name) = required.iter().find(|name| settings.get(name).is_none()) {
+            return Err(format!("config: {name} is not set"));
+        }
+
+        written::check_supported(backend, settings, host)?;
+        Self::new(backend, settings, host, workspace)?
+            .tfstate
+            .ok_or_else(|| format!("pravo does not support the backend {backend} yet"))
+    }
+
+    /// Returns the place of another workspace in the same backend.
+    pub fn in_workspace(&self, workspace: &str) -> Self {
+        Self {
+            workspace: workspace.to_owned(),
+            tfstate: self.tfstate.as_ref().map(|it| it.in_workspace(workspace)),
+            ..self.clone()
+        }
+    }
+
+    /// Returns a remembered place with what it takes to reach it again. It has lost its secrets,
+    /// and the variable that named its store may have changed. `now` lends its own login.
+    pub fn reachable_from(&self, now: &Self) -> Self {
+        let mut place = self.clone();
+        let theirs = now.tfstate.as_ref().and_then(|it| it.bucket.as_ref());
+        let Some(bucket) = place.tfstate.as_mut().and_then(|it| it.bucket.as_mut()) else {
+            return place;
+        };
+
+        if self.endpoint() != now.endpoint() {
+            bucket.endpoint = bucket
+                .endpoint
+                .take()
+                .or(self.endpoint().map(str::to_owned));
+        } else if let Some(theirs) = theirs
+            && (theirs.cloud, &theirs.account) == (bucket.cloud, &bucket.account)
+        {
+            bucket.keys = bucket.keys.take().or(theirs.keys.clone());
+            bucket.settings.add_secrets_of(&theirs.settings);
+        }
+        place
+    }
+
+    /// Returns true if two places differ at most in their workspaces.
+    pub fn has_same_backend(&self, other: &Self) -> bool {
+        self.kind == other.kind && self.names == other.names
+    }
+
+    /// Returns the names of the settings in which two places of one kind of backend differ.
+    pub fn differences<'a>(&'a self, other: &'a Self) -> BTreeSet<&'a str> {
+        let names = self.names.keys().chain(other.names.keys());
+        names
+            .filter(|name| {
+                self.kind == other.kind && self.names.get(*name) != other.names.get(*name)
+            })
+            .map(String::as_str)
+            .collect()
+    }
+
+    /// Returns the URL of the store, if it is not the usual one of its cloud.
+    pub fn endpoint(&self) -> Option<&str> {
+        self.names.get(kinds::ENDPOINT).map(String::as_str)
+    }
+
+    /// Returns the digest that a state keeps of its place. It must stay the same in all releases.
+    pub fn digest(&self) -> String {
+        let parts = serde_json::json!([self.kind, self.names, self.workspace]);
+        sha256_hex(parts.to_string().as_bytes())
+    }
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.tfstate, self.endpoint()) {
+            (Some(tfstate), Some(endpoint)) => write!(f, "{tfstate} at {endpoint}"),
+            (Some(tfstate), None) => tfstate.fmt(f),
+            (None, _) => write!(f, "the backend {}", self.kind),
+        }
+    }
+}

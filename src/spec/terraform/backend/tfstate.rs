@@ -1,0 +1,166 @@
+//! The name of a state file, and of what lies beside it: its lock, and pravo's own state.
+
+use pravo_state::meta::{Cloud, is_prefix};
+use pravo_state::{BucketLocation, StateLocation};
+use pravo_terraform::{FileKind, Host, clean_path};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+pub(super) const DEFAULT_FILE: &str = "terraform.tfstate";
+
+/// The directory, beside those of the local workspaces, that holds pravo's states of them.
+pub const SHELTER: &str = ".pravo";
+
+/// A state file of Terraform.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tfstate {
+    /// Its bucket, without a prefix. A local file has none.
+    pub bucket: Option<BucketLocation>,
+    /// Its key in the bucket, or its path from the root.
+    pub path: String,
+    /// Its workspace, unless that is the default one.
+    workspace: Option<String>,
+    /// The path of the default workspace.
+    default_path: String,
+    /// The texts before and after the name of any other workspace, as the settings give them.
+    around_workspace: (String, String),
+}
+
+impl Tfstate {
+    /// Returns the file of the default workspace.
+    pub(super) fn new(
+        bucket: Option<BucketLocation>,
+        path: String,
+        around_workspace: (String, String),
+    ) -> Self {
+        Self {
+            bucket,
+            default_path: path.clone(),
+            path,
+            workspace: None,
+            around_workspace,
+        }
+    }
+
+    pub(super) fn in_workspace(&self, name: &str) -> Self {
+        let workspace = Some(name.to_owned()).filter(|it| it != "default");
+        let (before, after) = &self.around_workspace;
+        let path = match &workspace {
+            None => self.default_path.clone(),
+            // Terraform joins the parts of such a key as a path.
+            Some(_) if self.cloud() == Some(Cloud::Aws) => {
+                clean_path(&format!("{before}{name}{after}"))
+            }
+            Some(_) => format!("{before}{name}{after}"),
+        };
+        Self {
+            path,
+            workspace,
+            ..self.clone()
+        }
+    }
+
+    /// Returns the texts before and after the name of a workspace, in the path of any but the
+    /// default one.
+    pub fn around_workspace(&self) -> (String, String) {
+        let path = self.in_workspace("\0").path;
+        let (before, after) = path.split_once('\0').unwrap_or((&path, ""));
+        (before.to_owned(), after.to_owned())
+    }
+
+    /// Returns the default location of pravo's state.
+    pub fn state_beside(&self, host: &dyn Host) -> StateLocation {
+        let has_state = |directory: &Path| {
+            let meta = directory.join("meta.json");
+            matches!(host.kind(&meta.to_string_lossy()), Ok(FileKind::File))
+        };
+        match (self.usual_state(), self.sheltered_state()) {
+            // Terraform has deleted the directory of the workspace, with the link in it.
+            (StateLocation::Local(usual), Some(sheltered))
+                if !has_state(&usual) && has_state(&sheltered) =>
+            {
+                StateLocation::Local(sheltered)
+            }
+            (usual, _) => usual,
+        }
+    }
+
+    /// Returns the location of pravo's state that follows from the name of the file alone.
+    pub fn usual_state(&self) -> StateLocation {
+        if self.has_plain_name() || self.bucket.is_none() {
+            return self.state_named_after(&self.path);
+        }
+
+        // Stores and proxies fold such names, so a state could not be listed below them.
+        let names = self.path.split('/').map(|name| match name {
+            "" => "%2F".to_owned(),
+            "." | ".." => name.replace('.', "%2E"),
+            _ => name.replace(' ', "%20"),
+        });
+        self.state_named_after(&Vec::from_iter(names).join("/"))
+    }
+
+    /// Returns true if objects can be listed below its key.
+    pub fn has_plain_name(&self) -> bool {
+        is_prefix(&self.path)
+            && (self.cloud() == Some(Cloud::Aws) || !self.path.starts_with(['/', ' ']))
+    }
+
+    /// Returns the location that `3e36180` gave pravo's state, if that is another one. It did not
+    /// clean the key of a workspace.
+    pub fn earlier_state(&self) -> Option<StateLocation> {
+        let (before, after) = &self.around_workspace;
+        let path = format!("{before}{}{after}", self.workspace.as_ref()?);
+        (path != self.path).then(|| self.state_named_after(&path))
+    }
+
+    /// Returns the directory in which the state of a local workspace is safe from Terraform, which
+    /// deletes the directory of a workspace that it takes to be empty.
+    pub fn sheltered_state(&self) -> Option<PathBuf> {
+        let name = self.workspace.as_ref().filter(|_| self.bucket.is_none())?;
+        let (before, _) = &self.around_workspace;
+        Some(format!("{before}{SHELTER}/{name}.state").into())
+    }
+
+    /// Returns the key or the path of the file that exists while Terraform holds its lock. On Azure
+    /// there is none, because Terraform leases the state itself.
+    pub fn lock_path(&self) -> Option<String> {
+        let path = &self.path;
+        match self.cloud() {
+            Some(Cloud::Aws) => Some(format!("{path}.tflock")),
+            Some(Cloud::Azure) => None,
+            Some(Cloud::Google) => Some(format!("{}.tflock", path.strip_suffix(".tfstate")?)),
+            None => Some(match path.rsplit_once('/') {
+                Some((directory, name)) => format!("{directory}/.{name}.lock.info"),
+                None => format!(".{path}.lock.info"),
+            }),
+        }
+    }
+
+    fn state_named_after(&self, path: &str) -> StateLocation {
+        match &self.bucket {
+            Some(bucket) => StateLocation::Bucket(Box::new(BucketLocation {
+                prefix: format!("{path}.pravo/"),
+                ..bucket.clone()
+            })),
+            None if Path::new(path).ends_with(DEFAULT_FILE) => {
+                StateLocation::Local(Path::new(path).with_file_name("pravo.state"))
+            }
+            None => StateLocation::Local(format!("{path}.pravo").into()),
+        }
+    }
+
+    fn cloud(&self) -> Option<Cloud> {
+        self.bucket.as_ref().map(|bucket| bucket.cloud)
+    }
+}
+
+impl fmt::Display for Tfstate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.bucket {
+            Some(bucket) => write!(f, "{bucket}/{}", self.path),
+            None => f.write_str(&self.path),
+        }
+    }
+}

@@ -1,0 +1,321 @@
+//! The settings of Terraform's backends, each with its variables and what pravo does with it.
+//!
+//! The rows of `local`, `s3`, `azurerm` and `gcs` are complete, and a setting without a row is
+//! refused. pravo never contacts the other backends, so only the settings that say which state is
+//! meant have a row. A setting in a nested object is named by its path, such as `endpoints.s3`.
+
+use SettingKind::{Flag, Secret, Text};
+
+/// A setting of a backend.
+#[derive(Clone, Copy)]
+pub struct Setting {
+    /// The name of its field.
+    pub name: &'static str,
+    /// The type of its value.
+    pub kind: SettingKind,
+    /// The environment variables that stand in for it, in the order in which they count.
+    pub variables: &'static [&'static str],
+    /// The value that it has if nothing sets it, for a backend that pravo never contacts.
+    pub default: Option<&'static str>,
+    /// What pravo does with it.
+    pub purpose: Purpose,
+}
+
+/// The type of a [`Setting`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SettingKind {
+    /// A string.
+    Text,
+    /// True or false.
+    Flag,
+    /// A string that must not be shown or saved.
+    Secret,
+}
+
+/// What pravo does with a [`Setting`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// It says which state is meant.
+    Place,
+    /// It says how to reach the state, and pravo obeys it.
+    Access,
+    /// It concerns only Terraform's own locks, retries and checks.
+    Unneeded,
+    /// pravo refuses it, with this advice.
+    Refused(&'static str),
+}
+
+/// Returns the settings of a backend, or `None` if pravo does not know it.
+pub fn settings_of(backend: &str) -> Option<&'static [Setting]> {
+    Some(match backend {
+        "local" => LOCAL,
+        "s3" => S3,
+        "azurerm" => AZURE,
+        "gcs" => GOOGLE,
+        "cloud" | "remote" => CLOUD,
+        "consul" => CONSUL,
+        "cos" => COS,
+        "http" => HTTP,
+        "kubernetes" => KUBERNETES,
+        "oci" => OCI,
+        "oss" => OSS,
+        "pg" => POSTGRES,
+        _ => return None,
+    })
+}
+
+const LOCAL: &[Setting] = &[place("path"), place("workspace_dir")];
+
+const USE_PROFILE: &str = "leave it out, and use a profile or the variables of AWS";
+const USE_PROXY: &str = "leave it out, and set HTTPS_PROXY, HTTP_PROXY or NO_PROXY";
+const USE_ENDPOINT: &str = "leave it out, and name the endpoint in endpoints.s3";
+const USE_SECRET: &str = "use a client secret or OIDC";
+const USE_SEAL: &str = "use a key that the store manages, or seal the state";
+const USE_ACCOUNT_URL: &str = "set AZURE_STORAGE_SERVICE_ENDPOINT to the URL of the account";
+const LEAVE_OUT: &str = "leave it out";
+
+/// The SDK of AWS reads the variables for credentials, the region and certificates itself.
+const S3: &[Setting] = &[
+    place("bucket"),
+    place("key"),
+    place("workspace_key_prefix"),
+    place("endpoints.s3"),
+    place("endpoint").or(&["AWS_ENDPOINT_URL_S3", "AWS_S3_ENDPOINT", "AWS_ENDPOINT_URL"]),
+    access("region", Text),
+    access("profile", Text),
+    access("access_key", Secret),
+    access("secret_key", Secret),
+    access("use_path_style", Flag),
+    access("force_path_style", Flag),
+    access("encrypt", Flag),
+    access("kms_key_id", Text),
+    access("endpoints.sts", Text),
+    access("sts_endpoint", Text).or(&["AWS_ENDPOINT_URL_STS", "AWS_STS_ENDPOINT"]),
+    access("assume_role.role_arn", Text),
+    access("assume_role.session_name", Text),
+    access("assume_role.external_id", Text),
+    access("assume_role.duration", Text),
+    access("assume_role.policy", Text),
+    access("role_arn", Text),
+    access("session_name", Text),
+    access("external_id", Text),
+    unneeded("dynamodb_table"),
+    unneeded("dynamodb_endpoint"),
+    unneeded("endpoints.dynamodb"),
+    unneeded("iam_endpoint"),
+    unneeded("endpoints.iam"),
+    unneeded("use_lockfile"),
+    unneeded("lock_tags"),
+    unneeded("max_retries"),
+    unneeded("retry_mode"),
+    unneeded("skip_credentials_validation"),
+    unneeded("skip_metadata_api_check"),
+    unneeded("skip_region_validation"),
+    unneeded("skip_requesting_account_id"),
+    unneeded("skip_s3_checksum"),
+    refused("acl", "leave it out, or set it to private"),
+    refused("state_tags", LEAVE_OUT),
+    refused("sse_customer_key", USE_SEAL).or(&["AWS_SSE_CUSTOMER_KEY"]),
+    refused("token", USE_PROFILE),
+    refused("sts_region", USE_PROFILE),
+    refused("endpoints.sso", USE_PROFILE),
+    refused("shared_credentials_file", USE_PROFILE),
+    refused("shared_credentials_files", USE_PROFILE),
+    refused("shared_config_files", "set AWS_CONFIG_FILE instead").or(&["AWS_SHARED_CONFIG_FILE"]),
+    refused("assume_role.policy_arns", LEAVE_OUT),
+    refused("assume_role.source_identity", LEAVE_OUT),
+    refused("assume_role.tags", LEAVE_OUT),
+    refused("assume_role.transitive_tag_keys", LEAVE_OUT),
+    refused("assume_role_duration_seconds", "use assume_role.duration"),
+    refused("assume_role_policy", "use assume_role.policy"),
+    refused("assume_role_policy_arns", LEAVE_OUT),
+    refused("assume_role_tags", LEAVE_OUT),
+    refused("assume_role_transitive_tag_keys", LEAVE_OUT),
+    refused("assume_role_with_web_identity", USE_PROFILE),
+    refused("allowed_account_ids", LEAVE_OUT),
+    refused("forbidden_account_ids", LEAVE_OUT),
+    refused("custom_ca_bundle", "set AWS_CA_BUNDLE instead"),
+    refused("insecure", "leave it out, and set AWS_CA_BUNDLE"),
+    refused("ec2_metadata_service_endpoint", USE_PROFILE),
+    refused("ec2_metadata_service_endpoint_mode", USE_PROFILE),
+    refused("http_proxy", USE_PROXY),
+    refused("https_proxy", USE_PROXY),
+    refused("no_proxy", USE_PROXY),
+    refused("use_dualstack_endpoint", USE_ENDPOINT),
+    refused("use_fips_endpoint", USE_ENDPOINT),
+];
+
+/// The variables of client certificates and of `metadata_host` are refused only by a login that
+/// would use them, because they may be meant for the provider.
+const AZURE: &[Setting] = &[
+    place("storage_account_name"),
+    place("container_name"),
+    place("key"),
+    access("resource_group_name", Text),
+    access("subscription_id", Text).or(&["ARM_SUBSCRIPTION_ID"]),
+    access("tenant_id", Text).or(&["ARM_TENANT_ID"]),
+    access("environment", Text).or(&["ARM_ENVIRONMENT"]),
+    access("access_key", Secret).or(&["ARM_ACCESS_KEY"]),
+    access("sas_token", Secret).or(&["ARM_SAS_TOKEN"]),
+    access("use_azuread_auth", Flag).or(&["ARM_USE_AZUREAD"]),
+    access("client_id", Text).or(&["ARM_CLIENT_ID"]),
+    access("client_id_file_path", Text).or(&["ARM_CLIENT_ID_FILE_PATH"]),
+    access("client_secret", Secret).or(&["ARM_CLIENT_SECRET"]),
+    access("client_secret_file_path", Text).or(&["ARM_CLIENT_SECRET_FILE_PATH"]),
+    access("use_oidc", Flag).or(&["ARM_USE_OIDC"]),
+    access("oidc_token", Secret).or(&["ARM_OIDC_TOKEN"]),
+    access("oidc_token_file_path", Text).or(&["ARM_OIDC_TOKEN_FILE_PATH"]),
+    access("oidc_request_url", Text).or(&[
+        "ARM_OIDC_REQUEST_URL",
+        "ACTIONS_ID_TOKEN_REQUEST_URL",
+        "SYSTEM_OIDCREQUESTURI",
+    ]),
+    access("oidc_request_token", Secret).or(&[
+        "ARM_OIDC_REQUEST_TOKEN",
+        "ACTIONS_ID_TOKEN_REQUEST_TOKEN",
+        "SYSTEM_ACCESSTOKEN",
+    ]),
+    access("ado_pipeline_service_connection_id", Text).or(&[
+        "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
+        "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
+    ]),
+    access("use_aks_workload_identity", Flag).or(&["ARM_USE_AKS_WORKLOAD_IDENTITY"]),
+    access("use_msi", Flag).or(&["ARM_USE_MSI"]),
+    access("msi_endpoint", Text).or(&["ARM_MSI_ENDPOINT", "MSI_ENDPOINT"]),
+    access("use_cli", Flag).or(&["ARM_USE_CLI"]),
+    unneeded("endpoint"),
+    unneeded("snapshot"),
+    unneeded("timeout_seconds"),
+    refused("client_certificate", USE_SECRET),
+    refused("client_certificate_password", USE_SECRET),
+    refused("client_certificate_path", USE_SECRET),
+    refused(
+        "ado_service_connection_id",
+        "set ARM_OIDC_AZURE_SERVICE_CONNECTION_ID instead",
+    ),
+    refused("metadata_host", USE_ACCOUNT_URL),
+    refused("lookup_blob_endpoint", USE_ACCOUNT_URL),
+    refused("customer_provided_key", USE_SEAL).or(&["ARM_CUSTOMER_PROVIDED_KEY"]),
+    // OpenTofu reads the misspelt name.
+    refused("encryption_scope", USE_SEAL).or(&["ARM_ENCRYPTION_SCOPE", "ARM_ENCYRPTION_SCOPE"]),
+];
+
+const GOOGLE: &[Setting] = &[
+    place("bucket"),
+    place("prefix"),
+    place("storage_custom_endpoint").or(&[
+        "GOOGLE_BACKEND_STORAGE_CUSTOM_ENDPOINT",
+        "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
+        "STORAGE_EMULATOR_HOST",
+    ]),
+    access("access_token", Secret).or(&["GOOGLE_OAUTH_ACCESS_TOKEN"]),
+    access("credentials", Secret).or(&["GOOGLE_BACKEND_CREDENTIALS", "GOOGLE_CREDENTIALS"]),
+    access("impersonate_service_account", Text).or(&[
+        "GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT",
+        "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
+    ]),
+    access("kms_encryption_key", Text).or(&["GOOGLE_KMS_ENCRYPTION_KEY"]),
+    refused("impersonate_service_account_delegates", LEAVE_OUT),
+    refused("encryption_key", USE_SEAL).or(&["GOOGLE_ENCRYPTION_KEY"]),
+    refused("universe_domain", "use storage_custom_endpoint")
+        .or(&["GOOGLE_BACKEND_UNIVERSE_DOMAIN"]),
+];
+
+const CLOUD: &[Setting] = &[
+    place("hostname")
+        .or(&["TF_CLOUD_HOSTNAME"])
+        .unless_set("app.terraform.io"),
+    place("organization").or(&["TF_CLOUD_ORGANIZATION"]),
+    place("workspaces.name"),
+    place("workspaces.prefix"),
+];
+
+const CONSUL: &[Setting] = &[
+    place("address").or(&["CONSUL_HTTP_ADDR"]),
+    place("datacenter"),
+    place("path"),
+];
+
+const COS: &[Setting] = &[
+    place("bucket"),
+    place("prefix"),
+    place("key").unless_set("terraform.tfstate"),
+];
+
+const HTTP: &[Setting] = &[place("address").or(&["TF_HTTP_ADDRESS"])];
+
+const KUBERNETES: &[Setting] = &[
+    place("host").or(&["KUBE_HOST"]),
+    place("config_context").or(&["KUBE_CTX"]),
+    place("config_context_cluster").or(&["KUBE_CTX_CLUSTER"]),
+    place("namespace")
+        .or(&["KUBE_NAMESPACE"])
+        .unless_set("default"),
+    place("secret_suffix"),
+];
+
+const OCI: &[Setting] = &[
+    place("namespace"),
+    place("bucket"),
+    place("key").unless_set("terraform.tfstate"),
+    place("workspace_key_prefix").unless_set("tf-state-env"),
+];
+
+const OSS: &[Setting] = &[
+    place("bucket"),
+    place("prefix").unless_set("env:"),
+    place("key").unless_set("terraform.tfstate"),
+];
+
+/// Without a `conn_str`, the client of PostgreSQL takes the server from its own variables.
+const POSTGRES: &[Setting] = &[
+    place("conn_str").or(&["PG_CONN_STR"]),
+    place("conn_str.host").or(&["PGHOST"]),
+    place("conn_str.port").or(&["PGPORT"]),
+    place("conn_str.dbname").or(&["PGDATABASE"]),
+    place("schema_name")
+        .or(&["PG_SCHEMA_NAME"])
+        .unless_set("terraform_remote_state"),
+    place("table_name")
+        .or(&["PG_TABLE_NAME"])
+        .unless_set("states"),
+];
+
+const fn place(name: &'static str) -> Setting {
+    Setting::new(name, Text, Purpose::Place)
+}
+
+const fn access(name: &'static str, kind: SettingKind) -> Setting {
+    Setting::new(name, kind, Purpose::Access)
+}
+
+const fn unneeded(name: &'static str) -> Setting {
+    Setting::new(name, Text, Purpose::Unneeded)
+}
+
+const fn refused(name: &'static str, advice: &'static str) -> Setting {
+    Setting::new(name, Secret, Purpose::Refused(advice))
+}
+
+impl Setting {
+    const fn new(name: &'static str, kind: SettingKind, purpose: Purpose) -> Self {
+        Self {
+            name,
+            kind,
+            variables: &[],
+            default: None,
+            purpose,
+        }
+    }
+
+    const fn or(self, variables: &'static [&'static str]) -> Self {
+        Self { variables, ..self }
+    }
+
+    const fn unless_set(self, default: &'static str) -> Self {
+        Self {
+            default: Some(default),
+            ..self
+        }
+    }
+}
