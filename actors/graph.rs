@@ -12,8 +12,8 @@ pub(crate) mod current;
 pub(crate) mod ephemerals;
 pub(crate) mod open;
 pub(crate) mod policy;
-mod terraform;
 mod types;
+mod undeclared;
 
 pub use types::Installed;
 pub(crate) use types::{Typed, Types};
@@ -25,7 +25,10 @@ use open::Open;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue};
 use pravo_spec::saved::UnreadProtection;
-use pravo_spec::{AttributeReads, NodeDecl, OpenContainer, OutputDecl, ProviderDecl};
+use pravo_spec::{
+    AttributeReads, Conventions, NodeDecl, NodeView, OpenContainer, OutputDecl, ProviderDecl,
+    Undeclared,
+};
 use pravo_state::diagnostic::{few, with_version};
 use pravo_state::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle};
 use pravo_store::Records;
@@ -76,8 +79,13 @@ pub(crate) struct ResourceGraph {
     /// The indexes of the nodes whose types have sensitive attributes.
     pub(crate) with_secrets: Vec<usize>,
     pub(crate) ephemerals: Ephemerals,
-    /// The declarations that only a Terraform folder has.
-    terraform: Option<terraform::Terraform>,
+
+    /// The rules of the root's language.
+    pub(crate) conventions: Conventions,
+    /// The rules for records that are not declared.
+    pub(crate) undeclared: Arc<Undeclared>,
+    /// The nodes that the root's conditions read, if it has any.
+    checked: Option<Vec<Address>>,
 }
 
 impl ResourceGraph {
@@ -91,6 +99,7 @@ impl ResourceGraph {
         installed: BTreeMap<String, Installed>,
         records: &Records,
     ) -> Result<Self, RunError> {
+        let conventions = spec.conventions();
         let types = Types::new(&installed);
         let secrets = spec.open_secrets()?;
         let default_age = Arc::new(age(&spec.settings().refresh));
@@ -105,18 +114,16 @@ impl ResourceGraph {
         let sorted = graph.sorted().map_err(|cycle| cycle_error(&cycle))?;
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
-        let terraform = terraform::Terraform::of(spec);
-        let moved_elsewhere = match &terraform {
-            Some(part) => terraform::add_former_addresses(part, records, &graph, &mut nodes),
-            None => Vec::new(),
-        };
+        let undeclared = spec.undeclared();
+        let moved_elsewhere =
+            undeclared::add_former_addresses(&undeclared, records, &graph, &mut nodes);
 
         let renewed = graph.needed(created_first(&nodes, records));
         let instances = provider_instances(spec, &installed)?;
         let outputs = spec.outputs();
 
         let mut warnings = spec.warnings();
-        if spec.terraform().is_none() {
+        if conventions.warns_of_rotation {
             warnings.extend(unwatched_rotations(&nodes));
         }
 
@@ -131,6 +138,7 @@ impl ResourceGraph {
             rules: spec.rules(),
             names: names_with_versions(&installed),
             fingerprint: spec.fingerprint(),
+            checked: spec.checked(),
             has_answers: false,
             unread_protection: None,
             nodes,
@@ -146,7 +154,8 @@ impl ResourceGraph {
             default_age,
             secrets,
             ephemerals,
-            terraform,
+            conventions,
+            undeclared,
         })
     }
 
@@ -187,6 +196,31 @@ impl ResourceGraph {
         let concerns = |name: &str| changed.iter().any(|it| it == name) || is_outside_schema(name);
 
         self.reads.any(reader, read, concerns)
+    }
+
+    /// Returns what the dependents of a node see of it.
+    pub(crate) fn dependents_see(&self, index: usize) -> NodeView {
+        let own = self.nodes[index].decl.extras.dependents_see;
+        own.unwrap_or(self.conventions.dependents_see)
+    }
+
+    /// Returns the nodes that the root's conditions read, without those that are held or depend on
+    /// one of `unfinished`. Returns `None` if there is nothing to check.
+    pub(crate) fn checked_nodes<'a>(
+        &self,
+        unfinished: impl IntoIterator<Item = &'a Address>,
+    ) -> Option<Vec<usize>> {
+        let checked = self.checked.as_ref()?;
+        let is_behind = self
+            .graph
+            .reachable(unfinished.into_iter().filter_map(|it| self.index(it)));
+
+        let indexes = checked.iter().filter_map(|address| self.index(address));
+        Some(
+            indexes
+                .filter(|index| !is_behind[*index] && !self.open.holds(*index))
+                .collect(),
+        )
     }
 
     /// Returns the index of a declared node.

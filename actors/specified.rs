@@ -1,13 +1,12 @@
 //! The interface between a run and its specification. `pravo_spec` implements it, and tests use a
 //! small fake.
 
-use pravo_spec::modules::CallRules;
 use pravo_spec::saved::{CachedConfig, Configured, InputDigest, Subject, UnreadProtection};
-use pravo_spec::terraform::{Command, Extras, Provisioned};
+use pravo_spec::terraform::{Command, Provisioned};
 use pravo_spec::{
-    Answer, AttributeReads, EphemeralDecl, FormerName, Language, Needs, NodeDecl, OpenContainer,
-    OutputDecl, OutputValue, Position, ProviderDecl, Recorded, SecondOpinion, SensitiveInputs,
-    Settings, SpecErrors,
+    Answer, AttributeReads, Conventions, EphemeralDecl, FormerName, Language, Needs, NodeDecl,
+    OpenContainer, OutputDecl, OutputValue, Position, ProviderDecl, Recorded, SecondOpinion,
+    SensitiveInputs, Settings, SpecErrors, Undeclared,
 };
 use pravo_state::policy::Rules;
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
@@ -158,13 +157,18 @@ pub trait Specified: Send + 'static {
         self.fill(address, schema, data)
     }
 
-    /// Returns the declarations that only a Terraform folder has, if it is one.
-    fn terraform(&self) -> Option<Arc<Extras>> {
-        None
+    /// Returns the rules of its language.
+    fn conventions(&self) -> Conventions {
+        Conventions::default()
     }
 
-    /// Returns the declarations that only CUE with Terraform modules has, if it has any.
-    fn calls(&self) -> Option<Arc<CallRules>> {
+    /// Returns the rules for records that are not declared.
+    fn undeclared(&self) -> Arc<Undeclared> {
+        Arc::default()
+    }
+
+    /// Returns the nodes that [`Specified::check`] reads, or `None` if it has nothing to do.
+    fn checked(&self) -> Option<Vec<Address>> {
         None
     }
 
@@ -302,12 +306,16 @@ impl Specified for CachedConfig {
         self.language()?.check_answer(address, schema, data)
     }
 
-    fn terraform(&self) -> Option<Arc<Extras>> {
-        self.declarations().terraform.clone()
+    fn conventions(&self) -> Conventions {
+        self.declarations().conventions
     }
 
-    fn calls(&self) -> Option<Arc<CallRules>> {
-        self.declarations().calls.clone()
+    fn undeclared(&self) -> Arc<Undeclared> {
+        Arc::clone(&self.declarations().undeclared)
+    }
+
+    fn checked(&self) -> Option<Vec<Address>> {
+        self.declarations().checked.clone()
     }
 
     fn begin_apply(&mut self) {
@@ -354,11 +362,10 @@ impl Specified for CachedConfig {
     }
 
     fn import_ids(&mut self) -> Vec<Option<String>> {
-        if let Some(terraform) = &self.declarations().terraform {
-            return terraform.waiting_imports.clone();
+        match self.evaluated_cue() {
+            Some(cue) => cue.import_ids(),
+            None => self.declarations().waiting_imports.clone(),
         }
-        self.evaluated_cue()
-            .map_or_else(Vec::new, |cue| cue.import_ids())
     }
 
     fn warnings(&self) -> Vec<String> {

@@ -24,8 +24,8 @@ use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
-use pravo_spec::{OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Time};
+use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors};
+use pravo_state::{Address, AttributePath, Data, Lock, Record, Syntax, Time};
 
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
@@ -198,7 +198,8 @@ pub(crate) struct EvalState {
     ephemerals: Vec<EphemeralStatus>,
     /// True once an applied value has replaced a planned one.
     is_applying: bool,
-    /// In a Terraform folder, the nodes that have got their values since the last were filled in.
+    /// The nodes that are seen as objects, and have got their values since the last were filled
+    /// in.
     settled: Vec<usize>,
 }
 
@@ -291,7 +292,7 @@ impl EvalState {
             return;
         };
         if self.nodes[index].filled
-            && !self.graph.is_terraform()
+            && self.graph.conventions.dependents_see == NodeView::Text
             && !std::mem::replace(&mut self.is_applying, true)
         {
             self.forget_planned_values();
@@ -372,7 +373,7 @@ impl EvalState {
     /// Has a node filled in together with the next ones. A local of Terraform that reads all
     /// instances of a block would otherwise be computed again for each of them.
     fn settle(&mut self, index: usize) {
-        if self.graph.is_terraform_node(index)
+        if self.graph.dependents_see(index) == NodeView::Object
             && !self.nodes[index].is_held()
             && !self.graph.graph.downstream(index).is_empty()
         {
@@ -421,8 +422,7 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         self.nodes[index].waits = false;
-        // In Terraform, readers see the object and never the text.
-        if graph.is_terraform_node(index)
+        if graph.dependents_see(index) == NodeView::Object
             || node.ignored.is_empty()
             || self.pending_upstream(index).is_empty()
         {
@@ -502,10 +502,9 @@ impl EvalState {
         }
         let address = &decl.address;
         let wrong = |what: String| {
-            let origin = if graph.is_terraform() {
-                ": import"
-            } else {
-                ".$import"
+            let origin = match graph.conventions.syntax {
+                Syntax::Terraform => ": import",
+                Syntax::Cue => ".$import",
             };
             let text = format!("{address}{origin}: {what}");
             Err(SpecErrors::at(text, decl.position.as_ref()))
@@ -536,7 +535,7 @@ impl EvalState {
         &mut self,
         recorded: &BTreeMap<String, OutputValue>,
     ) -> BTreeMap<String, Result<OutputValue, SpecErrors>> {
-        let omits_null = self.graph.is_terraform() || self.spec.settings().omit_null_outputs;
+        let omits_null = self.spec.settings().omit_null_outputs;
         let mut values = BTreeMap::new();
         for decl in Arc::clone(&self.graph).outputs.iter() {
             let name = decl.address.to_string();

@@ -15,7 +15,7 @@ use crate::known::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::decide::destroy::{Cause, DestroyDecision, Objection, Request, decide};
 use pravo_plan::decide::same;
-use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record};
+use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record, Syntax};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -221,7 +221,7 @@ impl Gate {
 
     /// The way out depends on the language, and on whether the resource is still written anywhere.
     fn how_to_unprotect(&self, record: &Record) -> String {
-        let is_terraform = self.graph.is_terraform_address(&record.addr);
+        let is_terraform = self.graph.undeclared.syntax_at(&record.addr) == Syntax::Terraform;
 
         let help = if is_terraform && self.graph.lifecycle_of_block(record).is_some() {
             "take prevent_destroy out of its block to allow that"

@@ -37,7 +37,7 @@ use pravo_plan::{
     Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
     reach,
 };
-use pravo_state::{Address, Revision};
+use pravo_state::{Address, Revision, Syntax};
 use pravo_store::LockError;
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
@@ -241,7 +241,7 @@ fn header(context: &RunContext, findings: &Findings, options: &Options) -> Heade
         lineage: lineage.to_owned(),
         tags: options.tags.clone(),
         inject_vars: options.inject_vars,
-        is_terraform: context.graph.is_terraform(),
+        is_terraform: context.graph.conventions.syntax == Syntax::Terraform,
         fingerprint: context.graph.fingerprint.clone(),
         mode: if options.destroy {
             PlanMode::Destroy

@@ -124,7 +124,8 @@ impl<'a> PlanRun<'a> {
         self.plan_removals().await?;
 
         let covers_all_nodes = !destroy && self.findings.left_out.is_empty();
-        if covers_all_nodes && refresh == Refresh::All && !self.context.graph.is_terraform() {
+        let conventions = self.context.graph.conventions;
+        if covers_all_nodes && refresh == Refresh::All && conventions.starts_unused_providers {
             self.start_all_providers().await?;
         }
 

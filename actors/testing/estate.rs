@@ -372,7 +372,7 @@ impl Specified for Sketch {
                 position: None,
                 extras: NodeExtras {
                     has_provisioners: false,
-                    is_in_call: false,
+                    dependents_see: None,
                     awaited: None,
                     may_fail: false,
                     refresh: node.refresh.clone(),

@@ -24,8 +24,8 @@ pub(crate) fn sources(
     if specification.waits() {
         // An open container may declare the only instance of a provider.
         let imported = pravo_spec::provider_imports(&context.load_options()).into_keys();
-        let calls = specification.declarations().calls.iter();
-        let of_modules = calls.flat_map(|it| it.providers.clone());
+        let of_modules = specification.declarations().module_providers.clone();
+        let of_modules = of_modules.into_iter().flatten();
         sources.extend(imported.chain(of_modules).map(|source| (source, false)));
     }
     sources.extend(
@@ -48,11 +48,11 @@ pub(crate) fn used_types(
         .map(|node| &*node.resource_type.type_name);
     let recorded = records.values().map(|record| &*record.origin.type_name);
     let all: BTreeSet<&str> = declared.chain(recorded).collect();
-    if let Some(folder) = &specification.declarations().terraform {
+    if let Some(types) = &specification.declarations().types {
         return Some(
             all.into_iter()
                 .map(str::to_owned)
-                .chain(folder.types.clone())
+                .chain(types.clone())
                 .collect(),
         );
     }

@@ -107,8 +107,7 @@ impl Run {
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        if let Some(folder) = &specification.declarations().terraform {
-            let types = folder.types.clone();
+        if let Some(types) = specification.declarations().types.clone() {
             context.emit(&Event::FolderLoaded { types });
         }
 

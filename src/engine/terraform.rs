@@ -121,7 +121,7 @@ impl Context {
         &self,
         root: &mut CachedConfig,
     ) -> Result<Option<TerraformInputs>, Error> {
-        let has_calls = root.declarations().calls.is_some();
+        let has_calls = root.declarations().module_providers.is_some();
         let (inputs, variables) = match root.folder() {
             Some(folder) => (
                 self.folder_inputs()?,

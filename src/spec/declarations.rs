@@ -4,13 +4,14 @@
 use crate::fingerprint::Fingerprint;
 use crate::specification::Answers;
 use crate::{
-    AttributeReads, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
-    ProviderDecl, ResourceType, Settings,
+    AttributeReads, Conventions, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
+    ProviderDecl, ResourceType, Settings, Undeclared,
 };
 use pravo_state::Address;
 use pravo_state::policy::Rules;
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The declarations of a root. Each list is in the order of the specification.
@@ -46,10 +47,21 @@ pub struct Declarations {
     /// The rules of the policies.
     pub rules: Rules,
     pub(crate) fingerprint: Fingerprint,
-    /// The part that only a Terraform folder has.
-    pub terraform: Option<Arc<crate::terraform::Extras>>,
-    /// The part that only a specification with Terraform modules has.
-    pub calls: Option<Arc<crate::modules::CallRules>>,
+    /// The rules of its language.
+    pub conventions: Conventions,
+    /// The rules for records that are not declared.
+    pub undeclared: Arc<Undeclared>,
+    /// The nodes that [`Language::check`](crate::Language::check) reads, or `None` if it has
+    /// nothing to do.
+    pub checked: Option<Vec<Address>>,
+    /// The types of all blocks, also of those that have no instances yet, if the text tells them.
+    pub types: Option<BTreeSet<String>>,
+    /// The IDs of the imports into open containers, if they are known without searching the text.
+    /// One that is computed is `None`.
+    pub waiting_imports: Vec<Option<String>>,
+    /// The sources of the providers of the Terraform modules that CUE imports, also of those whose
+    /// calls are not decided yet. It is `None` if it imports none.
+    pub module_providers: Option<BTreeSet<String>>,
 }
 
 impl Declarations {

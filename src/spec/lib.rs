@@ -16,6 +16,7 @@
 mod body;
 pub mod codes;
 mod config;
+mod conventions;
 mod declarations;
 mod discover;
 pub mod error;
@@ -39,9 +40,11 @@ pub mod specification;
 pub mod terraform;
 #[cfg(test)]
 mod testing;
+mod undeclared;
 mod view;
 mod waits;
 
+pub use conventions::{Conventions, NodeView};
 pub use declarations::Declarations;
 pub use error::{Position, SpecErrors};
 pub use language::{Language, SecondOpinion, load};
@@ -64,3 +67,4 @@ pub use specification::{
     SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,
     function_schema, load_rules, rule_mistakes,
 };
+pub use undeclared::Undeclared;

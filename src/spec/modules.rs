@@ -4,10 +4,6 @@
 //! is generated at each load, so it always fits the module's files. `specification::calls`
 //! evaluates the calls.
 
-mod rules;
-
-pub use rules::CallRules;
-
 use crate::fingerprint::Fingerprint;
 use crate::generate::{
     GeneratedFile, module_file, module_of_import, module_package, source_of_import,

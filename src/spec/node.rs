@@ -4,7 +4,7 @@ mod reads;
 
 pub use reads::AttributeReads;
 
-use crate::{Age, Lifecycle, Position};
+use crate::{Age, Lifecycle, NodeView, Position};
 use pravo_state::{Address, Data, Mode, Name, Rare, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -43,8 +43,8 @@ pub struct NodeExtras {
     pub may_fail: bool,
     /// True if its block in Terraform has provisioners.
     pub has_provisioners: bool,
-    /// True if it is in a Terraform module that CUE calls.
-    pub is_in_call: bool,
+    /// What its dependents see of it, if that differs from the convention of the root.
+    pub dependents_see: Option<NodeView>,
 }
 
 impl Usual for NodeExtras {
@@ -55,7 +55,7 @@ impl Usual for NodeExtras {
         awaited: None,
         may_fail: false,
         has_provisioners: false,
-        is_in_call: false,
+        dependents_see: None,
     };
 }
 

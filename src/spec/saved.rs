@@ -105,7 +105,7 @@ impl CachedConfig {
         } else {
             this.reload()?;
         }
-        if this.waits() || this.declared.calls.is_some() {
+        if this.waits() || this.declared.module_providers.is_some() {
             // The nodes depend on the values of each plan, or on files that the cache does not
             // watch.
             this.cache = None;

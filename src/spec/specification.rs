@@ -192,8 +192,7 @@ impl Specification {
             counts: self.counts,
             rules: self.rules.clone(),
             fingerprint: self.fingerprint.clone(),
-            terraform: None,
-            calls: self.calls.rules.clone(),
+            ..self.calls.declarations()
         }
     }
 

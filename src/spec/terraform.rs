@@ -25,11 +25,10 @@ use crate::{
 use flow::{ConfigSecrets, add_scalars};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 use pravo_terraform::{
-    Configuration, Evaluation, Host, Inputs, Installation, Moves, is_configuration_file,
+    Configuration, Evaluation, Host, Inputs, Installation, is_configuration_file,
 };
 use rustc_hash::FxHashMap;
-use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
@@ -49,19 +48,6 @@ pub struct Options {
     pub needs_values: bool,
     /// If true, a wrong local or output is an error only when it is read.
     pub is_lenient: bool,
-}
-
-/// The declarations that only a Terraform folder has.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Extras {
-    /// The rules for records that are not declared.
-    pub moves: Arc<Moves>,
-    /// The nodes that [`Evaluation::check`] reads, or `None` if it has nothing to do.
-    pub checked: Option<Vec<Address>>,
-    /// The IDs of the imports into open containers. One that is not known is `None`.
-    pub waiting_imports: Vec<Option<String>>,
-    /// The types of all blocks, also of those that have no instances yet.
-    pub types: BTreeSet<String>,
 }
 
 /// A loaded and evaluated folder.

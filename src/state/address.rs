@@ -73,6 +73,9 @@ impl Address {
 
     /// Returns the steps of the path.
     pub fn steps(&self) -> Vec<Step> {
+        if self.0.is_empty() {
+            return Vec::new();
+        }
         parse_steps(&self.0).expect("an address is made of steps or parsed")
     }
 

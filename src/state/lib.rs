@@ -30,6 +30,7 @@ pub mod policy;
 pub mod record;
 pub mod schema;
 
+mod syntax;
 pub mod time;
 pub mod transaction;
 
@@ -53,6 +54,7 @@ pub use schema::{
     Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,
     ProviderSchema, Schema, Type,
 };
+pub use syntax::Syntax;
 pub use time::Time;
 pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};
 

@@ -8,7 +8,7 @@ use crate::graph::open::prefixes;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, propose};
-use pravo_spec::SpecErrors;
+use pravo_spec::{NodeView, SpecErrors};
 use pravo_state::{Address, Data, Mode, ProviderConfig, Record, hash};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -105,7 +105,7 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let block = &node.typed.schema.block;
         let mut config = Cow::Borrowed(config);
-        if self.graph.is_terraform_node(index) && !node.ignored.is_empty() {
+        if self.graph.dependents_see(index) == NodeView::Object && !node.ignored.is_empty() {
             config = Cow::Owned(pravo_plan::ignored::without_unknown(&config, &node.ignored));
         }
 

@@ -70,7 +70,7 @@ impl EvalState {
         let graph = &self.graph;
         let is_about_all =
             claims.has_all_nodes || !claims.outputs.is_empty() || !graph.open.containers.is_empty();
-        if is_about_all || graph.has_terraform() {
+        if is_about_all || !graph.conventions.can_confirm_a_part {
             return None;
         }
 

@@ -3,6 +3,7 @@
 use super::{EvalState, PublishedValue};
 use pravo_plan::decide::differing;
 use pravo_plan::propagation::Outcome;
+use pravo_spec::NodeView;
 use pravo_state::{Attribute, AttributeKind, Type};
 
 impl EvalState {
@@ -20,8 +21,7 @@ impl EvalState {
     }
 
     fn outcome(&self, index: usize, published: &PublishedValue, reached: bool) -> Outcome {
-        // In Terraform, dependents see only the object.
-        let reached = reached && !self.graph.is_terraform_node(index);
+        let reached = reached && self.graph.dependents_see(index) == NodeView::Text;
         let attributes = match published {
             PublishedValue::Failed => return Outcome::Failed,
             PublishedValue::Held => return Outcome::New,

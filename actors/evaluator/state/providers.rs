@@ -103,7 +103,7 @@ impl EvalState {
         config: &Data,
     ) -> Result<Option<ProviderConfig>, SpecErrors> {
         let mut secrets = Vec::new();
-        if self.graph.has_terraform() || self.graph.ephemerals.configure(key) {
+        if self.graph.conventions.may_have_secrets || self.graph.ephemerals.configure(key) {
             let paths = self.spec.provider_secrets(key);
             secrets = self.discreet(paths)?;
         }

@@ -11,6 +11,7 @@ use crate::run::RunError;
 use pravo_plan::decide::differing;
 use pravo_plan::normal::canonical;
 use pravo_plan::{Age, Triggers, reach};
+use pravo_spec::NodeView;
 use pravo_state::{Address, Data, ProviderConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -105,8 +106,9 @@ impl EvalState {
         let answer = self.value(index).ok()??;
         let nodes = self.reading_nodes(index, differing(&recorded, &answer));
 
-        // In Terraform a reader sees the object of a node, which the record does not change.
-        let is_source = |at: usize| at == index || !graph.is_terraform() && nodes.contains(&at);
+        // The record of a data source does not change the object of a node that reads it.
+        let sees_text = graph.conventions.dependents_see == NodeView::Text;
+        let is_source = |at: usize| at == index || sees_text && nodes.contains(&at);
         let reads = |dependencies: &[Address]| {
             dependencies
                 .iter()
@@ -144,7 +146,7 @@ impl EvalState {
             for reader in graph.graph.downstream(index).iter().copied() {
                 let is_new =
                     graph.reads_attributes(reader, index, &attributes) && found.insert(reader);
-                if is_new && !graph.is_terraform() {
+                if is_new && graph.conventions.dependents_see == NodeView::Text {
                     open.push((reader, self.rewritten(reader, true).collect()));
                 }
             }
@@ -180,7 +182,7 @@ impl EvalState {
     }
 
     fn exchange(&mut self, indexes: &[usize], values: Vec<PublishedValue>) {
-        if !self.graph.is_terraform() {
+        if self.graph.conventions.dependents_see == NodeView::Text {
             self.forget_planned_values();
         }
         for (index, value) in indexes.iter().zip(values) {

@@ -18,7 +18,7 @@ pub(super) async fn add(
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
         let may_have_any = match index {
             Some(index) => graph.nodes[*index].decl.extras.has_provisioners,
-            None => graph.is_terraform_address(&change.address),
+            None => graph.undeclared.may_have_commands(&change.address),
         };
         if !may_have_any {
             continue;

@@ -9,7 +9,7 @@ use crate::planner::gate::{Gate, advice};
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::{Action, Path, Reason};
-use pravo_state::{Address, Deposed, Diagnostic, Record};
+use pravo_state::{Address, Deposed, Diagnostic, Record, Syntax};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
@@ -209,8 +209,9 @@ impl PlanRun<'_> {
             lines.extend(index.map(|at| format!("    {at}")));
         }
         lines.dedup();
+        let syntax = self.context.graph.undeclared.syntax_at(address);
         lines.push(match why {
-            Objection::Protected if self.context.graph.is_terraform_address(address) => {
+            Objection::Protected if syntax == Syntax::Terraform => {
                 "  undo the change, or take prevent_destroy out of its block".to_owned()
             }
             Objection::Protected => {

@@ -11,7 +11,7 @@ use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Diagnostic, Mode, Record};
+use pravo_state::{Address, Diagnostic, Mode, Record, Syntax};
 use pravo_store::Versioned;
 use std::collections::{HashMap, HashSet};
 
@@ -176,10 +176,9 @@ impl PlanRun<'_> {
 }
 
 fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {
-    let origin = if graph.is_terraform() {
-        ": moved"
-    } else {
-        ".$from"
+    let origin = match graph.conventions.syntax {
+        Syntax::Terraform => ": moved",
+        Syntax::Cue => ".$from",
     };
     let text = format!("{}{origin}: {problem}", decl.address);
     SpecErrors::at(text, decl.position.as_ref())

@@ -20,7 +20,7 @@ impl CachedConfig {
     /// errors, or open containers.
     pub fn unread_protection(&self) -> Option<UnreadProtection> {
         // The `lifecycle` of a Terraform block is known even if its instances are not.
-        if self.declared.terraform.is_some() || !self.is_part && self.open_containers().is_empty() {
+        if self.options.terraform.is_some() || !self.is_part && self.open_containers().is_empty() {
             return None;
         }
         // Both run only for the files that they read. A load ends at the first error of syntax.

@@ -25,9 +25,10 @@ mod providers;
 use super::build::{has_value, text_of, vertex};
 use crate::discover::{Found, Kind};
 use crate::fill::{self, Filling};
-use crate::modules::{CallRules, Library, inside};
+use crate::modules::{Library, inside};
 use crate::terraform::flow::ConfigSecrets;
 use crate::view::{Path, View};
+use crate::{Conventions, Declarations, Undeclared};
 use crate::{Ephemeral, Position, SpecErrors};
 use flow::Flow;
 use pravo_state::{Address, Data, Diagnostic, Step};
@@ -50,7 +51,9 @@ pub(super) struct Calls {
     /// The provider instances that CUE does not declare, by their keys.
     providers: FxHashMap<String, Member>,
     secrets: ConfigSecrets,
-    pub(super) rules: Option<Arc<CallRules>>,
+    undeclared: Arc<Undeclared>,
+    /// The nodes that the conditions of all calls read, if they have any.
+    checked: Option<Vec<Address>>,
 }
 
 /// A vertex of the graph that belongs to a call.
@@ -96,6 +99,25 @@ struct Call {
 }
 
 impl Calls {
+    /// Returns declarations that have only what the calls add to those of CUE.
+    pub(super) fn declarations(&self) -> Declarations {
+        let modules = &self.library.modules;
+        if modules.is_empty() {
+            return Declarations::default();
+        }
+
+        let providers = modules
+            .values()
+            .flat_map(|it| it.configuration().requirements().into_keys());
+        Declarations {
+            conventions: Conventions::CUE_WITH_CALLS,
+            undeclared: Arc::clone(&self.undeclared),
+            checked: self.checked.clone(),
+            module_providers: Some(providers.collect()),
+            ..Declarations::default()
+        }
+    }
+
     pub(super) fn new(library: Arc<Library>) -> Self {
         Self {
             library,

@@ -1,9 +1,10 @@
 //! Turns the outline of a folder into [`Declarations`].
 
-use super::{Extras, Folder};
+use super::Folder;
 use crate::{
-    Counts, Declarations, Ephemeral, EphemeralDecl, Ignored, Lifecycle, Needs, NodeDecl,
-    NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors, Undecided,
+    Conventions, Counts, Declarations, Ephemeral, EphemeralDecl, Ignored, Lifecycle, Needs,
+    NodeDecl, NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
+    Undecided, Undeclared,
 };
 use pravo_state::{Address, Mode, Step};
 use pravo_terraform::Category;
@@ -40,18 +41,13 @@ impl Folder {
             dependencies: found.addresses(&it.edges.nodes),
             position: Some(it.position.clone()),
         });
-        let extras = Extras {
-            moves: Arc::clone(&outline.moves),
-            checked: outline
-                .checked
-                .as_ref()
-                .map(|edges| found.addresses(&edges.nodes)),
-            waiting_imports: outline.waiting_imports.clone(),
-            types: requirements
-                .values()
-                .flat_map(|it| it.types.clone())
-                .collect(),
-        };
+        let types = requirements.values().flat_map(|it| it.types.clone());
+        let mut undeclared = Undeclared::default();
+        undeclared.add_call(
+            Address::from_steps(&[]),
+            Vec::new(),
+            Arc::clone(&outline.moves),
+        );
 
         self.declared = Declarations {
             providers: providers.collect(),
@@ -75,7 +71,14 @@ impl Folder {
                 .collect(),
             outputs: outputs.collect(),
             counts: found.counts(self.declared.rules.len()),
-            terraform: Some(extras.into()),
+            conventions: Conventions::FOLDER,
+            undeclared: undeclared.into(),
+            checked: outline
+                .checked
+                .as_ref()
+                .map(|it| found.addresses(&it.nodes)),
+            types: Some(types.collect()),
+            waiting_imports: outline.waiting_imports.clone(),
             ..std::mem::take(&mut self.declared)
         };
         self.indexes = found

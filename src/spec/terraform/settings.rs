@@ -34,6 +34,7 @@ pub(super) fn declare(
 ) -> Result<Declarations, SpecErrors> {
     let mut cue = read_file(host, options, &own.inputs.workspace)?;
     let mut declared = cue.as_ref().map(Specification::summary).unwrap_or_default();
+    declared.settings.omit_null_outputs = true;
     if !options.environment.reads_outputs {
         return Ok(declared);
     }

@@ -3,9 +3,9 @@
 
 use super::flow::Flow;
 use super::{Calls, Part, Role};
+use crate::Undeclared;
 use crate::discover::Found;
 use crate::graph::{Graph, Reference, References};
-use crate::modules::CallRules;
 use crate::specification::edges::Edges;
 use crate::specification::{Specification, check, former};
 use crate::view::View;
@@ -147,39 +147,31 @@ impl Calls {
         containers
     }
 
-    /// Works out [`Calls::rules`].
+    /// Works out the rules for undeclared records, and what the conditions of the calls read.
     pub(crate) fn declare_rules(
         &mut self,
         view: &mut View,
         edges: &Edges,
     ) -> Result<(), SpecErrors> {
-        if self.library.modules.is_empty() {
-            return Ok(());
-        }
-        let modules = self.library.modules.values();
-        let mut rules = CallRules {
-            providers: modules
-                .flat_map(|it| it.configuration().requirements().into_keys())
-                .collect(),
-            ..CallRules::default()
-        };
-
+        let mut undeclared = Undeclared::default();
+        let mut all_checked = None::<Vec<_>>;
         for (index, call) in self.list.iter().enumerate() {
-            let moves = (call.found.address.clone(), Arc::clone(&call.outline.moves));
-            for former in former::addresses(view, &call.found)? {
-                rules.moves.entry(former).or_insert_with(|| moves.clone());
-            }
-            rules.moves.insert(call.found.address.clone(), moves);
+            undeclared.add_call(
+                call.found.address.clone(),
+                former::addresses(view, &call.found)?,
+                Arc::clone(&call.outline.moves),
+            );
 
             if let Some(checked) = &call.outline.checked {
                 let nodes = edges.past_calls(&BTreeSet::from_iter(self.numbers_of(index, checked)));
-                rules
-                    .checked
+                all_checked
                     .get_or_insert_default()
                     .extend(edges.sorted(nodes.into_iter()));
             }
         }
-        self.rules = Some(rules.into());
+
+        self.undeclared = undeclared.into();
+        self.checked = all_checked;
         Ok(())
     }
 }

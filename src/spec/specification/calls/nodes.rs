@@ -4,7 +4,7 @@ use super::{Call, Calls, Member, Role, errors_in};
 use crate::specification::Specification;
 use crate::specification::edges::Edges;
 use crate::terraform::{Command, Provisioned, flow, node_declaration};
-use crate::{NodeDecl, Position, Reference, ResourceType, SensitiveInputs, SpecErrors};
+use crate::{NodeDecl, NodeView, Position, Reference, ResourceType, SensitiveInputs, SpecErrors};
 use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, SecretOrigins};
 use std::sync::Arc;
 
@@ -48,7 +48,7 @@ impl Calls {
         let lift = |inner: &mut Address| *inner = call.found.address.join(inner);
 
         lift(&mut decl.address);
-        decl.extras.is_in_call = true;
+        decl.extras.dependents_see = Some(NodeView::Object);
         for (watched, _) in &mut decl.extras.lifecycle.watched {
             lift(watched);
         }
@@ -145,11 +145,7 @@ impl Calls {
     }
 
     pub(crate) fn commands(&self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
-        let Some(fate) = self
-            .rules
-            .as_ref()
-            .and_then(|it| it.fate(subject.address, subject.type_name))
-        else {
+        let Some(fate) = self.undeclared.fate(subject.address, subject.type_name) else {
             return Ok(Vec::new());
         };
         for call in &self.list {

@@ -1,0 +1,68 @@
+//! The rules in which languages differ, as data.
+//!
+//! The actors never ask which language a root has in order to decide something. A rule that differs
+//! gets a field here, which is named for what it does.
+
+use pravo_state::Syntax;
+use serde::{Deserialize, Serialize};
+
+/// The rules by which the engine runs a root.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Conventions {
+    /// What the dependents of a node see of it, unless the node has a rule of its own.
+    pub dependents_see: NodeView,
+    /// True if a value may be a secret although no schema and no ephemeral value says so.
+    pub may_have_secrets: bool,
+    /// True if the second opinion can evaluate some addresses without the rest.
+    pub can_confirm_a_part: bool,
+    /// True if `-refresh=all` also starts the providers that no node needs.
+    pub starts_unused_providers: bool,
+    /// True if a `time_rotating` without a refresh age of its own gets a warning.
+    pub warns_of_rotation: bool,
+    /// The language of the root, for the words of messages.
+    pub syntax: Syntax,
+}
+
+/// What a reference to a node stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NodeView {
+    /// Its text, in which the object only fills in what is left open.
+    Text,
+    /// Its object, and never its text.
+    Object,
+}
+
+impl Conventions {
+    /// The rules of a root in CUE that calls no Terraform module.
+    pub const CUE: Self = Self {
+        dependents_see: NodeView::Text,
+        may_have_secrets: false,
+        can_confirm_a_part: true,
+        starts_unused_providers: true,
+        warns_of_rotation: true,
+        syntax: Syntax::Cue,
+    };
+
+    /// The rules of a root in CUE that calls some.
+    pub const CUE_WITH_CALLS: Self = Self {
+        may_have_secrets: true,
+        can_confirm_a_part: false,
+        ..Self::CUE
+    };
+
+    /// The rules of a Terraform folder.
+    pub const FOLDER: Self = Self {
+        dependents_see: NodeView::Object,
+        may_have_secrets: true,
+        can_confirm_a_part: false,
+        starts_unused_providers: false,
+        warns_of_rotation: false,
+        syntax: Syntax::Terraform,
+    };
+}
+
+impl Default for Conventions {
+    fn default() -> Self {
+        Self::CUE
+    }
+}
