@@ -203,6 +203,23 @@ impl Handler<Check> for Evaluator {
     }
 }
 
+/// Asks which of these resources have a provider that is now configured otherwise than their
+/// records say.
+#[derive(Message)]
+#[rtype(result = "Vec<Address>")]
+pub(crate) struct FindReconfigured(pub(crate) Vec<Address>);
+
+impl Handler<FindReconfigured> for Evaluator {
+    type Result = MessageResult<FindReconfigured>;
+
+    fn handle(&mut self, question: FindReconfigured, _: &mut Self::Context) -> Self::Result {
+        let FindReconfigured(mut addresses) = question;
+        let state = self.state();
+        addresses.retain(|address| !state.has_recorded_provider_config(address));
+        MessageResult(addresses)
+    }
+}
+
 impl Handler<DiffNode> for Evaluator {
     type Result = MessageResult<DiffNode>;
 

@@ -360,15 +360,24 @@ fn declared_nodes(
 ) -> Result<Vec<Declared>, RunError> {
     let decls = spec.nodes();
     let mut nodes = Vec::with_capacity(decls.len());
+    let data_age = if spec.conventions().age_covers_data_sources {
+        Arc::clone(default_age)
+    } else {
+        Arc::new(Age::Always)
+    };
 
     for (decl, dependencies) in decls.into_iter().zip(spec.all_dependencies()) {
         let typed = find_type(&decl, installed, types)?;
         let own_age = decl.extras.refresh.as_ref().map(age);
+        let usual_age = match decl.mode {
+            Mode::Managed => default_age,
+            Mode::Data => &data_age,
+        };
         nodes.push(Declared {
             dependencies: dependencies.into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
             own_age: own_age.is_some(),
-            age: own_age.map_or_else(|| Arc::clone(default_age), Arc::new),
+            age: own_age.map_or_else(|| Arc::clone(usual_age), Arc::new),
             typed,
             decl,
         });
@@ -420,7 +429,8 @@ fn provider_instances(
     Ok(instances)
 }
 
-/// Returns the indexes of the nodes that have `create_before_destroy`, or whose records do.
+/// Returns the indexes of the nodes that have or inherit `create_before_destroy`, or whose records
+/// have it.
 fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
     // A record may be about to move, so it is looked for under all addresses that a node has had.
     let marked: BTreeMap<&Address, &Record> = records
@@ -435,7 +445,7 @@ fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
         let record = addresses.find_map(|address| marked.get(address).copied());
 
         let lifecycle = decl.extras.lifecycle.recorded_lifecycle(record);
-        if lifecycle.create_before_destroy {
+        if lifecycle.create_before_destroy || decl.extras.inherits_create_first {
             indexes.push(index);
         }
     }

@@ -108,9 +108,23 @@ impl Known {
     }
 
     /// Returns the nodes that the object of a record, or a deposed one, may still use.
+    ///
+    /// A state file has edges only between blocks, so its records seem to use all instances. Where
+    /// both ends of such an edge are declared, the text says if it is one.
     pub(crate) fn used_by<'a>(&'a self, record: &'a Record) -> BTreeSet<&'a Address> {
-        pravo_plan::uses::through_records(record.all_dependencies(), |node| {
+        let mut used = pravo_plan::uses::through_records(record.all_dependencies(), |node| {
             Some(&self.get(node)?.value)
-        })
+        });
+
+        if record.is_taken_over()
+            && let Some(index) = self.graph.index(&record.addr)
+        {
+            used.retain(|address| self.graph.index(address).is_none());
+            used.extend(
+                self.graph
+                    .with_indirect(&self.graph.nodes[index].dependencies),
+            );
+        }
+        used
     }
 }

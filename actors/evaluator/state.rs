@@ -135,12 +135,29 @@ pub(crate) enum PublishedValue {
     /// The values of its record.
     #[default]
     Same,
-    /// These values. `pending` is true if an apply has to produce them.
-    Planned { object: Arc<Data>, pending: bool },
+    /// These values.
+    Planned {
+        object: Arc<Data>,
+        /// True if an apply has to produce them.
+        pending: bool,
+        /// The object as it is now, if the plan that is being made updates or replaces it.
+        before: Option<Arc<Data>>,
+    },
     /// No values, because the node failed.
     Failed,
     /// The values of its record, if it has one. The node is left for the next plan.
     Held,
+}
+
+impl PublishedValue {
+    /// Returns values that fire no trigger.
+    pub(crate) fn of(object: Arc<Data>, pending: bool) -> Self {
+        Self::Planned {
+            object,
+            pending,
+            before: None,
+        }
+    }
 }
 
 #[derive(Clone, Default)]
@@ -297,13 +314,7 @@ impl EvalState {
         {
             self.forget_planned_values();
         }
-        self.enter(
-            index,
-            PublishedValue::Planned {
-                object,
-                pending: false,
-            },
-        );
+        self.enter(index, PublishedValue::of(object, false));
         self.nodes[index].inputs = None;
         self.nodes[index].applied_at = applied_at;
         self.wake_ephemerals(address);

@@ -129,7 +129,7 @@ impl Run<'_> {
         }
 
         if let Some(node) = declared {
-            if !change.removed && node.decl.extras.lifecycle.has_triggers() {
+            if !change.removed && !node.decl.extras.lifecycle.triggers.is_empty() {
                 self.triggers = self.evaluate_triggers(node).await?;
             }
             self.update_origin(node).await?;

@@ -75,6 +75,7 @@ impl Writer<'_> {
         let paths: BTreeSet<&AttributePath> = by_schema.iter().chain(self.sensitive).collect();
         record.extras.triggers = self.triggers.known();
         record.extras.ignored_keys = pravo_plan::ignored::map_keys(&node.ignored);
+        record.extras.destroy_commands = decl.extras.destroy_commands.clone();
         record.set_lifecycle(decl.extras.lifecycle.recorded_lifecycle(old));
         record.prevent_destroy |= self.protects;
         record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();

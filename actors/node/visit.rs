@@ -13,6 +13,7 @@ use crate::evaluator::{CheckAnswer, DiffNode, PublishPlanned};
 use crate::graph::ephemerals::Reader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
+use pravo_plan::Action;
 use pravo_plan::propagation::Outcome;
 use pravo_state::Data;
 use std::sync::Arc;
@@ -136,10 +137,7 @@ impl Finding {
     fn published(&self) -> PublishedValue {
         // An object is pending if an apply still has to make it so.
         let planned = |object: Option<&Arc<Data>>, pending| match object {
-            Some(object) => PublishedValue::Planned {
-                object: Arc::clone(object),
-                pending,
-            },
+            Some(object) => PublishedValue::of(Arc::clone(object), pending),
             None => PublishedValue::Same,
         };
 
@@ -154,7 +152,14 @@ impl Finding {
                 _ => PublishedValue::Same,
             },
             Self::Asked(report) => match &report.result {
-                Ok(Planned::Entry(entry)) => planned(entry.after.as_ref(), entry.is_pending()),
+                Ok(Planned::Entry(entry)) => match (entry.action, &entry.after) {
+                    (Action::Update | Action::Replace, Some(after)) => PublishedValue::Planned {
+                        object: Arc::clone(after),
+                        pending: true,
+                        before: entry.before.clone(),
+                    },
+                    (_, after) => planned(after.as_ref(), entry.is_pending()),
+                },
                 Ok(Planned::Same { news, .. }) => planned(news.as_ref(), false),
                 Err(_) => PublishedValue::Failed,
             },

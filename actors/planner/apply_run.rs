@@ -199,15 +199,15 @@ impl ApplyRun<'_> {
             txn: self.txn.clone(),
         });
 
-        let order = checked.and_then(|()| self.order());
+        let order = checked.and_then(|records| self.order(&records));
         if let Err(error) = &order {
             self.log_rejection(error).await?;
         }
         order
     }
 
-    /// Reads the records under the locks, and fails if the plan is stale.
-    async fn check_plan(&mut self) -> Result<(), RunError> {
+    /// Reads the records under the locks, and returns them. Fails if the plan is stale.
+    async fn check_plan(&mut self) -> Result<Records, RunError> {
         // The locks are checked first, so that an apply which ends in between shows in the records.
         self.check_other_applies().await?;
 
@@ -244,7 +244,7 @@ impl ApplyRun<'_> {
         }
 
         self.give_records_to_jobs(&records);
-        Ok(())
+        Ok(records)
     }
 
     /// Gives each job its record. A record that changes also learns what its object uses
@@ -423,7 +423,7 @@ async fn restore_planned_values(context: &RunContext, plan: &Plan) -> Result<(),
             && let Some(index) = context.graph.index(&change.address)
         {
             let pending = change.action.is_change() || change.deferred();
-            values.push((index, PublishedValue::Planned { object, pending }));
+            values.push((index, PublishedValue::of(object, pending)));
         }
     }
     context.evaluator.ask(Restore(values)).await

@@ -10,6 +10,7 @@
 //! Read next: `src/plan/plan.rs` describes the result, and `src/render/plan.rs` prints it.
 
 mod announce;
+mod awaiting;
 mod change;
 pub(super) mod commands;
 mod expected;
@@ -57,7 +58,8 @@ pub(super) async fn gather(
     }
 
     // Nodes and outputs that wait for an undecided part are held for the next apply.
-    let mut outputs = outputs::changes(context, findings, options.destroy).await?;
+    let (mut outputs, marked_outputs) =
+        outputs::changes(context, findings, options.destroy).await?;
     let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
     let held_nodes = held.len();
     let mut containers = Vec::new();
@@ -67,27 +69,36 @@ pub(super) async fn gather(
     }
     let open: Vec<String> = containers.iter().map(|it| open::describe(it)).collect();
 
+    let awaiting_provider = if options.destroy || options.drift {
+        Vec::new()
+    } else {
+        awaiting::find(context, findings).await?
+    };
+
     // The revisions are listed first, because the entries are then taken out of the findings.
     let expected = expected::list(graph, findings, options);
     let (mut entries, blast_radius) = take_entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
 
     // A drift check is never applied, so neither reservations nor provisioners concern it.
+    let mut lost_commands = None;
     if !options.drift {
         refuse_reserved(context, findings, &entries.changes)?;
-        commands::add(context, &findings.records, &mut entries).await?;
+        lost_commands = commands::add(context, &findings.records, &mut entries).await?;
     }
     let rename_warnings = renamed::note(graph, findings, &mut entries);
     let (changes, planned_states) = entries.into_parts();
 
-    let mut summary = summary::count(graph, findings, &changes, held_nodes, options);
-    summary.left = summary::left(&held, &containers);
+    let has_no_entry = |address: &&Address| !expected.expects.contains_key(*address);
+    let waiting = held_nodes + awaiting_provider.iter().filter(has_no_entry).count();
+    let mut summary = summary::count(graph, findings, &changes, waiting, options);
+    summary.left = summary::left(&[&held[..], &awaiting_provider].concat(), &containers);
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = context.nodes.ephemerals.counts();
 
     let left_alone = if options.lists_all() {
-        left_alone(graph, findings, &expected.expects)
+        left_alone(graph, findings, &expected.expects, &awaiting_provider)
     } else {
         Vec::new()
     };
@@ -106,7 +117,9 @@ pub(super) async fn gather(
         warnings.extend(rename_warnings);
     }
     warnings.extend(announce::left_behind(&changes));
+    warnings.extend(lost_commands);
     warnings.extend(announce::held(&held));
+    warnings.extend(announce::awaiting_provider(&awaiting_provider));
     warnings.extend(announce::warnings(findings));
 
     let mut plan = Plan {
@@ -121,6 +134,8 @@ pub(super) async fn gather(
         is_trial: false,
         undecided: graph.open.paths(),
         held,
+        awaiting_provider,
+        marked_outputs,
         deciding_values: BTreeMap::new(),
         left_out: findings.left_out.iter().cloned().collect(),
         warnings,
@@ -318,6 +333,7 @@ fn left_alone(
     graph: &ResourceGraph,
     findings: &Findings,
     changed: &BTreeMap<Address, Revision>,
+    awaiting_provider: &[Address],
 ) -> Vec<LeftAlone> {
     let mut left = Vec::new();
     for (index, node) in graph.nodes.iter().enumerate() {
@@ -327,6 +343,10 @@ fn left_alone(
         }
 
         let reasons = match findings.same.get(&index) {
+            _ if awaiting_provider.binary_search(address).is_ok() => {
+                let key = &node.decl.resource_type.provider_key;
+                vec![Reason::ProviderWaits(key.to_string())]
+            }
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
             _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
             _ if findings.held.contains(address) => vec![Reason::Held],

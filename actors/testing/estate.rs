@@ -372,6 +372,8 @@ impl Specified for Sketch {
                 position: None,
                 extras: NodeExtras {
                     has_provisioners: false,
+                    destroy_commands: None,
+                    inherits_create_first: false,
                     dependents_see: None,
                     awaited: None,
                     may_fail: false,

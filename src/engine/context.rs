@@ -21,6 +21,8 @@ use crate::error::Error;
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use pravo_plan::saved::{Saved, TerraformInputs};
+use pravo_spec::Settings;
+use pravo_state::meta::Dialect;
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
@@ -46,6 +48,11 @@ pub(crate) struct Context {
     pub(crate) is_terraform: bool,
     /// The inputs of a Terraform folder in the saved plan that is applied.
     pub(crate) planned: Option<TerraformInputs>,
+
+    /// The dialect of a Terraform folder, once its state was asked.
+    pub(crate) known_dialect: Arc<OnceLock<Dialect>>,
+    /// The settings in its `_pravo.cue`, once they are read.
+    pub(crate) written: Arc<OnceLock<Option<Settings>>>,
 
     /// The time at which the operation began.
     pub(crate) began: Time,
@@ -87,6 +94,8 @@ impl Context {
             inject_vars: options.inject_vars,
             is_terraform: project.is_terraform(),
             planned: None,
+            known_dialect: Arc::default(),
+            written: Arc::default(),
 
             began: machine.now(),
             system: options.inject_vars.then(|| project.system_variables()),
@@ -112,6 +121,8 @@ impl Context {
             tags: header.tags.clone(),
             inject_vars: header.inject_vars,
             planned: inputs.terraform.clone(),
+            known_dialect: Arc::default(),
+            written: Arc::default(),
             system: inputs.system.clone(),
             pinned: Arc::new(self.pinned.with(inputs)),
             ..self.clone()

@@ -15,6 +15,7 @@ use pravo_install::{Installer, Options, Taken};
 use pravo_spec::generate::{built_in_files, generate};
 use pravo_spec::{Specification, provider_imports, provider_versions};
 use pravo_state::Event;
+use pravo_state::meta::Dialect;
 use pravo_store::State;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -88,6 +89,10 @@ pub struct InitReport {
     pub was_incomplete: bool,
     /// True if it loads now.
     pub loads: bool,
+    /// For a Terraform folder, the tool whose reading pravo follows. A state in a bucket is not
+    /// asked, and may still say otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dialect: Option<Dialect>,
 }
 
 impl Project {
@@ -167,6 +172,7 @@ impl Project {
             }
         };
         Ok(InitReport {
+            dialect: None,
             providers: work
                 .done
                 .into_values()

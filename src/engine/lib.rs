@@ -51,6 +51,7 @@ pub use pravo_plan::saved::Selection;
 pub use pravo_plan::{Action, Refresh};
 pub use pravo_render::markdown::Markdown;
 pub use pravo_state::event::{Outline, OutlinedChange, SavedPart};
+pub use pravo_state::meta::Dialect;
 pub use pravo_state::policy::Demand;
 pub use pravo_state::time::parse_span as parse_duration;
 pub use pravo_state::transaction::Commit;

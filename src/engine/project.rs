@@ -12,6 +12,7 @@ mod options;
 
 pub use options::{Listener, ProjectOptions};
 
+use crate::context::Context;
 use crate::error::Error;
 use crate::platform::{self, Platform};
 use pravo_plan::Refresh;
@@ -71,9 +72,15 @@ impl Project {
     }
 
     /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
-    /// folder without a refresh age, that reads every resource.
+    /// folder that sets no refresh age, that reads every resource.
     pub fn default_refresh(&self) -> Refresh {
-        if self.is_terraform() {
+        let context = Context::begin(self);
+        let has_age = || {
+            context
+                .written_settings()
+                .is_some_and(|it| it.is_refresh_set)
+        };
+        if context.is_terraform && !has_age() {
             Refresh::Expired
         } else {
             Refresh::default()

@@ -1,6 +1,7 @@
 //! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
 //! state.
 
+mod dialect;
 mod host;
 pub(crate) mod init;
 mod initialised;
@@ -23,6 +24,7 @@ use pravo_plan::saved::TerraformInputs;
 use pravo_spec::modules::Loader;
 use pravo_spec::terraform::{Options, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, LoadOptions};
+use pravo_state::meta::Dialect;
 use pravo_state::{Diagnostic, Severity};
 use pravo_terraform::{Configuration, Inputs};
 use std::collections::BTreeMap;
@@ -81,6 +83,7 @@ impl Context {
             assignments: self.options.variables.clone(),
             planned_values: self.planned.as_ref().map(|it| it.variables.clone()),
             workspace: workspace::of(self)?,
+            dialect: self.dialect(),
             ..self.module_inputs()
         })
     }
@@ -111,6 +114,7 @@ impl Context {
             assignments: Vec::new(),
             planned_values: None,
             workspace: "default".to_owned(),
+            dialect: Dialect::default(),
             plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
         }
     }
@@ -138,6 +142,7 @@ impl Context {
             variables,
             workspace: inputs.workspace,
             time: inputs.plan_time,
+            dialect: inputs.dialect,
         }))
     }
 

@@ -9,9 +9,9 @@ mod download;
 mod git;
 mod source;
 mod tree;
+mod version;
 
 use crate::Installer;
-use pravo_provider::{Constraint, Version};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use version::{Constraint, Version};
 
 /// The name of the lock file for modules.
 pub const LOCK_FILE: &str = "pravo.modules.lock";
@@ -66,12 +67,18 @@ struct Installed {
     /// The hash of the copy when pravo downloaded it. Terraform ignores it.
     #[serde(skip_serializing_if = "Option::is_none")]
     hash: Option<String>,
+    /// The digest of the source, with the parameters that are masked in `source`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    digest: Option<String>,
 }
 
 /// An entry of the lock file. That of a copy which Terraform installed has neither commit nor hash.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Pin {
     source: String,
+    /// The digest of the source, if `source` leaves out a parameter that may be a secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source_digest: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -136,7 +143,15 @@ impl Modules {
             ..Pin::default()
         });
 
-        let directory = match self.copy_for(&request).filter(|_| !upgrades) {
+        // Of a copy without a digest, only another download can tell if it has this source.
+        let is_masked = request.source.has_masked_parameters();
+        pin.source_digest = is_masked.then(|| request.source.digest());
+        let is_proven = |copy: &&Installed| !is_masked || copy.source_digest().is_some();
+
+        let directory = match self
+            .copy_for(&request)
+            .filter(|it| !upgrades && is_proven(it))
+        {
             Some(copy) => {
                 pin.version.clone_from(&copy.version);
                 pin.hash = pin.hash.or(copy.hash.clone());
@@ -174,6 +189,7 @@ impl Modules {
         self.lock
             .get(request.key)
             .filter(|pin| request.accepts(&pin.source, pin.version.as_deref()))
+            .filter(|pin| request.has_digest(&pin.source_digest))
     }
 
     fn copy_for(&self, request: &Request<'_>) -> Option<&Installed> {
@@ -185,7 +201,9 @@ impl Modules {
         let is_as_locked = self
             .pin_for(request)
             .is_none_or(|pin| pin.version == copy.version && agree(&pin.hash, &copy.hash));
-        let fits = is_as_locked && request.accepts(&copy.source, copy.version.as_deref());
+        let fits = is_as_locked
+            && request.accepts(&copy.source, copy.version.as_deref())
+            && request.has_digest(&copy.source_digest());
         (fits && self.root.join(&copy.dir).is_dir()).then_some(copy)
     }
 
@@ -239,6 +257,7 @@ impl Modules {
             version: pin.version.clone(),
             dir: dir.clone(),
             hash: pin.hash.clone(),
+            digest: Some(request.source.digest()),
         });
         write_json(&all.join("modules.json"), &self.manifest)?;
 
@@ -258,24 +277,34 @@ impl<'a> Request<'a> {
             );
         }
 
-        let constraint =
-            Constraint::parse(wanted.version.unwrap_or_default().trim_start_matches('v'))?;
         Ok(Self {
             key: wanted.key,
             source,
-            constraint,
+            constraint: Constraint::parse(wanted.version.unwrap_or_default())?,
         })
     }
 
     fn accepts(&self, source: &str, version: Option<&str>) -> bool {
-        let is_allowed = |text| parse_version(text).is_some_and(|it| self.constraint.allows(&it));
+        let is_allowed = |text| Version::parse(text).is_some_and(|it| self.constraint.allows(&it));
         Source::parse(source).is_ok_and(|it| it.is_same(&self.source))
             && version.is_none_or(is_allowed)
     }
+
+    /// Returns true unless a digest shows that a masked parameter of the source was edited.
+    fn has_digest(&self, digest: &Option<String>) -> bool {
+        digest.is_none() || *digest == Some(self.source.digest())
+    }
 }
 
-fn parse_version(text: &str) -> Option<Version> {
-    Version::parse(text.trim_start_matches('v'))
+impl Installed {
+    /// Returns the digest of its source, if that can be known. Terraform notes the whole source,
+    /// and earlier releases of pravo noted only what they showed of it.
+    fn source_digest(&self) -> Option<String> {
+        let whole = Source::parse(&self.source)
+            .ok()
+            .filter(|_| self.hash.is_none());
+        self.digest.clone().or(whole.as_ref().map(Source::digest))
+    }
 }
 
 /// Returns true unless both are known and differ.

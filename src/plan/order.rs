@@ -11,6 +11,7 @@
 pub(crate) mod edges;
 mod steps;
 mod successors;
+mod through;
 
 pub use steps::{Order, Step, StepKind, Task, apply_order};
 pub use successors::{Making, ObjectChange, Successor, successors};

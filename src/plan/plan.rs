@@ -185,6 +185,13 @@ pub struct Plan {
     /// The nodes, records and outputs that are left for the next plan.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<Address>,
+    /// The unchanged resources whose provider's configuration is known only after the apply.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub awaiting_provider: Vec<Address>,
+    /// The outputs that keep their values, and are only hidden or shown because they seem to repeat
+    /// a secret or no longer do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub marked_outputs: Vec<String>,
     /// The values that decided which nodes exist, where they are not the recorded ones. Filled only
     /// for a plan that is to be saved.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -269,7 +276,10 @@ impl Plan {
 
     /// Returns true if the plan has no entry, and changes no output or policy.
     pub fn is_empty(&self) -> bool {
-        self.changes.is_empty() && self.outputs.is_empty() && self.policies.is_empty()
+        self.changes.is_empty()
+            && self.outputs.is_empty()
+            && self.marked_outputs.is_empty()
+            && self.policies.is_empty()
     }
 
     /// Takes the unused answers out of the changes, so that their records are only read. Returns

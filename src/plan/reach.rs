@@ -77,6 +77,8 @@ pub struct Present<'a> {
     pub recorded_lifecycle: RecordedLifecycle,
     /// The parts that `ignore_changes` names.
     pub ignored: &'a [Path],
+    /// The module whose block has commands for its destruction, if any has.
+    pub destroy_commands: Option<&'a str>,
     /// The values of `replace_triggered_by`, or `None` if they are known to match the record.
     pub triggers: Option<&'a Triggers>,
 }
@@ -173,6 +175,10 @@ fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
         });
     }
 
+    if record.extras.destroy_commands.as_deref() != now.destroy_commands && !record.is_taken_over()
+    {
+        causes.push(Reason::DestroyCommandsChanged);
+    }
     if !record.extras.deposed.is_empty() {
         causes.push(Reason::Deposed);
     }

@@ -67,6 +67,8 @@ pub enum Reason {
     NewlyIgnored,
     /// The configuration makes values sensitive that the record does not mark.
     NewlySensitive,
+    /// Its block has gained or lost provisioners with `when = destroy`.
+    DestroyCommandsChanged,
     /// The record has deposed objects that have to be destroyed.
     Deposed,
     /// A read found drift in an earlier run; the time of that read.
@@ -122,6 +124,7 @@ impl Reason {
                 | Self::TriggersDiffer
                 | Self::NewlyIgnored
                 | Self::NewlySensitive
+                | Self::DestroyCommandsChanged
                 | Self::Deposed
                 | Self::Moved(_)
         )
@@ -154,6 +157,9 @@ impl fmt::Display for Reason {
                 write!(f, "replaced because {} changed ($lifecycle)", joined(by))
             }
             Self::NoLongerIgnored(keys) => write!(f, "no longer ignored: {}", joined(keys)),
+            Self::DestroyCommandsChanged => {
+                f.write_str("it has gained or lost provisioners with when = destroy")
+            }
             Self::NewlyIgnored => f.write_str("ignore_changes names more keys"),
             Self::NewlySensitive => f.write_str("some of its values have become sensitive"),
             Self::Moved(from) => write!(f, "moved from {from}"),

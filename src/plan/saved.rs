@@ -10,6 +10,7 @@ pub use part::{Part, Selection, Unselectable, closure, reversed};
 pub use running::RunningPart;
 
 use crate::{Change, Plan};
+use pravo_state::meta::Dialect;
 use pravo_state::{Address, Block, Data, Published, Record, Revision, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +48,9 @@ pub struct TerraformInputs {
     pub workspace: String,
     /// The result of `plantimestamp`.
     pub time: Time,
+    /// The dialect. Earlier releases knew only that of OpenTofu.
+    #[serde(default)]
+    pub dialect: Dialect,
 }
 
 impl Inputs {

@@ -1,7 +1,10 @@
-//! Implements `$lifecycle: replace_triggered_by`.
+//! Implements `replace_triggered_by`.
 //!
-//! A value is identified by the path that it reads. A literal has only its position, so literals
-//! are compared as a group. A whole resource counts as changed when an apply has changed it.
+//! In CUE a record keeps a digest of each trigger. A value is identified by the path that it reads.
+//! A literal has only its position, so literals are compared as a group. A whole resource counts as
+//! changed when an apply has changed it.
+//!
+//! In Terraform's language nothing is recorded, and only a change in the same plan counts.
 
 use pravo_state::{Data, Record, Time, hash, json};
 use std::collections::BTreeMap;
@@ -19,8 +22,6 @@ pub enum Trigger {
     Value(Data),
     /// The resources and data sources at or below a path.
     Nodes(Vec<TriggerNode>),
-    /// Another trigger that this plan changes. That counts even if the record does not know it yet.
-    Changing(Box<Trigger>),
 }
 
 /// A resource or data source that a trigger names as a whole.
@@ -45,9 +46,14 @@ pub enum LastChange {
     NotRecorded,
 }
 
-/// The digest of each trigger, by the name that a record keeps it under.
+/// The triggers of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Triggers(BTreeMap<String, Digest>);
+pub struct Triggers {
+    /// The digest of each, by the name that a record keeps it under.
+    digests: BTreeMap<String, Digest>,
+    /// The names of those that this plan fires, if no record has a say in that.
+    fired: Option<Vec<String>>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Digest {
@@ -55,22 +61,36 @@ struct Digest {
     now: Option<String>,
     /// For whole resources: what earlier releases recorded instead, and their last changes.
     earlier: Option<(Option<String>, Vec<LastChange>)>,
-    is_changing: bool,
 }
 
 impl Triggers {
     /// Computes the digests of named triggers.
     pub fn new<'a>(triggers: impl IntoIterator<Item = (&'a String, Trigger)>) -> Self {
         let entry = |(name, trigger): (&String, Trigger)| Digest::of(name, trigger);
-        Self(triggers.into_iter().map(entry).collect())
+        Self {
+            digests: triggers.into_iter().map(entry).collect(),
+            fired: None,
+        }
+    }
+
+    /// Returns triggers that are not recorded, of which this plan fires these.
+    pub fn fired(names: Vec<String>) -> Self {
+        Self {
+            digests: BTreeMap::new(),
+            fired: Some(names),
+        }
     }
 
     /// Returns the names of the triggers that have changed since a record was written, or may have.
     /// One that the record does not know yet has not changed.
     pub fn changed(&self, record: &Record) -> Vec<String> {
+        if let Some(fired) = &self.fired {
+            return fired.clone();
+        }
+
         let recorded = &record.extras.triggers;
         let mut changed = self.changed_literals(record);
-        for (key, digest) in self.0.iter().filter(|(key, _)| !is_literal(key)) {
+        for (key, digest) in self.digests.iter().filter(|(key, _)| !is_literal(key)) {
             let name = key.strip_suffix(APPLIED).unwrap_or(key);
             let has_changed = match (recorded.get(key), recorded.get(name), &digest.earlier) {
                 (Some(was), ..) => digest.now.as_ref() != Some(was),
@@ -79,7 +99,7 @@ impl Triggers {
                     let is_later = |change: &LastChange| change.is_after(record.applied_at);
                     values.as_ref() != Some(was) && changes.iter().any(is_later)
                 }
-                (None, ..) => digest.is_changing,
+                (None, ..) => false,
             };
             changed.extend(has_changed.then(|| name.to_owned()));
         }
@@ -94,7 +114,7 @@ impl Triggers {
             .filter_map(|(name, digest)| is_literal(name).then_some(digest))
             .collect();
         let mut new = Vec::new();
-        for (name, digest) in self.0.iter().filter(|(name, _)| is_literal(name)) {
+        for (name, digest) in self.digests.iter().filter(|(name, _)| is_literal(name)) {
             match gone.iter().position(|was| digest.now.as_ref() == Some(was)) {
                 Some(at) => drop(gone.swap_remove(at)),
                 None => new.push(name.clone()),
@@ -103,10 +123,14 @@ impl Triggers {
         if gone.is_empty() { Vec::new() } else { new }
     }
 
-    /// Returns true if a record holds exactly these triggers.
+    /// Returns true if these triggers ask for no change of a record.
     pub fn are_of(&self, record: &Record) -> bool {
+        if let Some(fired) = &self.fired {
+            return fired.is_empty();
+        }
+
         let own = self
-            .0
+            .digests
             .iter()
             .map(|(key, digest)| (key, digest.now.as_ref()));
         let recorded = record.extras.triggers.iter();
@@ -115,7 +139,7 @@ impl Triggers {
 
     /// Returns the digests for a record.
     pub fn known(&self) -> BTreeMap<String, String> {
-        let all = self.0.iter();
+        let all = self.digests.iter();
         all.filter_map(|(key, digest)| Some((key.clone(), digest.now.clone()?)))
             .collect()
     }
@@ -130,20 +154,9 @@ impl Digest {
                 Self {
                     now: digest(&value),
                     earlier: None,
-                    is_changing: false,
                 },
             ),
             Trigger::Nodes(nodes) => (format!("{name}{APPLIED}"), Self::of_nodes(nodes)),
-            Trigger::Changing(inner) => {
-                let (name, digest) = Self::of(name, *inner);
-                (
-                    name,
-                    Self {
-                        is_changing: true,
-                        ..digest
-                    },
-                )
-            }
         }
     }
 
@@ -164,11 +177,7 @@ impl Digest {
             .map(|node| (node.object, node.last_change))
             .unzip();
         let earlier = Some((digest(&Data::List(objects)), changes));
-        Self {
-            now,
-            earlier,
-            is_changing: false,
-        }
+        Self { now, earlier }
     }
 }
 

@@ -72,6 +72,11 @@ impl Lock {
         self.0.get(source).or_else(|| Some(same()?.1))
     }
 
+    /// Returns the providers that have an entry.
+    pub fn sources(&self) -> impl Iterator<Item = &Source> {
+        self.0.keys()
+    }
+
     /// Returns a source with the host that its entry has.
     pub fn spelling<'a>(&'a self, source: &'a Source) -> &'a Source {
         if self.0.contains_key(source) {

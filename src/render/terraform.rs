@@ -138,7 +138,10 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
         configuration,
         timestamp: &plan.header.created,
         applyable: plan.has_work(),
-        complete: plan.left_out.is_empty() && plan.held.is_empty() && plan.open.is_empty(),
+        complete: plan.left_out.is_empty()
+            && plan.held.is_empty()
+            && plan.awaiting_provider.is_empty()
+            && plan.open.is_empty(),
         errored: false,
     };
     json!(document)

@@ -19,6 +19,11 @@ pub struct Conventions {
     pub starts_unused_providers: bool,
     /// True if a `time_rotating` without a refresh age of its own gets a warning.
     pub warns_of_rotation: bool,
+    /// True if the refresh age of the root holds for data sources too. One that reads a file of the
+    /// checkout would then hide an edit.
+    pub age_covers_data_sources: bool,
+    /// True if `-replace` may name a module or a block, and so all that is in it.
+    pub replaces_groups: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -40,6 +45,8 @@ impl Conventions {
         can_confirm_a_part: true,
         starts_unused_providers: true,
         warns_of_rotation: true,
+        age_covers_data_sources: true,
+        replaces_groups: true,
         syntax: Syntax::Cue,
     };
 
@@ -57,6 +64,8 @@ impl Conventions {
         can_confirm_a_part: false,
         starts_unused_providers: false,
         warns_of_rotation: false,
+        age_covers_data_sources: false,
+        replaces_groups: false,
         syntax: Syntax::Terraform,
     };
 }

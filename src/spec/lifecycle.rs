@@ -82,11 +82,6 @@ impl Lifecycle {
         }
     }
 
-    /// Returns true if it has `replace_triggered_by`.
-    pub fn has_triggers(&self) -> bool {
-        !self.triggers.is_empty() || !self.watched.is_empty()
-    }
-
     /// Returns the ignored parts, as the schema has them.
     pub fn ignored(&self, block: &Block) -> Vec<AttributePath> {
         match &self.ignored {

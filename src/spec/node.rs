@@ -43,6 +43,11 @@ pub struct NodeExtras {
     pub may_fail: bool,
     /// True if its block in Terraform has provisioners.
     pub has_provisioners: bool,
+    /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
+    /// `$settings.modules`, and empty in a folder.
+    pub destroy_commands: Option<String>,
+    /// True if it is replaced as with `create_before_destroy`, whichever nodes depend on it.
+    pub inherits_create_first: bool,
     /// What its dependents see of it, if that differs from the convention of the root.
     pub dependents_see: Option<NodeView>,
 }
@@ -55,6 +60,8 @@ impl Usual for NodeExtras {
         awaited: None,
         may_fail: false,
         has_provisioners: false,
+        destroy_commands: None,
+        inherits_create_first: false,
         dependents_see: None,
     };
 }

@@ -5,6 +5,7 @@ mod part;
 pub use part::Part;
 pub use pravo_state::StateLocation;
 
+use pravo_state::meta::Dialect;
 use serde::{Deserialize, Serialize};
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
@@ -70,6 +71,10 @@ pub fn parse_duration(text: &str) -> Option<u64> {
 pub struct Settings {
     /// `$settings.refresh`, which defaults to `always`.
     pub refresh: Age,
+    /// True if `$settings.refresh` is written.
+    pub is_refresh_set: bool,
+    /// `$settings.dialect`, which overrules what a Terraform folder's state says.
+    pub dialect: Option<Dialect>,
     /// `$settings.state`, which defaults to the directory `pravo.state`.
     pub state: StateLocation,
     /// `$settings.omit_null_outputs`. If true, an output whose value is null is not recorded.
@@ -82,6 +87,8 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             refresh: Age::Always,
+            is_refresh_set: false,
+            dialect: None,
             state: StateLocation::Local("pravo.state".into()),
             omit_null_outputs: false,
             backend: None,

@@ -14,7 +14,7 @@ pub use backend::{Backend, Completion, Place, SHELTER, Tfstate, place};
 pub(crate) use declare::node_declaration;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};
-pub use settings::{SETTINGS_FILE, settings};
+pub use settings::{SETTINGS_FILE, settings, written_settings};
 pub(crate) use watched::Watched;
 
 use crate::fingerprint::Fingerprint;
@@ -174,7 +174,7 @@ impl Language for Folder {
         let (value, _) = self.evaluation.output(label)?;
         Ok(OutputValue {
             value,
-            sensitive: *sensitive,
+            sensitive: *sensitive || self.evaluation.is_output_suspected(label),
         })
     }
 

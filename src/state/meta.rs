@@ -2,10 +2,12 @@
 
 mod backends;
 mod cloud;
+mod dialect;
 mod location;
 
 pub use backends::{Purpose, Setting, SettingKind, settings_of};
 pub use cloud::{Cloud, CloudSettings};
+pub use dialect::Dialect;
 pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
@@ -52,6 +54,9 @@ pub struct TakeOver {
     /// none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
+    /// The tool that has made its objects. Earlier releases wrote none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dialect: Option<Dialect>,
     /// The version of the state file that was imported last. It has no digest while an import is
     /// unfinished.
     pub tfstate: Option<Stamp>,

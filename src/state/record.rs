@@ -233,6 +233,9 @@ pub struct RecordExtras {
     pub trail: Option<Box<Trail>>,
     /// The map keys that `ignore_changes` named. The configuration hash does not show them.
     pub ignored_keys: Vec<String>,
+    /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
+    /// `$settings.modules`, and empty in a Terraform folder.
+    pub destroy_commands: Option<String>,
     /// The identity the provider gave it.
     pub identity: Option<Attributes>,
     /// The schema version of the identity.
@@ -261,6 +264,7 @@ impl Usual for RecordExtras {
         departure: None,
         trail: None,
         ignored_keys: Vec::new(),
+        destroy_commands: None,
         identity: None,
         identity_schema_version: None,
         sensitive: Vec::new(),
@@ -493,6 +497,9 @@ impl Record {
         if let Some(trail) = self.trail() {
             out.put("before_moves", serde_json::json!(trail));
         }
+        if let Some(module) = &self.extras.destroy_commands {
+            out.put("destroy_commands", module.as_str());
+        }
         if !self.extras.ignored_keys.is_empty() {
             out.put("ignored_keys", self.extras.ignored_keys.clone());
         }
@@ -589,6 +596,7 @@ impl RecordExtras {
             moved_from: parse_addresses(fields.optional("moved_from")?)?.into(),
             departure: fields.optional("moving")?,
             trail: fields.optional("before_moves")?,
+            destroy_commands: fields.optional("destroy_commands")?,
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,
             identity_schema_version: fields.optional("identity_schema_version")?,

@@ -10,6 +10,7 @@ mod inputs;
 pub use backend::Backend;
 pub use inputs::{Assignment, Inputs};
 
+use crate::dialect::Rules;
 use crate::error::{Error, Errors, Result};
 use crate::functions::files::clean;
 use crate::host::{Host, RemoteModule, Requirement};
@@ -22,7 +23,7 @@ use crate::moves::Moves;
 use crate::value::Value;
 use constants::Constants;
 use pravo_state::{Diagnostic, Position};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// The index of the root, among the modules and among their instances.
@@ -62,12 +63,8 @@ impl Configuration {
     /// Returns each mistake in its files and in the values of its variables.
     pub fn read_root(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, Vec<Diagnostic>> {
         let mut errors = Errors::default();
-        let root = Module::read(
-            &*host,
-            ".",
-            &files::configuration(&*host, ".")?,
-            &mut errors,
-        );
+        let files = files::configuration(&*host, ".", Rules::of(inputs.dialect))?;
+        let root = Module::read(&*host, ".", &files, &mut errors);
         errors.check()?;
 
         let mut configuration = Self::of(host, inputs, root);
@@ -87,7 +84,7 @@ impl Configuration {
         locate: &mut Locate<'_>,
     ) -> Result<Self, Vec<Diagnostic>> {
         let directory = find_directory(".", module, locate).map_err(Error::invalid)?;
-        let files = files::configuration(&*host, &directory)?;
+        let files = files::configuration(&*host, &directory, Rules::of(inputs.dialect))?;
         if files.is_empty() {
             return Err(Error::invalid(format!("{directory} has no .tf file")).into());
         }
@@ -143,7 +140,7 @@ impl Configuration {
                 let text = match by_directory.get(&directory) {
                     Some(text) => Arc::clone(text),
                     None => {
-                        let files = files::configuration(&*self.host, &directory)
+                        let files = files::configuration(&*self.host, &directory, self.rules())
                             .map_err(|error| error.at(call.source.span()))?;
                         read_called(&*self.host, &directory, &files)?.into()
                     }
@@ -161,7 +158,30 @@ impl Configuration {
             }
             parent += 1;
         }
+
+        self.warn_of_bare_removed_blocks();
         Ok(self)
+    }
+
+    /// Warns of each `removed` block that forgets its objects only because of the dialect.
+    fn warn_of_bare_removed_blocks(&mut self) {
+        if self.rules().removed_destroys {
+            return;
+        }
+
+        let blocks = self.modules.iter().flat_map(|it| &it.text.removed);
+        let bare = blocks.filter(|it| it.destroy.is_none());
+        for position in BTreeSet::from_iter(bare.map(|it| it.span.start().to_string())) {
+            self.warnings.push(Diagnostic::warning(format!(
+                "{position}: this removed block keeps its objects, as in OpenTofu; say which you mean \
+                 with lifecycle {{ destroy = true }} or false"
+            )));
+        }
+    }
+
+    /// Returns the rules of its dialect.
+    pub(crate) fn rules(&self) -> Rules {
+        Rules::of(self.inputs.dialect)
     }
 
     fn check_limits(&self, path: &[String]) -> Result<()> {

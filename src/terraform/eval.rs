@@ -16,6 +16,7 @@ pub(crate) use loops::pairs;
 
 use crate::codes;
 use crate::convert::require;
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::host::Host;
 use crate::limits::{MAX_TEMPLATES, with_stack};
@@ -56,6 +57,9 @@ pub(crate) trait Scope {
         compute()
     }
 
+    /// Returns the rules of the dialect.
+    fn rules(&self) -> Rules;
+
     /// Returns the time of the plan.
     fn plan_time(&self) -> Time;
 
@@ -70,6 +74,8 @@ pub(crate) struct Site {
     path: Vec<usize>,
     /// The number of templates that it is in.
     templates: usize,
+    /// True if it is in an argument of `try` or `can`.
+    is_tried: bool,
 }
 
 /// Evaluates an expression in a scope.
@@ -105,8 +111,8 @@ pub(crate) fn render(
 
     let mut evaluator = Evaluator::new(Some(scope));
     evaluator.site = Site {
-        path: site.path.clone(),
         templates: site.templates + 1,
+        ..site.clone()
     };
     evaluator.bindings.extend(
         variables

@@ -282,6 +282,13 @@ impl Evaluation {
         ))
     }
 
+    /// Returns true if an output of the root seems to repeat a secret.
+    pub fn is_output_suspected(&self, name: &str) -> bool {
+        let item = self.configuration().text(ROOT).names.output(name);
+        let value = item.and_then(|item| self.item(ROOT, item).ok());
+        value.is_some_and(|it| it.all_marks().suspected)
+    }
+
     /// Fills in the object of a node, in place of any earlier one. Its dependencies have to come
     /// first, because it gets the marks of its configuration. The node need not be declared yet.
     ///

@@ -23,6 +23,7 @@ mod configuration;
 mod console;
 mod convert;
 mod data;
+mod dialect;
 mod error;
 mod eval;
 pub mod evaluation;

@@ -86,7 +86,10 @@ impl Moves {
                         .invalid(format!("{block} is still declared"))
                         .with_help("delete its block, or this one"));
                 }
-                *moves.removed.entry(block).or_insert(true) &= removed.destroy;
+                let destroys = removed
+                    .destroy
+                    .unwrap_or(configuration.rules().removed_destroys);
+                *moves.removed.entry(block).or_insert(true) &= destroys;
             }
             for (index, moved) in called.text.moved.iter().enumerate() {
                 let rule = Rule {

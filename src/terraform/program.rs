@@ -16,6 +16,7 @@ use crate::configuration::{Configuration, ROOT};
 use crate::error::{Error, Errors, Result};
 use crate::host::Installation;
 use crate::module::names::Item;
+use rustc_hash::FxHashSet;
 
 use crate::module::resource::{Category, Resource};
 use crate::moves::Moves;
@@ -38,6 +39,8 @@ pub(crate) struct Program {
     pub(crate) resources: Vec<Vec<Linked>>,
     pub(crate) graph: Graph,
     pub(crate) moves: Arc<Moves>,
+    /// The blocks that one with `create_before_destroy` depends on, directly or not.
+    pub(crate) created_first: FxHashSet<Symbol>,
 }
 
 /// The parts of a resource that depend on its provider.
@@ -78,6 +81,7 @@ impl Program {
             schemas,
             resources: Vec::new(),
             graph: Graph::default(),
+            created_first: FxHashSet::default(),
         };
 
         let mut errors = Errors::default();
@@ -96,7 +100,24 @@ impl Program {
         let found = uses::find(&program)?;
         program.graph = Graph::new(&program.configuration, &found.uses)?;
         program.configuration.warnings.extend(found.warnings);
+        program.created_first = program.spread_create_before_destroy();
         Ok(program)
+    }
+
+    /// Follows the edges between blocks, so it covers all instances, and counts even for a block
+    /// that has none.
+    fn spread_create_before_destroy(&self) -> FxHashSet<Symbol> {
+        let mut reached = FxHashSet::default();
+        for symbol in self.graph.order.iter().rev() {
+            let Item::Resource(index) = symbol.item else {
+                continue;
+            };
+            let resource = &self.configuration.text(symbol.module).resources[index];
+            if resource.lifecycle.create_before_destroy || reached.contains(symbol) {
+                reached.extend(self.graph.reach(*symbol).iter().map(|it| it.block));
+            }
+        }
+        reached
     }
 
     /// Checks that the call of a module sets all required variables, and no others than it has.

@@ -33,6 +33,7 @@ impl Memory {
 
     fn load(&self) -> Result<Evaluation, Vec<Diagnostic>> {
         let inputs = Inputs {
+            dialect: pravo_state::meta::Dialect::default(),
             assignments: Vec::new(),
             planned_values: None,
             workspace: "default".to_owned(),

@@ -3,6 +3,8 @@
 mod answers;
 mod doubts;
 mod drift;
+mod folder;
+mod folder_histories;
 mod instances;
 mod jobs;
 mod large;

@@ -28,7 +28,9 @@ impl EvalState {
             self.note_answer(index, object);
         }
 
+        let record = self.input.records.get(&change.address);
         let commands = self.spec.commands(Provisioned {
+            module: record.and_then(|it| it.extras.destroy_commands.as_deref()),
             when,
             address: &change.address,
             type_name: &change.type_name,

@@ -329,6 +329,7 @@ pub(super) fn present<'a>(
         dependencies: &node.dependencies,
         recorded_lifecycle: node.decl.extras.lifecycle.recorded_lifecycle(record),
         ignored: &node.ignored,
+        destroy_commands: node.decl.extras.destroy_commands.as_deref(),
         triggers: None,
     }
 }

@@ -90,6 +90,7 @@ impl EvalState {
                 PublishedValue::Planned {
                     object,
                     pending: false,
+                    ..
                 } => {
                     let block = &node.typed.schema.block;
                     tally.add(hash::config_hash(object, block, &[]).ok()?.as_bytes());

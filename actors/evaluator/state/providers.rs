@@ -3,8 +3,11 @@
 use super::EvalState;
 use crate::graph::Instance;
 use crate::graph::ephemerals::Reader;
+use pravo_plan::reach::has_other_provider_config;
 use pravo_spec::SpecErrors;
-use pravo_state::{AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive};
+use pravo_state::{
+    Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
+};
 use std::sync::Arc;
 
 /// A provider instance with its configuration.
@@ -46,6 +49,23 @@ impl EvalState {
         }
         self.providers.insert(key.to_owned(), provider.clone());
         Ok(provider)
+    }
+
+    /// Returns true if the provider of a resource is known to be configured as its record says.
+    pub(crate) fn has_recorded_provider_config(&mut self, address: &Address) -> bool {
+        let graph = Arc::clone(&self.graph);
+        let Some(index) = graph.index(address) else {
+            return false;
+        };
+        let Ok(provider) = self.provider(&graph.nodes[index].decl.resource_type.provider_key)
+        else {
+            return false;
+        };
+
+        provider.is_usable()
+            && self.record(index).is_some_and(|record| {
+                !record.is_from_tfstate() && !has_other_provider_config(record, &provider.summary)
+            })
     }
 
     /// Returns a provider instance for destroying objects. If its configuration waits for an apply,

@@ -1,6 +1,6 @@
 //! Evaluates `replace_triggered_by`.
 
-use super::EvalState;
+use super::{EvalState, PublishedValue};
 use pravo_plan::Triggers;
 use pravo_plan::decide::value_at;
 use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
@@ -18,9 +18,13 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let lifecycle = &graph.nodes[index].decl.extras.lifecycle;
         let names = &lifecycle.triggers;
-        if names.is_empty() {
+        if !lifecycle.watched.is_empty() {
             return self.watched_triggers(&lifecycle.watched);
         }
+        if names.is_empty() {
+            return Ok(Triggers::default());
+        }
+
         self.fill(graph.graph.upstream(index))?;
         let mut values = Vec::new();
         let triggers = self.spec.triggers(graph.graph.address(index));
@@ -34,38 +38,33 @@ impl EvalState {
         Ok(Triggers::new(values))
     }
 
-    /// Returns the triggers of Terraform's form. Each instance has its own, so that a new instance
-    /// of a block replaces nothing.
+    /// Returns the triggers that watch other nodes. One fires only if this plan updates or replaces
+    /// its node, so drift, an import and a create replace nothing.
     fn watched_triggers(
         &self,
         watched: &[(Address, AttributePath)],
     ) -> Result<Triggers, SpecErrors> {
-        let mut names = Vec::new();
-        let mut triggers = Vec::new();
-
+        let mut fired = Vec::new();
         for (address, path) in watched {
-            let index = self.index(address)?;
-            let node = self.trigger_node(index)?;
-            let mut is_changing = self.nodes[index].is_pending() && self.record(index).is_some();
-
-            let trigger = if path.0.is_empty() {
-                names.push(address.to_string());
-                Trigger::Nodes(vec![node])
-            } else {
-                let value = part_at(&node.object, path);
-                is_changing &= self
-                    .recorded(index)?
-                    .is_some_and(|old| !part_at(&old, path).means(&value));
-                names.push(format!("{address}.{path}"));
-                Trigger::Value(value)
+            let PublishedValue::Planned {
+                object,
+                before: Some(before),
+                ..
+            } = &self.nodes[self.index(address)?].published
+            else {
+                continue;
             };
-            triggers.push(if is_changing {
-                Trigger::Changing(trigger.into())
-            } else {
-                trigger
-            });
+
+            if path.0.is_empty() {
+                fired.push(address.to_string());
+            } else if !part_at(before, path).means(&part_at(object, path)) {
+                fired.push(format!("{address}.{path}"));
+            }
         }
-        Ok(Triggers::new(names.iter().zip(triggers)))
+
+        fired.sort();
+        fired.dedup();
+        Ok(Triggers::fired(fired))
     }
 
     /// Returns the nodes at and below a path. Their values are unknown where there are none yet.

@@ -4,8 +4,9 @@ use super::ApplyRun;
 use crate::node::apply::Subject;
 use crate::run::RunError;
 use pravo_plan::Action;
-use pravo_plan::order::{Order, StepKind, Task, apply_order};
+use pravo_plan::order::{Graph, Order, StepKind, Task, apply_order};
 use pravo_state::Address;
+use pravo_store::Records;
 
 /// The lists of a [`Task`] that neither its change nor its record has ready.
 #[derive(Default)]
@@ -15,8 +16,8 @@ struct Edges {
 }
 
 impl ApplyRun<'_> {
-    /// Returns the steps with their order.
-    pub(super) fn order(&self) -> Result<Order, RunError> {
+    /// Returns the steps with their order. `records` are all of the state if an object is destroyed.
+    pub(super) fn order(&self, records: &Records) -> Result<Order, RunError> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         let edges = Vec::from_iter(subjects.clone().map(|subject| self.edges_of(subject)));
         let tasks = Vec::from_iter(
@@ -25,7 +26,11 @@ impl ApplyRun<'_> {
                 .map(|(subject, edges)| task(subject, edges)),
         );
 
-        apply_order(&tasks, &self.context.graph.graph).map_err(|cycle| {
+        let destroys = tasks.iter().any(|task| task.step_kind.ends());
+        let used = records.values().filter(|_| destroys);
+        let recorded = Graph::new(used.map(|it| (it.addr.clone(), it.all_dependencies())));
+
+        apply_order(&tasks, &self.context.graph.graph, &recorded).map_err(|cycle| {
             let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
             RunError::failed(format!(
                 "dependency cycle between {}: no order of creating and destroying them works",

@@ -47,7 +47,7 @@ impl ApplyRun<'_> {
 
     async fn changed(&self) -> Result<OutputChanges, RunError> {
         let mut changes = OutputChanges::default();
-        if self.plan.outputs.is_empty() {
+        if self.plan.outputs.is_empty() && self.plan.marked_outputs.is_empty() {
             return Ok(changes);
         }
         let held = self.held();
@@ -60,6 +60,7 @@ impl ApplyRun<'_> {
             .plan
             .outputs
             .keys()
+            .chain(&self.plan.marked_outputs)
             .filter(|name| !held.contains(*name))
         {
             match values.remove(name) {

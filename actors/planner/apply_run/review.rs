@@ -1,6 +1,7 @@
 //! Asks for a second opinion after an apply, and names the work that the apply left behind.
 
 use super::ApplyRun;
+use crate::evaluator::FindReconfigured;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::planner::gather::recorded_outputs;
@@ -77,7 +78,9 @@ impl ApplyRun<'_> {
         let is_whole = self.plan.left_out.is_empty();
         let new = opinion.in_open_containers.iter().filter(|_| is_whole);
         let postponed = self.jobs.iter().filter(|job| !job.is_done());
-        let left = self.plan.held.iter().chain(new);
+        let question = FindReconfigured(self.plan.awaiting_provider.clone());
+        let reconfigured = self.context.evaluator.ask(question).await?;
+        let left = self.plan.held.iter().chain(new).chain(&reconfigured);
         let left = left.chain(postponed.map(|job| &job.address));
         let left: BTreeSet<&str> = left.map(Address::as_str).collect();
         if !left.is_empty() && self.later.is_empty() {

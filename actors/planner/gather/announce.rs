@@ -102,6 +102,18 @@ pub(super) fn held(held: &[Address]) -> Option<String> {
     (!held.is_empty()).then(|| format!("left as they are until that is known: {}", some_of(&held)))
 }
 
+/// Names the resources that can't be planned, because their provider can't be configured yet.
+pub(super) fn awaiting_provider(awaiting: &[Address]) -> Option<String> {
+    let names = Vec::from_iter(awaiting.iter().map(Address::as_str));
+    (!names.is_empty()).then(|| {
+        format!(
+            "not checked, because the configuration of their provider is known only after this \
+             apply: {}",
+            some_of(&names)
+        )
+    })
+}
+
 /// Returns a warning if `-only` or `-except` left something out.
 pub(super) fn partial(findings: &Findings) -> Option<String> {
     let names: Vec<&str> = findings.left_out.iter().map(Address::as_str).collect();

@@ -9,23 +9,27 @@ use pravo_plan::{Action, Change, Order};
 use pravo_state::command::When;
 use std::sync::Arc;
 
+/// Returns a warning that names the objects whose commands are no longer there to run.
 pub(super) async fn add(
     context: &RunContext,
     records: &Known,
     entries: &mut Entries,
-) -> Result<(), RunError> {
+) -> Result<Option<String>, RunError> {
     let graph = &context.graph;
+    let mut without_commands = Vec::new();
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
+        let record = records.get(&change.address);
+        let had_commands = record.is_some_and(|it| it.extras.destroy_commands.is_some());
         let may_have_any = match index {
             Some(index) => graph.nodes[*index].decl.extras.has_provisioners,
-            None => graph.undeclared.may_have_commands(&change.address),
+            None => had_commands || graph.undeclared.may_have_commands(&change.address),
         };
         if !may_have_any {
             continue;
         }
 
         // As in Terraform, no command runs for an object that is tainted or deposed.
-        let is_tainted = records.get(&change.address).is_some_and(|it| it.tainted);
+        let is_tainted = record.is_some_and(|it| it.tainted);
         let destroys =
             change.destroys_object() && change.order == Order::DeleteFirst && !is_tainted;
         let creates = matches!(change.action, Action::Create | Action::Replace);
@@ -50,8 +54,20 @@ pub(super) async fn add(
                 change.extras.commands.push(command.planned);
             }
         }
+        if had_commands && destroys && index.is_none() && change.extras.commands.is_empty() {
+            without_commands.push(change.address.clone());
+        }
     }
-    check_allowed(context, &entries.changes)
+
+    check_allowed(context, &entries.changes)?;
+    let names = Vec::from_iter(without_commands.iter().map(|it| it.as_str()));
+    Ok((!names.is_empty()).then(|| {
+        format!(
+            "{} had a provisioner with when = destroy, which can't run without its block; to run \
+             it, put the block or the module back with no instances",
+            pravo_plan::some_of(&names)
+        )
+    }))
 }
 
 /// Fails if a change would run a command, and the user has not allowed that.

@@ -12,12 +12,13 @@ use pravo_spec::OutputDecl;
 use pravo_state::{Address, Outputs, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Compares the recorded outputs with those that the plan leads to.
+/// Compares the recorded outputs with those that the plan leads to. Returns the changes, and the
+/// names for [`Plan::marked_outputs`](pravo_plan::Plan::marked_outputs).
 pub(super) async fn changes(
     context: &RunContext,
     findings: &Findings,
     destroy: bool,
-) -> Result<BTreeMap<String, OutputChange>, RunError> {
+) -> Result<(BTreeMap<String, OutputChange>, Vec<String>), RunError> {
     let graph = &context.graph;
     let recorded = recorded_outputs(findings.outputs.as_ref())?;
 
@@ -39,7 +40,7 @@ pub(super) async fn changes(
                 wanted.remove(output.address.as_str());
             }
         }
-        return Ok(output_changes(&recorded, &wanted));
+        return Ok((output_changes(&recorded, &wanted), Vec::new()));
     }
 
     let mut selected = BTreeSet::new();
@@ -66,7 +67,21 @@ pub(super) async fn changes(
             wanted.insert(name, value?);
         }
     }
-    Ok(output_changes(&recorded, &wanted))
+
+    // Nobody has edited such an output, so it is no change. A take-over can only guess the marks.
+    let mut changes = output_changes(&recorded, &wanted);
+    let is_guessed = || findings.records.indexed().any(|(_, it)| it.is_taken_over());
+    let mut marked = Vec::new();
+    for output in graph.outputs.iter().filter(|it| !it.sensitive) {
+        let name = output.address.as_str();
+        if changes.get(name).is_some_and(|it| it.before == it.after)
+            && (wanted[name].sensitive || is_guessed())
+        {
+            changes.remove(name);
+            marked.push(name.to_owned());
+        }
+    }
+    Ok((changes, marked))
 }
 
 fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {

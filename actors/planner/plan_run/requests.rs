@@ -7,12 +7,17 @@ use crate::run::RunError;
 use pravo_state::{Address, Mode};
 use pravo_store::Records;
 
-/// Returns the resources that `-replace` names. A module or a loop stands for those in it.
+/// Returns the resources that `-replace` names. Where the language allows it, a module or a loop
+/// stands for those in it.
 pub(super) fn replaced(
     names: &[Address],
     graph: &ResourceGraph,
     records: &Records,
 ) -> Vec<Address> {
+    if !graph.conventions.replaces_groups {
+        return names.to_vec();
+    }
+
     let is_declared = |at: &Address| graph.index(at).is_some() || graph.open.contains(at.as_str());
     let mut all = Vec::new();
     for name in names {
@@ -59,9 +64,18 @@ impl PlanRun<'_> {
             // It is refused as held.
             None if is_recorded && graph.open.contains(address.as_str()) => return Ok(()),
             None if is_recorded => "it is not in the specification any more",
+            None if self.is_group(address) => {
+                "it names a module or a block with keys; give one -replace for each instance"
+            }
             None => "there is no such resource; \"pravo state list\" names them",
         };
         Err(RunError::failed(format!("-replace {address}: {problem}")))
+    }
+
+    fn is_group(&self, name: &Address) -> bool {
+        let graph = &self.context.graph;
+        let mut addresses = graph.nodes.iter().map(|node| &node.decl.address);
+        !graph.conventions.replaces_groups && addresses.any(|it| it.is_in(name.as_str()))
     }
 
     /// Fails if a resource that is to be replaced was left as it is.

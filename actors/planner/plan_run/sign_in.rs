@@ -71,8 +71,7 @@ impl PlanRun<'_> {
             Planned::Same { news, .. } => news,
             Planned::Entry(entry) => entry.after,
         };
-        let pending = false;
-        let published = answer.map(|object| (index, PublishedValue::Planned { object, pending }));
+        let published = answer.map(|object| (index, PublishedValue::of(object, false)));
         context
             .evaluator
             .ask(Restore(Vec::from_iter(published)))

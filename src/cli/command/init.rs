@@ -34,6 +34,9 @@ fn text(report: &InitReport) -> String {
         };
         out.push_str(&format!("  {}{version} ({origin})\n", provider.source));
     }
+    if let Some(dialect) = report.dialect {
+        out.push_str(&format!("The folder is read as {dialect} reads it.\n"));
+    }
     if report.created_module {
         out.push_str("Created cue.mod/module.cue\n");
     }

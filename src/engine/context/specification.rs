@@ -30,9 +30,17 @@ impl Context {
             Cache::new(directory, stamp)
         });
 
+        if self.is_terraform {
+            self.find_dialect()?;
+        }
+
         let options = self.options_for_root(Variables::Required)?;
         let specification = self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?;
         self.check_place(specification.settings())?;
+        if !self.is_terraform && specification.settings().dialect.is_some() {
+            let error = Diagnostic::error("$settings.dialect is for a Terraform folder; remove it");
+            return Err(Error::Specification(vec![error]));
+        }
         Ok(specification)
     }
 

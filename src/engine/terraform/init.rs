@@ -15,7 +15,7 @@ use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
 use pravo_spec::generate::{schema_path, stored_schema};
-use pravo_spec::modules;
+use pravo_spec::{Settings, modules};
 use pravo_state::StateLocation;
 use pravo_terraform::{Configuration, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,10 +27,19 @@ use std::sync::Arc;
 
 pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
     warn_of_missing_configuration(context);
-    let root = Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
-        .map_err(Error::Specification)?;
+    let read_root = || {
+        Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
+            .map_err(Error::Specification)
+    };
+    let root = read_root()?;
     write(&context.root.join(".pravo/.gitignore"), b"*\n", 0o644)?;
     super::switch::initialise(context, &root, arguments)?;
+
+    // The commands that need the state report its errors.
+    if local_settings(context).is_some() {
+        context.find_dialect().ok();
+    }
+    let root = read_root()?;
     let terraform_lock = seed_lock_file(context)?;
 
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
@@ -80,6 +89,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         wrote: Vec::new(),
         was_incomplete: false,
         loads: true,
+        dialect: Some(context.dialect()),
     })
 }
 
@@ -134,10 +144,8 @@ fn install(
     // The two public registries build their packages apart, so the locked checksums fit only one of
     // them.
     let lock = Lock::read(&context.root).map_err(|error| error.to_string())?;
-    let taken = installer.install(
-        &lock.spelling(&Source::parse(source)?).to_string(),
-        &constraint,
-    )?;
+    let spelt = Source::parse(&context.dialect().spell(source))?;
+    let taken = installer.install(&lock.spelling(&spelt).to_string(), &constraint)?;
     let found = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]))
         .ask_schema(source)?;
 
@@ -151,18 +159,20 @@ fn install(
     Ok((found, origin))
 }
 
+/// Returns the settings of a folder if both its states are on this machine.
+fn local_settings(context: &Context) -> Option<Settings> {
+    let settings = context.settings().ok()?;
+    let tfstate = settings.backend.as_ref()?.place.tfstate.as_ref();
+    let is_local = matches!(settings.state, StateLocation::Local(_))
+        && tfstate.is_none_or(|it| it.bucket.is_none());
+    is_local.then_some(settings)
+}
+
 /// Returns the providers of the records in a local state, which are needed to destroy their
 /// objects. The commands that need the state report its errors.
 fn recorded_providers(context: &Context) -> BTreeSet<String> {
     let read = || {
-        let settings = context.settings().ok()?;
-        let tfstate = settings.backend.as_ref()?.place.tfstate.as_ref();
-        if !matches!(settings.state, StateLocation::Local(_))
-            || tfstate.is_some_and(|it| it.bucket.is_some())
-        {
-            return None;
-        }
-
+        let settings = local_settings(context)?;
         let opened = context.open_root(&settings, Access::Look, None).ok()?;
         let records = context.wait(opened.state.records()).ok()?;
         Some(

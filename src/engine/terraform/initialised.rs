@@ -12,6 +12,7 @@ use crate::context::Context;
 use crate::error::Error;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Completion, Place};
+use pravo_state::meta::Dialect;
 use pravo_state::record::tfstate::Whole;
 use pravo_state::{Data, Diagnostic, Entries, Mode, StateLocation, json};
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,8 @@ pub(super) struct BackendFile {
     pub(super) place: Option<Place>,
     /// The location of pravo's state at the last write, in the workspace of `place`.
     pub(super) state: Option<StateLocation>,
+    /// The dialect that this state had, for the commands that do not open it.
+    pub(super) dialect: Option<Dialect>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -279,12 +282,18 @@ impl Context {
     }
 
     /// Notes where the state of a folder is, also for one that no `init` has looked at.
-    pub(super) fn remember_place(&self, place: &Place, state: &StateLocation) {
+    pub(super) fn remember_place(
+        &self,
+        place: &Place,
+        state: &StateLocation,
+        dialect: Option<Dialect>,
+    ) {
         let remember = || {
             let mut files = Initialised::read(self)?;
             let before = json::pretty(&files.own);
             files.own.place = Some(place.clone());
             files.own.state = Some(state.clone());
+            files.own.dialect = dialect;
 
             // The texts lack the credentials, which a location has only until it is saved.
             if files.is_doubtful(self) || json::pretty(&files.own) == before {

@@ -21,6 +21,8 @@ pub(crate) fn with_records(
     context: &Context,
     records: &Records,
 ) -> Result<Box<dyn Language>, Error> {
+    context.find_dialect()?;
+
     let mut options = context.load_options();
     options.environment = options.environment.without_outputs();
     let mut own = context.folder_options(Variables::MayBeUnknown)?;

@@ -149,6 +149,7 @@ impl Switch<'_> {
     /// that the new place can't take it for its own.
     fn leave(&mut self, former: Option<&FormerPlace>, now: &Place) {
         self.after.own.state = None;
+        self.after.own.dialect = None;
         let Some(FormerPlace { place, .. }) = former else {
             return;
         };

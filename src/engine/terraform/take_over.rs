@@ -13,7 +13,7 @@ use crate::state::{StateEditor, require_admin};
 use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
-use pravo_state::meta::TakeOver;
+use pravo_state::meta::{Dialect, TakeOver};
 use pravo_state::record::tfstate::Whole;
 use pravo_state::{Address, Diagnostic, Severity, StateLocation};
 use pravo_store::{Locker, MemoryStore, RECORDS, State};
@@ -68,8 +68,8 @@ impl Context {
         let Some(backend) = &settings.backend else {
             return self.refuse_other_language(stored, access);
         };
-        if access == Access::Write && link(&stored.state).is_some() {
-            self.settle_in(backend, &settings.state);
+        if let Some(link) = link(&stored.state).filter(|_| access == Access::Write) {
+            self.settle_in(backend, &settings.state, self.dialect_of_link(link));
         }
 
         let mut file = match self.due_import(backend, settings, &stored.state) {
@@ -255,8 +255,8 @@ impl Context {
     }
 
     /// Lets the folder remember where its state is, and keeps that state out of Terraform's reach.
-    fn settle_in(&self, backend: &Backend, location: &StateLocation) {
-        self.remember_place(&backend.place, location);
+    fn settle_in(&self, backend: &Backend, location: &StateLocation, dialect: Option<Dialect>) {
+        self.remember_place(&backend.place, location, dialect);
         self.shelter_state(backend);
     }
 
@@ -324,7 +324,11 @@ impl Context {
         {
             return Err(outdated());
         }
+        let dialect = self
+            .dialect_of_link(opened)
+            .unwrap_or_else(|| self.dialect());
         let is_current = self.wait(state.change_link(|link| {
+            link.dialect.get_or_insert(dialect);
             link.has_changes = true;
             link.exported = None;
             link.tfstate == opened.tfstate
@@ -383,6 +387,7 @@ impl StateEditor {
         if prefer == Some(Prefer::Pravo) {
             context.wait(locker.state().change_link(|link| {
                 link.tfstate = Some(file.stamp.clone());
+                link.dialect = context.dialect_of_link(link).or(file.dialect);
                 link.has_changes = true;
                 true
             }))?;
@@ -393,7 +398,7 @@ impl StateEditor {
             ));
             context.wait(locker.import_tfstate(&file, |_| true))?;
         }
-        context.settle_in(backend, &settings.state);
+        context.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
         Ok(file.records.len())
     }
 }

@@ -52,9 +52,9 @@ pub(super) fn read_if_changed(
     if known.is_some_and(|it| it.sha256 == sha256_hex(decoded.text.as_bytes())) {
         return Ok(None);
     }
-    Ok(Some(
-        Whole::parse(&decoded.text).map_err(|problem| format!("{place} {problem}"))?,
-    ))
+    let mut file = Whole::parse(&decoded.text).map_err(|problem| format!("{place} {problem}"))?;
+    context.decide_dialect(&mut file);
+    Ok(Some(file))
 }
 
 /// Reads a copy, or else the file of the backend. A copy stands for the version that the backend
@@ -78,6 +78,7 @@ pub(super) fn read_named(
     let text = crate::state::tfstate::read(context, path)?;
     let mut file =
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
+    context.decide_dialect(&mut file);
     if let Some(place) = &backend.place.tfstate
         && let Some(bytes) = read_beside(context, place, &place.path)?
     {

@@ -1,7 +1,8 @@
 //! Asks a registry where a module is, and downloads a package.
 
 use super::source::{Package, Source, take_parameter};
-use super::{Pin, Request, git, parse_version};
+use super::version::Version;
+use super::{Pin, Request, git};
 use crate::registry::{address_in, discover};
 use crate::web::{Fault, Web, is_safe};
 use crate::{Event, Installer, archive};
@@ -71,11 +72,11 @@ fn newest(web: &Web<'_>, base: &Url, request: &Request<'_>) -> Result<String, St
         .into_iter()
         .take(1)
         .flat_map(|it| it.versions);
-    let versions = releases.filter_map(|it| Some((parse_version(&it.version)?, it.version)));
+    let versions = releases.filter_map(|it| Some((Version::parse(&it.version)?, it.version)));
 
     match versions
         .filter(|(version, _)| request.constraint.allows(version))
-        .max()
+        .max_by(|(one, _), (other, _)| one.compare(other))
     {
         Some((_, text)) => Ok(text),
         None => Err(format!(

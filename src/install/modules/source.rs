@@ -2,6 +2,7 @@
 
 use crate::archive::plain_name;
 use pravo_provider::Source as Provider;
+use sha2::{Digest, Sha256};
 use std::fmt;
 use url::Url;
 
@@ -88,8 +89,28 @@ impl Source {
         })
     }
 
-    /// Returns true if two sources differ at most in their credentials, or in which public registry
-    /// they name.
+    /// Returns a digest of the parameters that its text leaves out. Together with that text it
+    /// stands for the whole source, apart from a user and a password.
+    pub(super) fn digest(&self) -> String {
+        let masked = Vec::from_iter(self.masked_parameters()).join("&");
+        format!("{:x}", Sha256::digest(masked))
+    }
+
+    pub(super) fn has_masked_parameters(&self) -> bool {
+        self.masked_parameters().next().is_some()
+    }
+
+    fn masked_parameters(&self) -> impl Iterator<Item = &str> {
+        let query = match &self.package {
+            Package::Registry { .. } => None,
+            Package::Git(url) | Package::Http(url) | Package::Other(_, url) => url.query(),
+        };
+        let pairs = query.unwrap_or_default().split('&');
+        pairs.filter(|pair| is_secret(pair.split('=').next().unwrap_or_default()))
+    }
+
+    /// Returns true if two sources differ at most in what may be credentials, or in which public
+    /// registry they name.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         let (
             Package::Registry { host, path },
@@ -159,6 +180,13 @@ fn keep_parameters(url: &mut Url, is_kept: impl Fn(&str) -> bool) {
     url.set_query(Some(query.as_str()).filter(|it| !it.is_empty()));
 }
 
+/// Returns true if the name of a parameter suggests a credential. It may as well name the code.
+fn is_secret(key: &str) -> bool {
+    ["key", "token", "sig", "secret", "pass", "credential"]
+        .iter()
+        .any(|it| key.to_lowercase().contains(it))
+}
+
 /// Writes it as Terraform does, but without anything that may be a credential.
 impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -174,11 +202,6 @@ impl fmt::Display for Source {
             Package::Other(kind, url) => (kind + "::", url),
         };
 
-        let is_secret = |key: &str| {
-            ["key", "token", "sig", "secret", "pass", "credential"]
-                .iter()
-                .any(|it| key.to_lowercase().contains(it))
-        };
         keep_parameters(&mut url, |key| !is_secret(key));
         let user = match url.username() {
             name if url.scheme() == "ssh" && !name.is_empty() => format!("{name}@"),

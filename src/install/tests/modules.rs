@@ -165,6 +165,23 @@ fn credentials_in_a_source_are_not_written_down() {
 }
 
 #[test]
+fn an_edit_to_a_masked_parameter_asks_for_another_download() {
+    let server = Server::start(None, |request| {
+        let (_, key) = request.path.split_once("key=").unwrap();
+        Reply::good(archive(&[("main.tf", key)]))
+    });
+    let root = Root::new(server.port, "");
+    let source = |key| format!("http://127.0.0.1:{}/a.zip?key={key}", server.port);
+    assert_eq!(root.get(&source("zq7731"), None).unwrap(), "zq7731");
+
+    assert!(root.modules().find(call(&source("zq7732"), None)).is_err());
+    assert_eq!(root.get(&source("zq7732"), None).unwrap(), "zq7732");
+
+    let lock = fs::read_to_string(root.path("root").join(LOCK_FILE)).unwrap();
+    assert!(!lock.contains("zq773"), "{lock}");
+}
+
+#[test]
 #[ignore = "needs git"]
 fn git_refuses_a_moved_tag() {
     let mut root = Root::new(0, "");

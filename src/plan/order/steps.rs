@@ -1,5 +1,6 @@
 //! Computes the steps of an apply and their order.
 
+use super::through::through;
 use super::{Edges, Graph, components, sorted};
 use pravo_state::Address;
 use std::collections::HashMap;
@@ -20,7 +21,8 @@ pub enum StepKind {
 }
 
 impl StepKind {
-    fn ends(self) -> bool {
+    /// Returns true if it destroys an object or removes a record.
+    pub fn ends(self) -> bool {
         matches!(self, Self::Replaced | Self::Renewed | Self::Gone)
     }
 }
@@ -73,10 +75,13 @@ pub struct Order {
 /// The reason why one step waits for another. To break a cycle, the reasons listed first are
 /// dropped first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Tie {
+pub(super) enum Tie {
     /// The replacement of a destroyed object reads the other one. If that fails, the old object
     /// still exists.
     Care,
+    /// An update comes before the destroy of something that it used through other objects, or a
+    /// record keeps an edge for the destroys of its users.
+    Distant,
     /// The created object may be the same as the destroyed one, at a new address.
     Same,
     /// A destroyed object used one that is changed in place, and may not be found after the change.
@@ -90,10 +95,10 @@ enum Tie {
     Must,
 }
 
-struct Edge {
-    first: usize,
-    then: usize,
-    tie: Tie,
+pub(super) struct Edge {
+    pub(super) first: usize,
+    pub(super) then: usize,
+    pub(super) tie: Tie,
 }
 
 /// Orders the steps of an apply:
@@ -108,15 +113,32 @@ struct Edge {
 /// - If they allow it, an object is also destroyed before its successor is created, and before a
 ///   data source that depended on it is read.
 ///
-/// `estate` has all declared edges. They order two steps even through nodes that have no task.
+/// `estate` has all declared edges, and `recorded` those of all records. Both order two steps even
+/// through nodes that have no task.
 ///
 /// # Errors
 /// Returns the nodes of a cycle, sorted.
-pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Address>> {
+pub fn apply_order(
+    tasks: &[Task<'_>],
+    estate: &Graph,
+    recorded: &Graph,
+) -> Result<Order, Vec<Address>> {
     let kept = between(tasks, estate);
     let mut edges = edges(tasks, estate, &kept);
-    let count = 2 * tasks.len() + kept.len();
-    for tie in [Tie::Care, Tie::Same, Tie::Reach, Tie::Leave, Tie::Older] {
+    let mut count = 2 * tasks.len() + kept.len();
+
+    let through = through(tasks, recorded, count);
+    edges.extend(through.edges);
+    count += through.steps;
+
+    for tie in [
+        Tie::Care,
+        Tie::Distant,
+        Tie::Same,
+        Tie::Reach,
+        Tie::Leave,
+        Tie::Older,
+    ] {
         let (before, after) = neighbours(count, &edges);
         if sorted(&before, &after).is_some() {
             break;
@@ -153,12 +175,12 @@ pub fn apply_order(tasks: &[Task<'_>], estate: &Graph) -> Result<Order, Vec<Addr
 }
 
 /// Returns the step that destroys the old object of a task.
-fn end_of(task: usize) -> usize {
+pub(super) fn end_of(task: usize) -> usize {
     2 * task
 }
 
 /// Returns the step that creates or updates the object of a task.
-fn make_of(task: usize) -> usize {
+pub(super) fn make_of(task: usize) -> usize {
     2 * task + 1
 }
 

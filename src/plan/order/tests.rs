@@ -85,13 +85,60 @@ fn order_with(
             },
         )
         .collect();
-    let done = walk(&apply_order(&given, estate)?);
+    let done = walk(&apply_order(
+        &given,
+        estate,
+        &recorded_graph(&given, estate),
+    )?);
     let names = done.iter().filter_map(|step| match step {
         Step::End(at) => Some(format!("-{}", tasks[*at].0)),
         Step::Make(at) => Some(format!("+{}", tasks[*at].0)),
         Step::Pass => None,
     });
     Ok(names.collect::<Vec<String>>().join(" "))
+}
+
+/// Returns the edges of the records: those of the tasks, and the declared ones of all other nodes.
+fn recorded_graph(tasks: &[Task<'_>], estate: &Graph) -> Graph {
+    let of_tasks = tasks
+        .iter()
+        .map(|task| (task.address.clone(), Vec::from_iter(task.recorded)));
+    let others = (0..estate.len())
+        .filter(|node| tasks.iter().all(|it| it.address != estate.address(*node)))
+        .map(|node| {
+            let used = estate.upstream(node).iter().map(|it| estate.address(*it));
+            (estate.address(node).clone(), used.collect())
+        });
+    Graph::new(of_tasks.chain(others))
+}
+
+#[test]
+fn objects_end_in_order_through_those_that_stay() {
+    use StepKind::{Changed, Gone, Made, Renewed, Replaced};
+    let role = address("role");
+    let estate = Graph::new([(role.clone(), vec![]), (address("wait"), vec![&role])]);
+    let of = |tasks: &[(&str, StepKind, &[&str], &[&str])]| order(tasks, &estate).unwrap();
+
+    assert_eq!(
+        of(&[("role", Replaced, &[], &[]), ("app", Gone, &[], &["wait"])]),
+        "-app -role +role"
+    );
+    assert_eq!(
+        of(&[
+            ("role", Renewed, &[], &[]),
+            ("app", Changed, &[], &["wait"])
+        ]),
+        "+role +app -role"
+    );
+    // The record in between keeps its edge until the destroy that relies on it is done.
+    assert_eq!(
+        of(&[
+            ("wait", Made, &[], &["role"]),
+            ("role", Gone, &[], &[]),
+            ("app", Gone, &[], &["wait"]),
+        ]),
+        "-app -role +wait"
+    );
 }
 
 /// Returns the steps in the order in which they become ready.
@@ -448,7 +495,7 @@ proptest! {
                 successor: successors[node].map(|successor| &nodes[successor]),
             }))
             .collect();
-        let order = apply_order(&tasks, &estate).unwrap();
+        let order = apply_order(&tasks, &estate, &recorded_graph(&tasks, &estate)).unwrap();
         let done = walk(&order);
         prop_assert_eq!(done.len(), order.steps.len());
         let index = |step: Step| done.iter().position(|other| *other == step);

@@ -41,6 +41,7 @@ fn present(dependencies: &[Address]) -> Present<'_> {
         dependencies,
         recorded_lifecycle: RecordedLifecycle::default(),
         ignored: &[],
+        destroy_commands: None,
         triggers: None,
     }
 }

@@ -59,6 +59,8 @@ fn plan() -> Plan {
         summary: Summary::default(),
         open: Vec::new(),
         held: Vec::new(),
+        awaiting_provider: Vec::new(),
+        marked_outputs: Vec::new(),
         undecided: Vec::new(),
         is_trial: false,
         deciding_values: Default::default(),

@@ -48,7 +48,13 @@ pub(super) fn planned<'a>(
             continue;
         };
 
-        own.change.replace_paths = change.extras.requires_replace.iter().map(steps).collect();
+        let forcing = change.extras.requires_replace.iter();
+        let shown = forcing.map(|path| {
+            resource
+                .before
+                .shown_steps(resource.after.shown_steps(&path.0))
+        });
+        own.change.replace_paths = shown.map(|it| steps(&AttributePath(it.to_vec()))).collect();
         own.change.importing = change
             .extras
             .imported

@@ -50,12 +50,31 @@ impl<'a> Side<'a> {
 
     /// Returns the known parts.
     pub(super) fn value(&self) -> Value {
-        let hidden = if self.redact {
+        let hidden = self.hidden();
+        self.data.map_or(Value::Null, |data| known(data, &hidden))
+    }
+
+    /// Returns the steps of a path up to the part that is left out, whose keys may be secrets.
+    pub(super) fn shown_steps<'p>(&self, path: &'p [PathStep]) -> &'p [PathStep] {
+        let hidden = self.hidden();
+        let mut marks = &hidden;
+        for (at, step) in path.iter().enumerate() {
+            marks = match step {
+                _ if *marks == true => return &path[..at],
+                PathStep::Attribute(name) | PathStep::Key(name) => &marks[name],
+                PathStep::Index(index) => &marks[index],
+            };
+        }
+        path
+    }
+
+    /// Returns the marks of the parts that are left out.
+    fn hidden(&self) -> Value {
+        if self.redact {
             self.sensitive()
         } else {
             Value::Null
-        };
-        self.data.map_or(Value::Null, |data| known(data, &hidden))
+        }
     }
 
     /// Returns the marks of the sensitive parts.
@@ -88,7 +107,7 @@ pub(super) struct Change {
 impl Change {
     pub(super) fn new(actions: &[&'static str], before: &Side<'_>, after: &Side<'_>) -> Self {
         let after_unknown = match after.data {
-            Some(data) if !data.is_wholly_known() => marks(data, &is_unknown),
+            Some(data) if !data.is_wholly_known() => unknown_marks(data, &after.hidden()),
             _ => json!({}),
         };
         Self {
@@ -145,6 +164,28 @@ fn marks(data: &Data, is_marked: &dyn Fn(&Data) -> bool) -> Value {
             entries.filter(|(_, marks)| *marks != false).collect()
         }
         other => is_marked(other).into(),
+    }
+}
+
+/// Returns the marks of the unknown parts. A hidden part has one mark, which tells none of its keys.
+fn unknown_marks(data: &Data, hidden: &Value) -> Value {
+    match data {
+        _ if *hidden == true => (!data.is_wholly_known()).into(),
+        _ if hidden.is_null() => marks(data, &is_unknown),
+        Data::Dynamic(_, inner) => unknown_marks(inner, hidden),
+        Data::List(items) => {
+            let items = items.iter().enumerate();
+            items
+                .map(|(at, it)| unknown_marks(it, &hidden[at]))
+                .collect()
+        }
+        Data::Map(entries) => {
+            let entries = entries
+                .iter()
+                .map(|(name, inner)| (name, unknown_marks(inner, &hidden[name])));
+            entries.filter(|(_, marks)| *marks != false).collect()
+        }
+        other => is_unknown(other).into(),
     }
 }
 

@@ -16,6 +16,9 @@ package pravo
 	// If true, an output whose value is null is not recorded, as in Terraform.
 	omit_null_outputs?: bool
 
+	// In a Terraform folder, the tool to follow where the two read a text differently.
+	dialect?: "terraform" | "opentofu"
+
 	// The Terraform modules that can be imported as "pravo.dev/modules/NAME".
 	modules?: [string]: {
 		source!:  string

@@ -51,6 +51,8 @@ pub(super) struct Calls {
     /// The provider instances that CUE does not declare, by their keys.
     providers: FxHashMap<String, Member>,
     secrets: ConfigSecrets,
+    /// True once functions such as `timestamp` have their values.
+    is_applying: bool,
     undeclared: Arc<Undeclared>,
     /// The nodes that the conditions of all calls read, if they have any.
     checked: Option<Vec<Address>>,

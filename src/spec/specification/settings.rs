@@ -11,6 +11,7 @@ use crate::view::{Shape, View};
 use crate::{Age, Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
+use pravo_state::meta::Dialect;
 
 /// The message for an invalid `$settings.refresh`.
 const REFRESH: &str = "want \"always\", \"never\" or a duration such as \"15m\", \"1h\" or \"7d\"";
@@ -38,7 +39,7 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
                 refuse(view, field, format!("$settings.refresh: {REFRESH}"));
             }
             // The modules are read before the package is loaded.
-            "refresh" | "modules" | "omit_null_outputs" => {}
+            "refresh" | "modules" | "omit_null_outputs" | "dialect" => {}
             "state" => {
                 for (part, problem) in state::wrong_parts(view, field, "$settings.state") {
                     refuse(view, part, problem);
@@ -129,6 +130,17 @@ pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
             let position = field.and_then(|field| view.position(field));
             SpecErrors::at(format!("$settings.refresh: {REFRESH}"), position.as_ref())
         })?;
+        settings.is_refresh_set = true;
+    }
+    if let Some(written) = setting(view, &[label], &["dialect"])? {
+        settings.dialect = match written {
+            Shape::String(name) => Dialect::named(&name),
+            _ => None,
+        };
+        if settings.dialect.is_none() {
+            let problem = "$settings.dialect: want \"terraform\" or \"opentofu\"";
+            return Err(SpecErrors::at(problem.to_owned(), position.as_ref()));
+        }
     }
     match setting(view, &[label], &["omit_null_outputs"])? {
         Some(Shape::Bool(omit)) => settings.omit_null_outputs = omit,

@@ -68,6 +68,7 @@ impl Folder {
                 .warnings()
                 .iter()
                 .map(|it| it.summary.clone())
+                .chain(outline.warnings.iter().cloned())
                 .collect(),
             outputs: outputs.collect(),
             counts: found.counts(self.declared.rules.len()),
@@ -262,6 +263,8 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
         awaited: node.awaited.clone(),
         may_fail: node.is_in_check,
         has_provisioners: node.has_provisioners,
+        destroy_commands: node.has_destroy_commands.then(String::new),
+        inherits_create_first: node.inherits_create_first,
         ..NodeExtras::default()
     };
     NodeDecl {

@@ -24,6 +24,19 @@ pub fn settings(options: &LoadOptions, own: &Options) -> Result<Settings, SpecEr
     Ok(declare(&root, &*own.host, options, own)?.settings)
 }
 
+/// Returns the settings in `_pravo.cue` alone, without reading any `.tf` file.
+///
+/// # Errors
+/// Fails if that file is wrong.
+pub fn written_settings(
+    options: &LoadOptions,
+    host: &dyn Host,
+    workspace: &str,
+) -> Result<Settings, SpecErrors> {
+    let cue = read_file(host, options, workspace)?;
+    Ok(cue.map(|it| it.settings().clone()).unwrap_or_default())
+}
+
 /// Returns declarations that have only the settings and the policies. For a command that reads no
 /// state, they have no backend.
 pub(super) fn declare(

@@ -5,6 +5,7 @@ mod export;
 mod names;
 mod places;
 mod providers;
+mod repeats;
 mod whole;
 
 pub use export::{Export, Restored, export, type_of};

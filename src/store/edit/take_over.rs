@@ -83,6 +83,7 @@ impl Locker {
                 *link = TakeOver {
                     workspace: link.workspace.clone(),
                     place: link.place.clone(),
+                    dialect: file.dialect.or(link.dialect),
                     tfstate: Some(Stamp::default()),
                     ..TakeOver::default()
                 };

@@ -4,6 +4,7 @@
 use super::Configuration;
 use crate::codes;
 use crate::convert::convert;
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::eval::references::Key;
 use crate::eval::trace::Trace;
@@ -142,6 +143,10 @@ impl Scope for Constants<'_> {
 
     fn once(&self, _: &Site, _: &dyn Fn() -> Result<Value>) -> Result<Option<Value>> {
         Ok(None)
+    }
+
+    fn rules(&self) -> Rules {
+        self.configuration.rules()
     }
 
     fn plan_time(&self) -> Time {

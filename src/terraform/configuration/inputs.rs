@@ -9,6 +9,7 @@ use crate::module::variable::Variable;
 use crate::source::Source;
 use crate::syntax::Expression;
 use crate::value::{Value, equals};
+use pravo_state::meta::Dialect;
 use pravo_state::{Data, Diagnostic, Time, Type};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -25,6 +26,8 @@ pub struct Inputs {
     pub workspace: String,
     /// The result of `plantimestamp`.
     pub plan_time: Time,
+    /// The tool to follow where the two read a text differently.
+    pub dialect: Dialect,
 }
 
 /// Gives values to the variables of a Terraform folder, or to the settings of its backend.

@@ -28,8 +28,18 @@ impl<'a> Evaluator<'a> {
             "try" | "can" if expands => {
                 return Err(Error::unsupported(&format!("... in a call of {name}")));
             }
-            "try" => return self.first_success(arguments),
-            "can" => return self.succeeds(arguments),
+            "try" | "can" => {
+                let was_tried = std::mem::replace(&mut self.site.is_tried, true);
+                let result = match name {
+                    "try" => self.first_success(arguments),
+                    _ => self.succeeds(arguments),
+                };
+                self.site.is_tried = was_tried;
+                return result;
+            }
+            _ if self.site.is_tried && scope.rules().lacking_functions.contains(&name) => {
+                return Err(Error::invalid(format!("Terraform has no function {name}")));
+            }
             _ => match name
                 .strip_prefix("provider::")
                 .and_then(|it| it.rsplit_once("::"))

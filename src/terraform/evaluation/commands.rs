@@ -5,6 +5,7 @@ use super::frame::Frame;
 use crate::configuration::{Configuration, ROOT};
 use crate::convert::{convert, require};
 use crate::data::mark_at;
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::eval::references::Key;
 use crate::eval::trace::Trace;
@@ -40,6 +41,8 @@ pub struct Provisioned<'a> {
     pub object: &'a Data,
     /// The parts that its record marks as sensitive.
     pub sensitive: &'a [AttributePath],
+    /// The module that had commands for its destruction, as its record says.
+    pub module: Option<&'a str>,
 }
 
 /// An evaluated `local-exec` provisioner.
@@ -265,6 +268,10 @@ impl Scope for Destroyed<'_> {
 
     fn once(&self, _: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>> {
         self.evaluation.impure.is_some().then(call).transpose()
+    }
+
+    fn rules(&self) -> Rules {
+        self.evaluation.configuration().rules()
     }
 
     fn plan_time(&self) -> Time {

@@ -5,6 +5,7 @@ use super::cells::Cell;
 use crate::codes;
 use crate::configuration::ROOT;
 use crate::convert::require;
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::eval::references::Key;
 use crate::eval::shared::PartId;
@@ -275,6 +276,10 @@ impl Scope for Frame<'_> {
                 .get(Cell::Part(owner.instance, owner.item, part), compute),
             None => compute(),
         }
+    }
+
+    fn rules(&self) -> Rules {
+        self.evaluation.configuration().rules()
     }
 
     fn plan_time(&self) -> Time {

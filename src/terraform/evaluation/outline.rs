@@ -10,11 +10,13 @@ use crate::eval::evaluate;
 use crate::eval::references::{Key, Reference, Step as WrittenStep};
 use crate::eval::trace::Trace;
 use crate::module::names::{Item, Target};
-use crate::module::resource::{Category, attribute_path};
+use crate::module::resource::{Category, Repeat, attribute_path};
 use crate::module::statement::instance_key;
 use crate::moves::Moves;
 use crate::syntax::Expression;
+use pravo_state::command::When;
 use pravo_state::{Address, AttributePath, Diagnostic, Name, Position, Type};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// All that a folder declares with the objects so far.
@@ -29,6 +31,8 @@ pub struct Outline {
     pub checked: Option<Edges>,
     /// The IDs of the imports into undecided blocks. One that is not known is `None`.
     pub waiting_imports: Vec<Option<String>>,
+    /// Warnings about the keys of blocks.
+    pub warnings: BTreeSet<String>,
     /// The rules for the records that are not declared.
     pub moves: Arc<Moves>,
 }
@@ -58,6 +62,10 @@ pub struct Node {
     pub is_in_check: bool,
     /// True if its block has provisioners.
     pub has_provisioners: bool,
+    /// True if one of them has `when = destroy`.
+    pub has_destroy_commands: bool,
+    /// True if a block with `create_before_destroy` depends on its block.
+    pub inherits_create_first: bool,
 }
 
 /// The `lifecycle` of one instance.
@@ -104,6 +112,7 @@ impl Evaluation {
             .map(|node| self.describe_node(node, imported.contains(&node)));
         let mut nodes = Vec::from_iter(described.filter_map(|node| errors.keep(node)));
         errors.check()?;
+        let warnings = self.revealing_keys();
 
         self.cells.clear();
         self.trace = Some(Trace::default());
@@ -124,8 +133,27 @@ impl Evaluation {
             outputs: self.outputs(),
             checked: self.edges_of_checks(),
             waiting_imports,
+            warnings,
             moves: Arc::clone(&self.program.moves),
         })
+    }
+
+    /// Returns a warning for each `for_each` whose keys seem to repeat a secret.
+    fn revealing_keys(&self) -> BTreeSet<String> {
+        let mut warnings = BTreeSet::new();
+        for (instance, item) in self.tree.expansions.keys().copied() {
+            if let Repeat::ForEach(expression) = self.repeat(instance, item)
+                && self
+                    .item(instance, item)
+                    .is_ok_and(|it| it.marks().suspected)
+            {
+                warnings.insert(format!(
+                    "{}: the keys of for_each may hold a secret, and addresses show them",
+                    expression.span().start()
+                ));
+            }
+        }
+        warnings
     }
 
     pub(super) fn edges_of(&self, instance: usize, item: Item, origins: &[usize]) -> Edges {
@@ -163,10 +191,12 @@ impl Evaluation {
             triggers,
         };
 
+        let place = &self.tree.nodes[node];
+        let block = self.symbol(place.instance, Item::Resource(place.resource));
         let is_plain_read =
             resource.category == Category::Data && resource.conditions().next().is_none();
         Ok(Node {
-            address: self.tree.nodes[node].address.clone(),
+            address: place.address.clone(),
             category: resource.category,
             kind: resource.kind.as_str().into(),
             provider: self.provider_of(node)?,
@@ -177,6 +207,11 @@ impl Evaluation {
             awaited: is_plain_read.then(|| self.awaited(node)),
             is_in_check: resource.check.is_some(),
             has_provisioners: !resource.provisioners.is_empty(),
+            has_destroy_commands: resource
+                .provisioners
+                .iter()
+                .any(|it| it.when == When::Destroy),
+            inherits_create_first: self.program.created_first.contains(&block),
         })
     }
 

@@ -79,8 +79,9 @@ impl Evaluation {
             .remote_outputs(state)
             .map_err(Error::invalid)?
         {
+            // Terraform does not mark these values, so roots use them freely.
             let marks = Marks {
-                sensitive: output.is_sensitive,
+                suspected: output.is_sensitive,
                 ..Marks::default()
             };
             outputs.insert(

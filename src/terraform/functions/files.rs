@@ -2,6 +2,7 @@
 
 use super::encodings::{to_base64, to_text};
 use super::{ANY, Call, STRING, Table, Unknowns, glob};
+use crate::convert::require;
 use crate::error::{Error, Result};
 use crate::eval;
 use crate::host::FileKind;
@@ -42,7 +43,11 @@ pub(super) fn define(table: &mut Table) {
         render(call, call.string(0)?, &to_text(read(call, MAX_BYTES)?)?)
     });
     table.add("templatestring", &template, Type::Dynamic, |call| {
-        render(call, "<template>", &call[0])
+        let result = render(call, "<template>", &call[0])?;
+        if call.scope.rules().templates_keep_types {
+            return Ok(result);
+        }
+        require(&result, &Type::String)
     });
 }
 

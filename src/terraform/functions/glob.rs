@@ -2,6 +2,7 @@
 
 use super::files::{clean, unreadable};
 use super::{Call, patterns};
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::host::FileKind;
 use crate::limits::check_elements;
@@ -9,46 +10,39 @@ use crate::value::Value;
 use pravo_cue::regexp::quote_meta;
 use pravo_state::Type;
 
+/// As in Terraform, the directory is joined to the pattern first, so it may have wildcards too.
 pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
     let base = clean(call.string(0)?);
-    let pattern = clean(&format!("./{}", call.string(1)?));
-    let matcher = patterns::compile(&to_regexp(&pattern)?, 1)?;
+    let pattern = clean(&format!("{base}/{}", call.string(1)?));
+    let matcher = patterns::compile(&to_regexp(&pattern, call.scope.rules())?, 1)?;
 
     let plain = pattern
         .split(['*', '?', '[', '{', '\\'])
         .next()
         .unwrap_or_default();
-    let start = plain.trim_end_matches(|c| c != '/');
     let deepest = if pattern.contains("**") {
         usize::MAX
     } else {
         pattern.matches('/').count()
     };
 
+    let host = call.scope.host();
     let mut found = Vec::new();
     let mut seen = 0;
-    let mut open = vec![start.trim_end_matches('/').to_owned()];
-    while let Some(relative) = open.pop() {
-        let path = clean(&format!("{base}/{relative}"));
-        let prefix = if relative.is_empty() {
-            String::new()
-        } else {
-            format!("{relative}/")
+    let mut open = vec![clean(plain.trim_end_matches(|c| c != '/'))];
+    while let Some(path) = open.pop() {
+        let prefix = match path.as_str() {
+            "." => String::new(),
+            "/" => path.clone(),
+            _ => format!("{path}/"),
         };
 
-        match call
-            .scope
-            .host()
-            .kind(&path)
-            .map_err(|error| unreadable(call, &error))?
-        {
-            FileKind::File if matcher.is_match(relative.as_bytes()) => found.push(relative.into()),
+        match host.kind(&path).map_err(|error| unreadable(call, &error))? {
+            FileKind::File if matcher.is_match(path.as_bytes()) => {
+                found.push(relative(&base, &path).into());
+            }
             FileKind::Directory if prefix.matches('/').count() <= deepest => {
-                let names = call
-                    .scope
-                    .host()
-                    .list(&path)
-                    .map_err(|error| unreadable(call, &error))?;
+                let names = host.list(&path).map_err(|error| unreadable(call, &error))?;
                 seen += names.len();
                 check_elements(seen)?;
                 open.extend(names.iter().map(|name| format!("{prefix}{name}")));
@@ -59,7 +53,17 @@ pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {
     Ok(Value::set(Type::String, found))
 }
 
-fn to_regexp(pattern: &str) -> Result<String> {
+/// Returns the way from a directory to a path, by their texts alone. Both are clean.
+fn relative(directory: &str, path: &str) -> String {
+    let steps = |text| Vec::from_iter(str::split(text, '/').filter(|it| !matches!(*it, "" | ".")));
+    let (from, to) = (steps(directory), steps(path));
+
+    let shared = from.iter().zip(&to).take_while(|(a, b)| a == b).count();
+    let up = std::iter::repeat_n("..", from.len() - shared);
+    clean(&Vec::from_iter(up.chain(to[shared..].iter().copied())).join("/"))
+}
+
+fn to_regexp(pattern: &str, rules: Rules) -> Result<String> {
     let wrong = || Error::argument(1, "the pattern ends too early");
 
     let mut out = String::new();
@@ -79,7 +83,10 @@ fn to_regexp(pattern: &str) -> Result<String> {
             '?' => ("[^/]".to_owned(), 1),
             '[' => {
                 let length = rest.find(']').ok_or_else(wrong)? + 1;
-                (rest[..length].replace("[!", "[^"), length)
+                match rest[..length].strip_prefix("[!") {
+                    Some(class) if rules.negates_with_bang => (format!("[^{class}"), length),
+                    _ => (rest[..length].to_owned(), length),
+                }
             }
             '\\' => {
                 let length = 1 + rest[1..].chars().next().ok_or_else(wrong)?.len_utf8();

@@ -84,15 +84,29 @@ impl Network {
         })
     }
 
+    /// Returns an IPv4 network that is written as IPv6, such as `::ffff:10.0.0.0/112`, as IPv4.
+    fn unmapped(self) -> Self {
+        match Ipv6Addr::from_bits(self.first).to_ipv4_mapped() {
+            Some(address) if self.host_bits <= 32 => Self {
+                first: address.to_bits().into(),
+                bits: 32,
+                ..self
+            },
+            _ => self,
+        }
+    }
+
     fn address(self) -> String {
-        match self.bits {
-            32 => Ipv4Addr::from_bits(self.first as u32).to_string(),
-            _ => Ipv6Addr::from_bits(self.first).to_string(),
+        let shown = self.unmapped();
+        match shown.bits {
+            32 => Ipv4Addr::from_bits(shown.first as u32).to_string(),
+            _ => Ipv6Addr::from_bits(shown.first).to_string(),
         }
     }
 
     fn to_value(self) -> Value {
-        format!("{}/{}", self.address(), self.bits - self.host_bits).into()
+        let prefix = self.unmapped().bits - self.host_bits;
+        format!("{}/{prefix}", self.address()).into()
     }
 }
 
@@ -107,10 +121,10 @@ fn whole(call: &Call<'_>, at: usize) -> Result<BigInt> {
 }
 
 fn contains(call: &Call<'_>) -> Result<Value> {
-    let outer = Network::of_argument(call, 0)?;
+    let outer = Network::of_argument(call, 0)?.unmapped();
     let inner = match Network::single(call.string(1)?) {
-        Some(address) => address,
-        None => Network::of_argument(call, 1)?,
+        Some(address) => address.unmapped(),
+        None => Network::of_argument(call, 1)?.unmapped(),
     };
     if outer.bits != inner.bits {
         return Err(Error::argument(1, "one is IPv4 and the other IPv6"));
@@ -126,21 +140,28 @@ fn host(call: &Call<'_>) -> Result<Value> {
         number += BigInt::from(1) << network.host_bits;
     }
 
-    let host = network.subnet(network.host_bits, number);
-    Ok(host
-        .ok_or_else(|| Error::argument(1, "the network has no host of this number"))?
-        .address()
-        .into())
+    let mut host = network
+        .subnet(network.host_bits, number)
+        .ok_or_else(|| Error::argument(1, "the network has no host of this number"))?;
+
+    // In an IPv4 network that is written as IPv6, both tools put the number into the first 32 bits.
+    if network.unmapped().bits != network.bits {
+        host.first = network.first | ((host.first - network.first) << 96);
+    }
+    Ok(host.address().into())
 }
 
 fn netmask(call: &Call<'_>) -> Result<Value> {
     let network = Network::of_argument(call, 0)?;
-    if network.bits != 32 {
+    if network.unmapped().bits != 32 {
         return Err(Error::argument(0, "only an IPv4 network has a netmask"));
     }
-    Ok(Ipv4Addr::from_bits(!network.host_mask() as u32)
-        .to_string()
-        .into())
+
+    let mask = Network {
+        first: !network.host_mask(),
+        ..network
+    };
+    Ok(mask.address().into())
 }
 
 fn subnet(call: &Call<'_>) -> Result<Value> {

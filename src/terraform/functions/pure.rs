@@ -1,12 +1,14 @@
 //! The functions whose results depend on their arguments alone, for callers in another language.
 
 use super::{TABLE, find, json, may_vary};
+use crate::dialect::Rules;
 use crate::error::{Error, Result};
 use crate::eval::references::Key;
 use crate::eval::trace::Trace;
 use crate::eval::{Scope, Site};
 use crate::host::Host;
 use crate::value::Value;
+use pravo_state::meta::Dialect;
 use pravo_state::{Diagnostic, Time};
 
 /// The functions that give the same result each time, but read the machine, the plan or a value's
@@ -74,6 +76,10 @@ impl Scope for NoContext {
 
     fn once(&self, _: &Site, _: &dyn Fn() -> Result<Value>) -> Result<Option<Value>> {
         Err(no_context())
+    }
+
+    fn rules(&self) -> Rules {
+        Rules::of(Dialect::default())
     }
 
     fn plan_time(&self) -> Time {

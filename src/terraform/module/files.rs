@@ -1,6 +1,7 @@
 //! Finds and reads the files of a directory.
 
 use super::overrides;
+use crate::dialect::Rules;
 use crate::error::{Error, Errors, Result};
 use crate::functions::files::clean;
 use crate::host::{FileKind, Host};
@@ -46,13 +47,19 @@ pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>
     Ok(names.into_iter().collect())
 }
 
-/// Returns the paths of the configuration files in a directory. `x.tofu` hides `x.tf`.
-pub(crate) fn configuration(host: &dyn Host, directory: &str) -> Result<Vec<String>> {
+/// Returns the paths of the configuration files in a directory.
+pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> Result<Vec<String>> {
     let names = names(host, directory)?;
+
+    // A module that has only .tofu files is not taken for an empty one.
+    let is_tf = |name: &String| {
+        is_configuration_file(name) && matches!(split(name), Some((_, ".tf" | ".tf.json")))
+    };
+    let reads_tofu = rules.reads_tofu_files || !names.iter().any(is_tf);
     let is_hidden = |name: &str| match split(name) {
-        Some((stem, ".tf")) => names.contains(&format!("{stem}.tofu")),
-        Some((stem, ".tf.json")) => names.contains(&format!("{stem}.tofu.json")),
-        _ => false,
+        Some((stem, ".tf")) => reads_tofu && names.contains(&format!("{stem}.tofu")),
+        Some((stem, ".tf.json")) => reads_tofu && names.contains(&format!("{stem}.tofu.json")),
+        _ => !reads_tofu,
     };
 
     Ok(names

@@ -30,7 +30,8 @@ pub(crate) struct Moved {
 pub(crate) struct Removed {
     pub(crate) span: Span,
     pub(crate) from: Vec<Segment>,
-    pub(crate) destroy: bool,
+    /// The value of `destroy`. The dialect decides if it is not set.
+    pub(crate) destroy: Option<bool>,
     pub(crate) provisioners: Vec<Provisioner>,
 }
 
@@ -103,7 +104,7 @@ impl Removed {
             .take_block("lifecycle")?
             .map(|it| it.body)
             .unwrap_or_default();
-        let destroy = lifecycle.take_flag("destroy")?.unwrap_or(false);
+        let destroy = lifecycle.take_flag("destroy")?;
         lifecycle.finish()?;
         block.body.finish()?;
         Ok(Self {

@@ -97,6 +97,8 @@ fn functions_reach_the_world_through_the_host() {
             "unknown-name at web/a.txt:1:6",
         ),
         (r#"fileset("web", "*")"#, r#"toset([ "a.txt", ])"#),
+        (r#"fileset("w*", "*")"#, r#"toset([ "../web/a.txt", ])"#),
+        (r#"fileset("web", "../web/a*")"#, r#"toset([ "a.txt", ])"#),
         (
             r#"fileset(".", "web/**/?.{css,js}")"#,
             r#"toset([ "web/css/b.css", ])"#,

@@ -48,6 +48,9 @@ impl StateEditor {
         let state = Context::existing(opened.state)?;
         let mut restored = Restored {
             is_terraform: link(&state).is_some(),
+            dialect: link(&state)
+                .map(|it| context.dialect_for_export(it))
+                .unwrap_or_default(),
             stamp: next_stamp(context, &state),
             ..Restored::default()
         };
@@ -59,9 +62,9 @@ impl StateEditor {
         refuse_during_apply(context, &state)?;
 
         let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
-        let outputs = outputs.unwrap_or_default();
+        let mut outputs = outputs.unwrap_or_default();
         match link(&state) {
-            Some(_) => restore(context, &state, &mut records, &outputs, &mut restored),
+            Some(_) => restore(context, &state, &mut records, &mut outputs, &mut restored),
             None => keep_configured_marks(context, &mut records),
         }
 
@@ -174,7 +177,7 @@ fn restore(
     context: &Context,
     state: &State,
     records: &mut [Record],
-    outputs: &Outputs,
+    outputs: &mut Outputs,
     restored: &mut Restored,
 ) {
     let mut folder = match recorded::evaluate(context, state) {
@@ -187,9 +190,15 @@ fn restore(
     };
     restored.output_types = recorded::output_types(folder.as_mut(), outputs);
 
+    for declared in folder.declarations().outputs {
+        if let Some(output) = outputs.0.get_mut(declared.address.as_str()) {
+            output.sensitive &= declared.sensitive;
+        }
+    }
+
     for record in records
         .iter_mut()
-        .filter(|it| !it.extras.sensitive.is_empty() && !it.is_taken_over())
+        .filter(|it| !it.extras.sensitive.is_empty())
     {
         if let Some(evaluation) = folder.as_terraform().map(Folder::evaluation)
             && let Some(node) = evaluation.find_node(&record.addr)

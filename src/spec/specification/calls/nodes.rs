@@ -49,6 +49,11 @@ impl Calls {
 
         lift(&mut decl.address);
         decl.extras.dependents_see = Some(NodeView::Object);
+        if let Some(module) = &mut decl.extras.destroy_commands {
+            let modules = &self.library.modules;
+            let found = modules.iter().find(|(_, it)| Arc::ptr_eq(it, &call.module));
+            module.extend(found.map(|(name, _)| name.as_str()));
+        }
         for (watched, _) in &mut decl.extras.lifecycle.watched {
             lift(watched);
         }
@@ -146,7 +151,7 @@ impl Calls {
 
     pub(crate) fn commands(&self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
         let Some(fate) = self.undeclared.fate(subject.address, subject.type_name) else {
-            return Ok(Vec::new());
+            return self.commands_of_lost_call(subject);
         };
         for call in &self.list {
             if let Some(address) = &fate.address.strip_prefix(&call.found.address) {
@@ -159,7 +164,31 @@ impl Calls {
         Ok(Vec::new())
     }
 
+    /// Returns the commands for an object whose call is gone, from the module that its record
+    /// names. Such commands read only the object, so they need no inputs.
+    fn commands_of_lost_call(&self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        let Some(module) = subject.module.and_then(|it| self.library.modules.get(it)) else {
+            return Ok(Vec::new());
+        };
+        let mut evaluation = module.call();
+        if self.is_applying {
+            evaluation.begin_apply();
+        }
+
+        // The record does not say where the address of the call ends.
+        let steps = subject.address.steps();
+        for start in 1..steps.len() {
+            let address = &Address::from_steps(&steps[start..]);
+            let commands = evaluation.commands(Provisioned { address, ..subject })?;
+            if !commands.is_empty() {
+                return Ok(commands);
+            }
+        }
+        Ok(Vec::new())
+    }
+
     pub(crate) fn begin_apply(&mut self) {
+        self.is_applying = true;
         for call in &mut self.list {
             call.evaluation.begin_apply();
         }

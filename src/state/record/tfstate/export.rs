@@ -2,6 +2,7 @@
 
 use super::names::valid_label;
 use super::{InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names};
+use crate::meta::Dialect;
 use crate::record::{Attributes, Opaque};
 use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
 use base64::Engine as _;
@@ -17,6 +18,8 @@ const TERRAFORM_VERSION: &str = "1.5.0";
 pub struct Restored {
     /// True if the records belong to a Terraform folder.
     pub is_terraform: bool,
+    /// The tool whose host a provider gets if the stamp does not have it.
+    pub dialect: Dialect,
     /// The lineage, the serial number and the sources to write.
     pub stamp: Stamp,
     /// The types of the outputs, where they are known.
@@ -56,9 +59,10 @@ pub fn export(
     let providers = ProviderNames::of(instances, restored.is_terraform);
     let provider = |record: &Record| {
         let mut name = providers.get(&record.origin.provider, &record.origin.provider_key);
-        if let Some(original) = restored.stamp.sources.get(&name.source) {
-            name.source.clone_from(original);
-        }
+        name.source = match restored.stamp.sources.get(&name.source) {
+            Some(original) => original.clone(),
+            None => restored.dialect.spell(&name.source),
+        };
         name
     };
 

@@ -1,11 +1,14 @@
 //! Reads a state file for a Terraform folder that takes it over. Every instance comes in at its own
 //! address, declared or not, with its provider and its dependencies.
 
-use super::{File, ProviderName, TAKEN_OVER, Tfstate, check_format, path, source, unreadable};
+use super::{
+    File, ProviderName, TAKEN_OVER, Tfstate, check_format, path, repeats, source, unreadable,
+};
 use crate::hash::sha256_hex;
+use crate::meta::Dialect;
 use crate::{Address, Mode, Outputs, Record};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// A block with more instances than this is not taken whole as a dependency of a declared node.
 const MAX_WHOLE_BLOCK: usize = 16;
@@ -32,6 +35,10 @@ pub struct Whole {
     pub records: BTreeMap<Address, Record>,
     /// Its outputs.
     pub outputs: Outputs,
+    /// The sources of its providers, as it spells them.
+    pub providers: BTreeSet<String>,
+    /// The tool that has written it, once the importer has decided that.
+    pub dialect: Option<Dialect>,
     /// The blocks that each record depends on.
     used_blocks: HashMap<Address, Vec<String>>,
     /// The records of each block.
@@ -84,6 +91,7 @@ impl Whole {
                          a newer Terraform"
                     )
                 })?;
+                whole.providers.insert(source(written).to_owned());
                 if provider.source != source(written) {
                     whole
                         .stamp
@@ -116,7 +124,48 @@ impl Whole {
                 whole.records.insert(record.addr.clone(), record);
             }
         }
+
+        whole.mark_repeated_secrets();
         Ok(whole)
+    }
+
+    /// Hides each secret in the record that has it, in those that depend on it, and in the outputs.
+    fn mark_repeated_secrets(&mut self) {
+        let mut own: HashMap<Address, BTreeSet<String>> = HashMap::new();
+        for (address, record) in &self.records {
+            let secrets = repeats::secrets_of(record);
+            if !secrets.is_empty() {
+                own.insert(address.clone(), secrets);
+            }
+        }
+
+        let distinct_in = |instances: &[Address]| {
+            let all = instances.iter().filter_map(|it| own.get(it)).flatten();
+            BTreeSet::from_iter(
+                all.map(String::as_str)
+                    .filter(|it| repeats::is_distinct(it)),
+            )
+        };
+        let of_block: HashMap<&String, BTreeSet<&str>> = self
+            .instances
+            .iter()
+            .map(|(block, instances)| (block, distinct_in(instances)))
+            .collect();
+
+        for (address, record) in &mut self.records {
+            let used = self.used_blocks[address].iter();
+            let mut secrets =
+                BTreeSet::from_iter(used.filter_map(|it| of_block.get(it)).flatten().copied());
+            secrets.extend(own.get(address).into_iter().flatten().map(String::as_str));
+            if !secrets.is_empty() {
+                repeats::mark(record, &secrets);
+            }
+        }
+
+        let all = BTreeSet::from_iter(own.values().flatten().map(String::as_str));
+        for output in self.outputs.0.values_mut() {
+            output.sensitive |= repeats::is_in(&output.value, &all);
+        }
     }
 
     /// Gives the records their dependencies.

@@ -1,0 +1,63 @@
+//! Finds the resources whose provider is configured from values that only the apply will know.
+//!
+//! Such a resource can't be read, and its object may go with what the provider is configured from,
+//! as a namespace goes with its cluster. So it is never counted as unchanged.
+
+use crate::evaluator::Configure;
+use crate::planner::context::RunContext;
+use crate::planner::findings::Findings;
+use crate::run::RunError;
+use pravo_state::{Address, Mode};
+use std::collections::BTreeSet;
+
+/// Returns those that have a record and that the plan does not change, sorted.
+pub(super) async fn find(
+    context: &RunContext,
+    findings: &Findings,
+) -> Result<Vec<Address>, RunError> {
+    let graph = &context.graph;
+    let is_pending = |index: &usize| {
+        findings
+            .entries
+            .get(*index)
+            .is_some_and(|it| it.is_pending())
+    };
+    let is_reached = graph
+        .graph
+        .reachable(findings.entries.indexes().filter(is_pending));
+
+    let mut unknown = BTreeSet::new();
+    for (key, instance) in &graph.instances {
+        let mut inputs = instance
+            .dependencies
+            .iter()
+            .filter_map(|it| graph.index(it));
+        if inputs.any(|index| is_reached[index])
+            && let Ok(provider) = context.evaluator.ask(Configure(key.clone())).await?
+            && !provider.is_usable()
+        {
+            unknown.insert(key.as_str());
+        }
+    }
+
+    let mut awaiting = Vec::new();
+    for (index, node) in graph
+        .nodes
+        .iter()
+        .enumerate()
+        .filter(|_| !unknown.is_empty())
+    {
+        let address = &node.decl.address;
+        if node.decl.mode == Mode::Managed
+            && unknown.contains(node.decl.resource_type.provider_key.as_str())
+            && findings.records.at(index).is_some()
+            && !is_pending(&index)
+            && !findings.held.contains(address)
+            && !findings.left_out.contains(address)
+        {
+            awaiting.push(address.clone());
+        }
+    }
+    awaiting.sort();
+    Ok(awaiting)
+}

@@ -1,0 +1,152 @@
+//! Decides if a folder is read as Terraform reads it, or as OpenTofu does.
+//!
+//! The tool that has made its objects counts. The first of these that has an answer gives it: a
+//! saved plan, `$settings.dialect`, the state, what the folder remembers of that, the lock file.
+//!
+//! The state can be found only by reading the folder. So what merely finds or shows the state
+//! reads it in the dialect that this machine knows.
+
+use super::initialised::Initialised;
+use super::take_over::link;
+use super::tfstate::{read_if_changed, supersedes};
+use super::workspace;
+use crate::context::Context;
+use crate::error::Error;
+use crate::init::TERRAFORM_LOCK;
+use pravo_actors::plugins::Lock;
+use pravo_spec::Settings;
+use pravo_state::meta::{Dialect, TakeOver};
+use pravo_state::record::tfstate::Whole;
+
+/// The providers in Terraform's lock file.
+#[derive(Default)]
+struct Locked {
+    sources: Vec<String>,
+    /// True if OpenTofu has written the file. It then has the other registry only for a provider
+    /// whose source names that host.
+    is_of_opentofu: bool,
+}
+
+impl Context {
+    /// Asks the state for the dialect of a folder. [`Context::dialect`] has the answer afterwards.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub(crate) fn find_dialect(&self) -> Result<(), Error> {
+        if self.known_dialect.get().is_none() && self.given_dialect().is_none() {
+            let found = self.dialect_of_state(&self.settings()?)?;
+            let dialect = found.unwrap_or_else(|| self.dialect());
+            self.known_dialect.get_or_init(|| dialect);
+        }
+        Ok(())
+    }
+
+    /// Returns the dialect of a folder, as far as it is known.
+    pub(crate) fn dialect(&self) -> Dialect {
+        let remembered = || Initialised::read(self).ok()?.own.dialect;
+        self.known_dialect
+            .get()
+            .copied()
+            .or_else(|| self.given_dialect())
+            .or_else(remembered)
+            .or_else(|| {
+                let locked = self.locked();
+                locked.dialect_of(locked.sources.iter())
+            })
+            .unwrap_or_default()
+    }
+
+    /// Returns the settings in `_pravo.cue`. Whatever loads the folder reports their errors.
+    pub(crate) fn written_settings(&self) -> Option<&Settings> {
+        let read = || {
+            let workspace = workspace::of(self).ok()?;
+            pravo_spec::terraform::written_settings(&self.load_options(), self, &workspace).ok()
+        };
+        self.written.get_or_init(read).as_ref()
+    }
+
+    /// Notes in a state file that is about to be imported which tool has written it.
+    pub(super) fn decide_dialect(&self, file: &mut Whole) {
+        file.dialect = self.locked().dialect_of(file.providers.iter());
+    }
+
+    /// Returns the tool that an export is for. An earlier release may have applied a folder of
+    /// Terraform's in the other dialect, so its file counts here too.
+    pub(crate) fn dialect_for_export(&self, link: &TakeOver) -> Dialect {
+        let of_file = || {
+            self.locked()
+                .dialect_of(link.tfstate.as_ref()?.sources.values())
+        };
+        let of_terraform = || of_file().filter(|it| *it == Dialect::Terraform);
+        self.given_dialect()
+            .or_else(of_terraform)
+            .or(link.dialect)
+            .unwrap_or_default()
+    }
+
+    fn given_dialect(&self) -> Option<Dialect> {
+        match &self.planned {
+            Some(planned) => Some(planned.dialect),
+            None => self.written_settings()?.dialect,
+        }
+    }
+
+    fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
+        let state = self.open_as_stored(&settings.state)?;
+        let link = link(&state).cloned().unwrap_or_default();
+        let tfstate = settings
+            .backend
+            .as_ref()
+            .and_then(|it| it.place.tfstate.as_ref());
+
+        // A file that is about to be taken over has a say before the link.
+        if let Some(tfstate) = tfstate.filter(|_| !link.has_changes || link.exported.is_some())
+            && let Some(file) = read_if_changed(self, tfstate, link.tfstate.as_ref())?
+            && supersedes(&file.stamp, &link)
+            && file.dialect.is_some()
+        {
+            return Ok(file.dialect);
+        }
+        Ok(self.dialect_of_link(&link))
+    }
+
+    /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once
+    /// they have applied it.
+    pub(super) fn dialect_of_link(&self, link: &TakeOver) -> Option<Dialect> {
+        match link.dialect {
+            None if link.has_changes => Some(Dialect::OpenTofu),
+            None => self
+                .locked()
+                .dialect_of(link.tfstate.as_ref()?.sources.values()),
+            recorded => recorded,
+        }
+    }
+
+    /// `pravo init` reports the errors of the lock file.
+    fn locked(&self) -> Locked {
+        let bytes = self.read_optional(TERRAFORM_LOCK).ok().flatten();
+        let text = pravo_spec::decode(bytes.unwrap_or_default()).text;
+        let lock = Lock::parse(&text).unwrap_or_default();
+        Locked {
+            sources: lock.sources().map(ToString::to_string).collect(),
+            is_of_opentofu: text
+                .lines()
+                .next()
+                .is_some_and(|it| it.contains("tofu init")),
+        }
+    }
+}
+
+impl Locked {
+    fn dialect_of<'a>(&self, sources: impl Iterator<Item = &'a String> + Clone) -> Option<Dialect> {
+        let is_named_in_text = |source: &String| {
+            self.is_of_opentofu
+                && source.starts_with(Dialect::Terraform.registry())
+                && self.sources.contains(source)
+        };
+        if sources.clone().any(is_named_in_text) {
+            return Some(Dialect::OpenTofu);
+        }
+        Dialect::of_sources(sources.map(String::as_str))
+    }
+}

@@ -1,0 +1,105 @@
+//! Carries the order of destroys along the recorded edges, through the objects in between.
+//!
+//! If `app` uses `wait` and that uses `role`, then `role` is destroyed after `app`, whatever happens
+//! to `wait`. Each record in between gets two steps that do nothing, so the number of edges grows
+//! with the recorded ones and not with their closure.
+
+use super::Graph;
+use super::steps::{Edge, StepKind, Task, Tie, end_of, make_of};
+use std::collections::HashMap;
+
+/// The steps and edges that pass the order on.
+pub(super) struct Through {
+    /// The number of further steps.
+    pub(super) steps: usize,
+    pub(super) edges: Vec<Edge>,
+}
+
+/// The two steps of a record in between.
+#[derive(Clone, Copy)]
+struct Passes {
+    /// Follows the destroys of all that use it.
+    ended: usize,
+    /// Follows the updates of all that use it.
+    updated: usize,
+}
+
+/// Returns the steps for the edges of `recorded`. They are numbered from `first_step` on.
+pub(super) fn through(tasks: &[Task<'_>], recorded: &Graph, first_step: usize) -> Through {
+    let task_of: HashMap<usize, usize> = (0..tasks.len())
+        .filter_map(|task| Some((recorded.index(tasks[task].address)?, task)))
+        .collect();
+    let kind_of = |node: usize| task_of.get(&node).map(|task| tasks[*task].step_kind);
+
+    let between = between(recorded, task_of.keys().copied(), kind_of);
+    let passes: HashMap<usize, Passes> = (first_step..)
+        .step_by(2)
+        .zip(&between)
+        .map(|(ended, node)| {
+            let updated = ended + 1;
+            (*node, Passes { ended, updated })
+        })
+        .collect();
+
+    let mut edges = Vec::new();
+    let mut tie = |first, then, tie| edges.push(Edge { first, then, tie });
+    for node in between.iter().copied() {
+        let Passes { ended, updated } = passes[&node];
+
+        for user in recorded.downstream(node) {
+            match (kind_of(*user), task_of.get(user)) {
+                (Some(StepKind::Changed), Some(task)) => tie(make_of(*task), updated, Tie::Distant),
+                (Some(kind), Some(task)) if kind.ends() => tie(end_of(*task), ended, Tie::Older),
+                _ => {}
+            }
+        }
+
+        for used in recorded.upstream(node) {
+            if let Some(next) = passes.get(used) {
+                tie(ended, next.ended, Tie::Older);
+                tie(updated, next.updated, Tie::Distant);
+            }
+            let Some(task) = task_of.get(used).filter(|it| tasks[**it].step_kind.ends()) else {
+                continue;
+            };
+            tie(ended, end_of(*task), Tie::Older);
+            if tasks[*task].step_kind != StepKind::Replaced {
+                tie(updated, end_of(*task), Tie::Distant);
+            }
+        }
+
+        // If a destroy fails, the next apply needs the edge that this record is about to lose.
+        if let Some(task) = task_of.get(&node).filter(|it| tasks[**it].drops_an_edge()) {
+            tie(ended, make_of(*task), Tie::Distant);
+        }
+    }
+
+    Through {
+        steps: 2 * between.len(),
+        edges,
+    }
+}
+
+/// Returns the records that an updated or destroyed object uses, and that use a destroyed one.
+fn between(
+    recorded: &Graph,
+    with_task: impl Iterator<Item = usize> + Clone,
+    kind_of: impl Fn(usize) -> Option<StepKind>,
+) -> Vec<usize> {
+    let ending = with_task
+        .clone()
+        .filter(|node| kind_of(*node).is_some_and(StepKind::ends));
+    let changing = with_task.filter(|node| kind_of(*node) != Some(StepKind::Made));
+
+    let uses_ending = recorded.reachable(ending.flat_map(|it| recorded.downstream(it)).copied());
+    let is_used = recorded.needed(changing.flat_map(|it| recorded.upstream(it)).copied());
+    Vec::from_iter((0..recorded.len()).filter(|node| uses_ending[*node] && is_used[*node]))
+}
+
+impl Task<'_> {
+    /// Returns true if its object stays, and its record loses a dependency.
+    fn drops_an_edge(&self) -> bool {
+        let is_kept = |used| self.declared.binary_search(used).is_ok();
+        !self.step_kind.ends() && !self.recorded.iter().all(is_kept)
+    }
+}

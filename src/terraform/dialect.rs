@@ -1,0 +1,41 @@
+//! The places in which Terraform and OpenTofu both accept a text, and give it different meanings.
+//!
+//! What only one of them accepts is accepted in both dialects, and has no rule here.
+
+use pravo_state::meta::Dialect;
+
+/// The rules of one dialect.
+#[derive(Clone, Copy)]
+pub(crate) struct Rules {
+    /// True if a `removed` block that does not set `destroy` destroys, and false if it forgets.
+    pub(crate) removed_destroys: bool,
+    /// True if `x.tofu` is read in place of `x.tf`, and false if it is ignored.
+    pub(crate) reads_tofu_files: bool,
+    /// True if `[!a]` in `fileset` matches all but `a`, and false if it matches `!` or `a`.
+    pub(crate) negates_with_bang: bool,
+    /// True if `templatestring` of one bare interpolation keeps the type of its value.
+    pub(crate) templates_keep_types: bool,
+    /// The functions that its tool lacks. They work, except where `try` or `can` asks if they do.
+    pub(crate) lacking_functions: &'static [&'static str],
+}
+
+impl Rules {
+    pub(crate) fn of(dialect: Dialect) -> Self {
+        match dialect {
+            Dialect::OpenTofu => Self {
+                removed_destroys: false,
+                reads_tofu_files: true,
+                negates_with_bang: true,
+                templates_keep_types: true,
+                lacking_functions: &[],
+            },
+            Dialect::Terraform => Self {
+                removed_destroys: true,
+                reads_tofu_files: false,
+                negates_with_bang: false,
+                templates_keep_types: false,
+                lacking_functions: &["base64gunzip", "cidrcontains", "urldecode"],
+            },
+        }
+    }
+}

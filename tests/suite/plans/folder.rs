@@ -1,0 +1,176 @@
+//! The rules in which a Terraform folder differs from CUE, against the provider of the tests.
+
+use super::{edit, fresh, standing};
+use crate::estate::Estate;
+use crate::world::has;
+use serde_json::json;
+
+const APPLY: &str = "apply -auto-approve -parallelism=1";
+
+const PROVIDER: &str = r#"
+terraform {
+  required_providers {
+    test = { source = "acme/test" }
+  }
+}
+provider "test" {
+  endpoint = "here"
+  token    = "t"
+}
+"#;
+
+/// Returns an initialised folder that has only its provider.
+pub(super) fn empty_folder() -> Estate {
+    let estate = fresh("");
+    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.world.write("provider.tf", PROVIDER);
+    estate.ends(0, "init");
+    estate
+}
+
+/// Writes `main.tf`. A semicolon stands for the end of a line.
+fn write(estate: &Estate, text: &str) {
+    estate.world.write("main.tf", text.replace(';', "\n"));
+}
+
+fn applied(text: &str) -> Estate {
+    let estate = empty_folder();
+    write(&estate, text);
+    estate.apply();
+    estate.forget();
+    estate
+}
+
+/// Leaves only a state file, as Terraform would have written it.
+fn hand_to_terraform(estate: &Estate) {
+    estate.ends(0, "state export-tfstate terraform.tfstate");
+    std::fs::remove_dir_all(estate.world.dir.join("pravo.state")).unwrap();
+}
+
+#[test]
+fn create_before_destroy_covers_the_instances_that_nothing_reads() {
+    let estate = applied(
+        r#"variable "v" { default = 1 }
+        resource "test_thing" "pool" {; count = 2; name = "pool${count.index}v${var.v}"; }
+        resource "test_thing" "user" {
+          count = 0; name = "user"; note = test_thing.pool[0].id
+          lifecycle { create_before_destroy = true }
+        }"#,
+    );
+
+    estate.ends(0, &format!("{APPLY} -var v=2 -target=test_thing.pool[1]"));
+    assert_eq!(estate.deeds(), ["create pool1v2", "delete pool1v1"]);
+}
+
+#[test]
+fn replace_takes_only_an_instance() {
+    let estate =
+        applied(r#"resource "test_thing" "node" {; count = 2; name = "n${count.index}"; }"#);
+
+    has(
+        &estate.ends(1, &format!("{APPLY} -replace=test_thing.node")),
+        "give one -replace for each instance",
+    );
+    estate.ends(0, &format!("{APPLY} -replace=test_thing.node[1]"));
+    assert_eq!(estate.deeds(), ["delete n1", "create n1"]);
+}
+
+#[test]
+fn a_targeted_destroy_after_a_take_over_leaves_the_siblings() {
+    let estate = applied(
+        r#"resource "test_thing" "db" {; count = 2; name = "db${count.index}"; }
+        resource "test_thing" "app" {
+          count = 2; name = "app${count.index}"; note = test_thing.db[count.index].id
+        }"#,
+    );
+    hand_to_terraform(&estate);
+
+    estate.ends(0, "destroy -auto-approve -target=test_thing.db[1]");
+    assert_eq!(estate.deeds(), ["delete app1", "delete db1"]);
+}
+
+#[test]
+fn a_refresh_age_never_covers_a_data_source() {
+    let mut estate = applied(
+        r#"data "test_lookup" "code" { name = "code" }
+        resource "test_thing" "other" { name = "other" }
+        resource "test_thing" "function" {; name = "f"; note = data.test_lookup.code.answer; }"#,
+    );
+    estate.rules = json!([{"call": "data", "set": {"answer": "edited"}}]);
+
+    for age in ["1h", "always"] {
+        estate
+            .world
+            .write("_pravo.cue", format!("$settings: refresh: {age:?}"));
+        has(&estate.ends(2, "plan -detailed-exitcode"), "edited");
+        let read = estate.asked("read");
+        assert!(
+            read.iter().all(|it| it["state"]["name"] != "other"),
+            "{age}"
+        );
+    }
+}
+
+#[test]
+fn the_resources_of_a_provider_that_only_the_apply_configures_are_named() {
+    let in_folder = applied(
+        r#"variable "v" { default = 1 }
+        resource "test_thing" "cluster" { name = "cluster${var.v}" }
+        provider "test" {; alias = "in"; token = "t"; endpoint = test_thing.cluster.id; }
+        resource "test_thing" "space" {; provider = test.in; name = "space"; }"#,
+    );
+    in_folder.world.write("terraform.tfvars", "v = 2");
+
+    let text = r#"cluster: T & {name: "NAME"}
+        $in: test.#Provider & {token: "t", endpoint: cluster.id}
+        space: $in.#Resource.test_thing & {name: "space"}"#;
+    let in_cue = standing(&text.replace("NAME", "cluster1"));
+    edit(&in_cue, &text.replace("NAME", "cluster2"));
+
+    for mut estate in [in_folder, in_cue] {
+        let plan = estate.ends(0, "plan -out p");
+        has(&plan, "1 left for the next apply");
+        assert!(!plan.contains("unchanged and skipped"), "{plan}");
+
+        let printed = estate.ends(0, "apply p");
+        let left = printed
+            .lines()
+            .find(|it| it.contains("left for the next apply: "));
+        has(left.unwrap(), "space");
+
+        estate.forget();
+        estate.rules = json!([{"call": "read", "name": "space", "state": "null"}]);
+        estate.apply();
+        assert_eq!(estate.deeds(), ["create space"]);
+    }
+}
+
+#[test]
+fn nothing_is_left_if_the_apply_configures_the_provider_as_before() {
+    let estate = applied(
+        r#"resource "test_thing" "cluster" { name = "cluster" }
+        provider "test" {; alias = "in"; token = "t"; endpoint = test_thing.cluster.id; }
+        resource "test_thing" "space" {; provider = test.in; name = "space"; }"#,
+    );
+
+    let printed = estate.ends(0, &format!("{APPLY} -replace=test_thing.cluster"));
+    has(&printed, "not checked");
+    assert!(!printed.contains("Warning: left for the next"), "{printed}");
+}
+
+#[test]
+fn a_redacted_plan_has_no_sensitive_key() {
+    let estate = empty_folder();
+    write(
+        &estate,
+        r#"variable "secret" {; sensitive = true; default = "open-sesame"; }
+        resource "test_thing" "a" {; name = "a"; n_map = { (var.secret) = { value = "x" } }; }"#,
+    );
+
+    let plan = estate.ends(0, "plan -format=terraform-json -redact");
+    assert!(!plan.contains("open-sesame"), "{plan}");
+    has(
+        &estate.ends(0, "plan -format=terraform-json"),
+        "open-sesame",
+    );
+}
