@@ -81,12 +81,15 @@ pub fn export(
         check_one_provider(block, instances.iter().map(|(_, it)| (*it, provider(it))))?;
     }
 
+    let creating_first = blocks_that_create_first(records, &names);
     let resources = blocks.into_iter().map(|(block, mut instances)| {
         instances.sort_by_key(|(key, _)| *key);
         let objects = instances.iter().flat_map(|(key, record)| {
             // Only an instance can name a provider that has a key.
             let own = provider(record);
-            let mut objects = objects(record, key, &names);
+            let is_inherited = restored.is_terraform && creating_first.contains(&block.block());
+            let creates_first = record.create_before_destroy || is_inherited;
+            let mut objects = objects(record, key, creates_first, &names);
             for object in objects.iter_mut().filter(|_| own.each.is_some()) {
                 object["provider"] = own.to_string().into();
             }
@@ -144,8 +147,33 @@ fn check_one_provider<'a>(
     }
 }
 
+/// Returns the blocks that have `create_before_destroy`, and all that they depend on. A record has
+/// only its own setting, and a state file the inherited one, by which a removed block goes last.
+fn blocks_that_create_first(records: &[&Record], names: &Names) -> BTreeSet<String> {
+    let block_of = |address| names.get(address).map(InstanceName::block);
+    let mut edges = BTreeMap::<String, BTreeSet<String>>::new();
+    let mut waiting = Vec::new();
+    for record in records {
+        let Some(block) = block_of(&record.addr) else {
+            continue;
+        };
+        if record.create_before_destroy {
+            waiting.push(block.clone());
+        }
+        let used = record.dependencies.iter().filter_map(block_of);
+        edges.entry(block).or_default().extend(used);
+    }
+
+    let mut found = BTreeSet::new();
+    while let Some(block) = waiting.pop() {
+        waiting.extend(edges.remove(&block).unwrap_or_default());
+        found.insert(block);
+    }
+    found
+}
+
 /// Returns the current object of a record, unless it is gone, and its deposed ones.
-fn objects(record: &Record, key: &Option<Step>, names: &Names) -> Vec<Value> {
+fn objects(record: &Record, key: &Option<Step>, creates_first: bool, names: &Names) -> Vec<Value> {
     let key = key.as_ref().map(|key| match key {
         Step::Field(name) => json!(name),
         Step::Index(index) => json!(index),
@@ -169,7 +197,7 @@ fn objects(record: &Record, key: &Option<Step>, names: &Names) -> Vec<Value> {
             "sensitive_attributes": paths,
             "private": private.as_ref().map(|private| STANDARD.encode(private.bytes())),
             "dependencies": (record.mode == Mode::Managed).then_some(&dependencies),
-            "create_before_destroy": record.create_before_destroy,
+            "create_before_destroy": creates_first && record.mode == Mode::Managed,
         })
     };
     let current = (!record.gone).then(|| {
