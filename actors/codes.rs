@@ -16,3 +16,7 @@ pub const MISSING_APPROVALS: &str = "missing-approvals";
 pub const PROTECTED: &str = "protected";
 /// A warning that was saved with a plan is repeated before its apply.
 pub const SAVED_WARNING: &str = "saved-warning";
+/// A job with a higher `-sequence` has come.
+pub const SUPERSEDED: &str = "superseded";
+/// An apply would undo the work of a newer commit.
+pub const OLDER_COMMIT: &str = "older-commit";

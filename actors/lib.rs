@@ -37,12 +37,13 @@ mod session;
 mod specified;
 mod supervision;
 mod transaction;
+mod trunk;
 mod writes;
 
 pub use graph::Installed;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use install::{Found, Functions, Installer};
-pub use loaded::{Loaded, LocksAndOutputs};
+pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, Imported, Options};
 pub use planner::Interrupt;
@@ -52,6 +53,7 @@ pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
 pub use specified::Specified;
+pub use trunk::{Ancestry, Relation, Trunk};
 pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.

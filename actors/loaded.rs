@@ -1,9 +1,11 @@
 //! The contents of a state that a run starts from.
 
+use crate::options::Options;
 use crate::run::RunError;
+use crate::trunk::is_ranked;
 use crate::writes::Writes;
-use pravo_state::{Lock, Outputs};
-use pravo_store::{Error, LockError, Locker, Records, Versioned, moves};
+use pravo_state::{Holder, Lock, Newest, Outputs};
+use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.
@@ -18,40 +20,102 @@ pub struct Loaded {
 }
 
 /// The parts of a state that a plan needs beside the records.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct LocksAndOutputs {
-    /// Most locks of running applies are left out, because they do not concern a plan.
+    /// Most locks of running applies are left out: those are in `running`.
     pub(crate) locks: Vec<Versioned<Lock>>,
+    pub(crate) running: Vec<RunningApply>,
     pub(crate) outputs: Option<Outputs>,
+    pub(crate) newest: Newest,
+    /// True if they were read as [`Reading::InOrder`] says.
+    pub(crate) is_in_order: bool,
+}
+
+/// The parts of a state that are read, and their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reading {
+    /// Only the records.
+    Records,
+    /// All that a plan needs, at the same time.
+    AtOnce,
+    /// The mark of the newest job, then the locks, then the rest. An apply that has read an older
+    /// mark then shows either in the locks or in the records.
+    InOrder,
+}
+
+impl Reading {
+    /// Returns the way in which the plan of this holder reads the state.
+    pub fn for_plan(options: &Options, holder: &Holder) -> Self {
+        if options.apply_follows && options.trunk.is_some() && is_ranked(holder) {
+            Self::InOrder
+        } else {
+            Self::AtOnce
+        }
+    }
 }
 
 impl LocksAndOutputs {
     pub(crate) async fn read(locker: &Locker) -> Result<Self, Error> {
-        let (survey, outputs) = tokio::try_join!(locker.survey(), locker.state().outputs())?;
-        let locks = survey.read.into_whole()?;
-        Ok(Self { locks, outputs })
+        let outputs = locker.state().outputs();
+        let (locks, outputs, newest) =
+            tokio::try_join!(Self::read_locks(locker), outputs, read_newest(locker))?;
+        Ok(Self {
+            outputs,
+            newest,
+            ..locks
+        })
+    }
+
+    async fn read_locks(locker: &Locker) -> Result<Self, Error> {
+        let survey = locker.survey().await?;
+        Ok(Self {
+            running: locker.running_applies(&survey),
+            locks: survey.read.into_whole()?,
+            ..Self::default()
+        })
     }
 }
 
+/// Reads the mark of the newest job, unless this job can't be compared with it.
+async fn read_newest(locker: &Locker) -> Result<Newest, Error> {
+    if !is_ranked(locker.holder()) {
+        return Ok(Newest::default());
+    }
+    locker.state().newest().await
+}
+
 impl Loaded {
-    /// Reads the records. For a command that plans, it reads locks and outputs at the same time.
+    /// Reads the state.
     ///
     /// # Errors
-    /// Fails if one of them can't be read.
-    pub async fn read(locker: &Locker, will_plan: bool) -> Result<Self, Error> {
+    /// Fails if a part of it can't be read.
+    pub async fn read(locker: &Locker, reading: Reading) -> Result<Self, Error> {
         let state = locker.state();
         let started = Instant::now();
-        let (records, rest) = if will_plan {
-            let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(locker));
-            (records?, Some(rest?))
-        } else {
-            (state.records().await?, None)
+        let (records, rest) = match reading {
+            Reading::Records => (state.records().await?, None),
+            Reading::AtOnce => {
+                let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(locker));
+                (records?, Some(rest?))
+            }
+            Reading::InOrder => {
+                let newest = read_newest(locker).await?;
+                let locks = LocksAndOutputs::read_locks(locker).await?;
+                let (records, outputs) = tokio::try_join!(state.records(), state.outputs())?;
+                let rest = LocksAndOutputs {
+                    outputs,
+                    newest,
+                    is_in_order: true,
+                    ..locks
+                };
+                (records, Some(rest))
+            }
         };
-        let took = started.elapsed();
+
         Ok(Self {
             records,
             rest,
-            took,
+            took: started.elapsed(),
         })
     }
 
@@ -63,12 +127,13 @@ impl Loaded {
     pub async fn finish_moves(
         &mut self,
         locker: &Locker,
+        reading: Reading,
         writes: &mut Writes,
     ) -> Result<(), RunError> {
         if *writes != Writes::Nothing {
             match locker.finish_moves(&self.records).await {
                 Ok(()) => {
-                    *self = Self::read(locker, self.rest.is_some()).await?;
+                    *self = Self::read(locker, reading).await?;
                     return Ok(());
                 }
                 Err(LockError::State(_)) if *writes != Writes::All => *writes = Writes::Nothing,

@@ -4,11 +4,12 @@ use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
+use crate::trunk::Trunk;
 use crate::writes::Writes;
 use pravo_plan::saved::Selection;
 use pravo_plan::{Change, DecidingValue, Refresh};
 use pravo_state::policy::Approval;
-use pravo_state::{Address, Block, Data, TransactionId};
+use pravo_state::{Address, Block, Data, Revision, TransactionId};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,6 +58,11 @@ pub struct Options {
     pub log_mask: Option<LogMask>,
     /// The permission to run the commands of provisioners, if the user has given it.
     pub local_exec: Option<LocalExec>,
+    /// The rules for jobs of other commits. A destroy, an import and a drift check have none.
+    pub trunk: Option<Trunk>,
+    /// The resources that an earlier part of this command has applied, with their revisions. They
+    /// are not changed twice, as `-replace` or a time in their configuration would have it.
+    pub done: Arc<BTreeMap<Address, Revision>>,
 }
 
 /// The options of one apply.
@@ -112,6 +118,8 @@ impl Default for Options {
             inject_vars: false,
             log_mask: None,
             local_exec: None,
+            trunk: None,
+            done: Arc::default(),
         }
     }
 }

@@ -14,6 +14,7 @@ pub(crate) mod context;
 mod findings;
 mod gate;
 mod gather;
+mod others;
 mod plan_run;
 mod removed;
 

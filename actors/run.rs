@@ -212,10 +212,12 @@ pub struct Applied {
     pub txn: Option<TransactionId>,
     /// The outputs as they are recorded now.
     pub outputs: Outputs,
-    /// For a saved plan, the nodes whose changes were applied, each with its new revision.
+    /// The nodes whose changes were applied, each with its new revision.
     pub done: BTreeMap<Address, Revision>,
     /// The names of what is left for the next apply, if anything is.
     pub left: Option<String>,
+    /// True if other jobs were at work, so that only another plan can tell what is left to do.
+    pub plans_again: bool,
     /// The errors, in the order of the plan. `None` after a success.
     pub error: Option<RunError>,
 }

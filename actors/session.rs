@@ -372,6 +372,7 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
         parallelism,
         root: job.root,
         loaded: RefCell::new(Some(job.loaded)),
+        trunk: job.options.trunk,
         reports: planner.clone().recipient(),
         lost_locks: planner.clone().recipient(),
         supervisor,

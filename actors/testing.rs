@@ -4,9 +4,10 @@
 pub(crate) mod cloud;
 pub(crate) mod estate;
 pub(crate) mod mortal;
+pub(crate) mod turnstile;
 
 use crate::plugin::Plugins;
-use crate::{Applied, Installed, Job, Loaded, Options, RunError, Session, Writes};
+use crate::{Applied, Installed, Job, Loaded, Options, Reading, RunError, Session, Writes};
 use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
@@ -129,14 +130,39 @@ impl World {
         destroy: bool,
     ) -> Result<Running, RunError> {
         let life = Arc::new(Life::new(dies_at));
+        let options = Options {
+            parallelism: self.parallelism,
+            lock_timeout: self.timeout,
+            destroy,
+            refresh: self.refresh,
+            drift: self.drift,
+            full: self.full,
+            writes: self.writes,
+            replace: self.replace.clone(),
+            explain: true,
+            save: true,
+            ..Options::default()
+        };
         let locker = self.locker(&life)?;
+        self.start_as(sketch, life, locker, options, Reading::Records)
+    }
+
+    /// Reads the state, and starts a session in a process that has this locker.
+    pub(crate) fn start_as(
+        &self,
+        sketch: &Sketch,
+        life: Arc<Life>,
+        locker: Locker,
+        options: Options,
+        reading: Reading,
+    ) -> Result<Running, RunError> {
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
-        let mut loaded = block_on(Loaded::read(&locker, false)).unwrap()?;
+        let mut loaded = block_on(Loaded::read(&locker, reading)).unwrap()?;
         if pravo_store::moves::unfinished(&loaded.records)
             .next()
             .is_some()
         {
-            block_on(loaded.finish_moves(&locker, &mut crate::Writes::All)).unwrap()?;
+            block_on(loaded.finish_moves(&locker, reading, &mut crate::Writes::All)).unwrap()?;
         }
         let (events, heard) = unbounded();
         let plugins: Arc<dyn Plugins> = Arc::new(CloudPlugins::new(
@@ -158,19 +184,7 @@ impl World {
             clock,
             root: self.root.clone(),
             events,
-            options: Options {
-                parallelism: self.parallelism,
-                lock_timeout: self.timeout,
-                destroy,
-                refresh: self.refresh,
-                drift: self.drift,
-                full: self.full,
-                writes: self.writes,
-                replace: self.replace.clone(),
-                explain: true,
-                save: true,
-                ..Options::default()
-            },
+            options,
         })?;
         Ok(Running {
             session,
@@ -179,8 +193,19 @@ impl World {
         })
     }
 
-    /// The locks of a new process.
+    /// The locks of a new process, to which all earlier ones have ended.
     pub(crate) fn locker(&self, life: &Arc<Life>) -> Result<Locker, RunError> {
+        let number = self.sessions.fetch_add(1, Ordering::Relaxed);
+        let processes = Arc::new(Present(format!("session {number}")));
+        self.locker_of(life, processes, self.holder())
+    }
+
+    pub(crate) fn locker_of(
+        &self,
+        life: &Arc<Life>,
+        processes: Arc<dyn Processes>,
+        holder: Holder,
+    ) -> Result<Locker, RunError> {
         let mortal = Arc::new(Mortal::new(
             Arc::clone(&self.objects),
             Arc::clone(life),
@@ -188,8 +213,11 @@ impl World {
         ));
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
         let state = block_on(State::open_write(mortal, clock.as_ref())).unwrap()?;
-        let number = self.sessions.fetch_add(1, Ordering::Relaxed);
-        let holder = Holder {
+        Ok(Locker::new(state, processes, clock, holder))
+    }
+
+    pub(crate) fn holder(&self) -> Holder {
+        Holder {
             user: "tester".into(),
             host: Host::default(),
             pid: 0,
@@ -198,10 +226,9 @@ impl World {
             actor: self.actor.clone(),
             reason: None,
             commit: None,
+            sequence: None,
             plan: None,
-        };
-        let processes = Arc::new(Present(format!("session {number}")));
-        Ok(Locker::new(state, processes, clock, holder))
+        }
     }
 
     /// Plans in a process of its own.

@@ -17,6 +17,7 @@ mod refresh;
 mod renewed;
 mod replace;
 mod triggers;
+mod trunk;
 mod waves;
 mod wide;
 

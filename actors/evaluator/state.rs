@@ -25,7 +25,7 @@ use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Syntax, Time};
+use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Syntax, Time};
 
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
@@ -63,6 +63,8 @@ pub(crate) struct PlanInput {
     pub(crate) requests: Arc<FxHashMap<Address, Vec<Reason>>>,
     /// True if `-full` plans every resource.
     pub(crate) full: bool,
+    /// The resources that an earlier part of this command has applied, with their revisions.
+    pub(crate) done: Arc<BTreeMap<Address, Revision>>,
 }
 
 impl PlanInput {
@@ -78,6 +80,7 @@ impl PlanInput {
             now,
             requests: Arc::default(),
             full: false,
+            done: Arc::default(),
         }
     }
 }

@@ -5,7 +5,8 @@ use crate::evaluator::state::ProviderNow;
 use crate::graph::{Declared, ResourceGraph};
 use pravo_plan::Triggers;
 use pravo_state::record::{Attributes, Mode};
-use pravo_state::{AttributePath, Opaque, Record, Time, TransactionId, json, sensitive};
+use pravo_state::transaction::Commit;
+use pravo_state::{AttributePath, Name, Opaque, Record, Time, TransactionId, json, sensitive};
 use std::collections::BTreeSet;
 
 /// Says how a write affects the generation of a record.
@@ -22,6 +23,8 @@ pub(crate) enum Succession {
 pub(crate) struct Writer<'a> {
     pub(crate) graph: &'a ResourceGraph,
     pub(crate) txn: &'a TransactionId,
+    /// The commit that it runs from.
+    pub(crate) commit: Option<&'a Commit>,
     pub(crate) now: Time,
     /// The parts that are made from sensitive values.
     pub(crate) sensitive: &'a [AttributePath],
@@ -81,6 +84,7 @@ impl Writer<'_> {
         record.extras.sensitive = paths.into_iter().map(ToString::to_string).collect();
         record.refreshed_at = Some(self.now);
         record.applied_at = (decl.mode == Mode::Managed).then_some(self.now);
+        record.extras.commit = self.commit_of(&record, old);
         self.stamp(&mut record, old, succession);
         if let Some(old) = old {
             record.extras.rest = old.extras.rest.clone();
@@ -90,6 +94,19 @@ impl Writer<'_> {
                 old.extras.is_imported && succession == Succession::Continues;
         }
         Ok(record)
+    }
+
+    /// Returns the commit that has given a resource the configuration of its new record.
+    fn commit_of(&self, record: &Record, old: Option<&Record>) -> Option<Name> {
+        let is_configured_alike = |old: &&Record| {
+            old.config_hash == record.config_hash
+                && old.recorded_lifecycle() == record.recorded_lifecycle()
+        };
+        match old.filter(is_configured_alike) {
+            _ if record.mode == Mode::Data => None,
+            Some(old) => old.extras.commit.clone(),
+            None => self.commit.map(|commit| commit.hash.as_str().into()),
+        }
     }
 
     /// Sets count, generation, time and transaction.

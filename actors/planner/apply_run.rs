@@ -7,7 +7,8 @@
 //! before that point is an `Err`. After it the result is always an [`Applied`], which carries the
 //! error beside what was done. The log entry is closed before the locks are released.
 //!
-//! Read next: `apply_run/steps.rs` for the scheduling, then `node/apply.rs` for one step.
+//! Read next: `apply_run/turn.rs` for other jobs, `apply_run/steps.rs` for the scheduling, then
+//! `node/apply.rs` for one step.
 
 mod doubt;
 mod guard;
@@ -18,13 +19,15 @@ mod outputs;
 mod policies;
 mod review;
 mod steps;
+mod turn;
 
-use super::{ApplyPlan, Inbox};
+use super::{ApplyPlan, Inbox, others};
 use crate::evaluator::rounds::BeginApply;
 use crate::evaluator::state::{PlanInput, PublishedValue};
 use crate::evaluator::{Load, Restore};
 use crate::graph::policy::PolicyChecker;
 use crate::known::Known;
+use crate::loaded::Reading;
 use crate::lock::Lock;
 use crate::node::apply::Outcome;
 use crate::node::messages::ActorId;
@@ -36,8 +39,10 @@ use actix::{Actor, Addr};
 use doubt::Neighbours;
 use job::{Job, take_jobs};
 use pravo_plan::order::Order;
+use pravo_plan::saved::Part;
 use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
+use pravo_state::transaction::Renewal;
 use pravo_state::{
     Address, Event, OutputChanges, Outputs, Revision, Status, TransactionId, TransactionKind,
 };
@@ -45,8 +50,9 @@ use pravo_store::{Intent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
+use turn::{Claim, Turn};
 
-/// Applies a plan.
+/// Applies a plan, or the part of it that other jobs leave free.
 pub(super) async fn apply_plan(
     context: &RunContext,
     inbox: Inbox,
@@ -56,19 +62,69 @@ pub(super) async fn apply_plan(
     let ApplyPlan {
         mut plan,
         lock_timeout,
-        options,
+        mut options,
     } = request;
-    let ApplyOptions {
-        later,
-        stored,
-        approvals,
-        checker,
-    } = options;
-    let is_saved = later.is_some();
     super::gather::commands::check_allowed(context, &plan.changes)?;
 
-    // An empty plan needs a transaction only if it is saved and has reads to mark as done.
     let unused = plan.take_unused_answers();
+    let later = options.later.take();
+    let is_saved = later.is_some();
+    let turn = turn::take(context, &plan, later.as_deref(), lock_timeout).await?;
+
+    let apply = |part: Part| {
+        let work = Work {
+            part,
+            unused,
+            is_saved,
+            lock_timeout,
+            options,
+        };
+        apply_part(context, inbox, first_actor, work)
+    };
+    let Turn::Again { awaited, blocked } = turn else {
+        let later = later.unwrap_or_default();
+        return apply(Part { plan: *plan, later }).await;
+    };
+
+    let mut applied = Applied::default();
+    if let Some(part) = turn::free_part(context, &plan, &awaited, &blocked) {
+        applied = apply(part).await?;
+    }
+    if applied.error.is_none() {
+        match others::wait_for_any(context, &awaited, lock_timeout).await {
+            Ok(()) => applied.plans_again = true,
+            Err(error) if applied.txn.is_none() => return Err(error),
+            Err(error) => applied.error = Some(error),
+        }
+    }
+    Ok(applied)
+}
+
+/// The changes of one transaction, and its options.
+struct Work {
+    part: Part,
+    /// The data sources whose answers are not recorded, with their revisions.
+    unused: BTreeMap<Address, Revision>,
+    is_saved: bool,
+    lock_timeout: Duration,
+    options: ApplyOptions,
+}
+
+async fn apply_part(
+    context: &RunContext,
+    inbox: Inbox,
+    first_actor: ActorId,
+    work: Work,
+) -> Result<Applied, RunError> {
+    let Work {
+        part: Part { mut plan, later },
+        unused,
+        is_saved,
+        lock_timeout,
+        options,
+    } = work;
+
+    // An empty plan needs a transaction only if it is saved and has reads to mark as done.
     if plan.is_empty() && (unused.is_empty() || !is_saved) {
         let state = context.locker.state();
         let outputs = state.merge_outputs(&OutputChanges::default()).await?;
@@ -83,7 +139,7 @@ pub(super) async fn apply_plan(
     }
     context.evaluator.ask(BeginApply).await?;
 
-    let (plan_id, txn) = stored.unzip();
+    let (plan_id, txn) = options.stored.unzip();
     let txn = txn.unwrap_or_else(|| TransactionId::make(context.nodes.clock.as_ref()));
     let kind = if plan.is_destroy() {
         TransactionKind::Destroy
@@ -92,7 +148,7 @@ pub(super) async fn apply_plan(
     };
     let transaction = context
         .transaction(&txn, kind)
-        .of_plan(plan_id, approvals)
+        .of_plan(plan_id, options.approvals)
         .start();
 
     let mut run = ApplyRun {
@@ -100,16 +156,18 @@ pub(super) async fn apply_plan(
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
+        renewal: others::renewal(&context.graph, &plan),
+        claim: Claim::of(context, &plan),
         jobs: take_jobs(&mut plan),
-        plan: *plan,
+        plan,
         unused,
         is_saved,
-        later: later.unwrap_or_default(),
+        later,
         txn,
         transaction,
         locks: HashMap::new(),
         finished: 0,
-        checker,
+        checker: options.checker,
         neighbours: Neighbours::default(),
         losses: 0,
     };
@@ -145,6 +203,9 @@ struct ApplyRun<'a> {
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
     intent: Arc<Intent>,
+    /// The changes that it makes only because of `-replace`.
+    renewal: Option<Renewal>,
+    claim: Option<Claim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     neighbours: Neighbours,
     /// The number of steps so far that destroyed an object.
@@ -192,6 +253,12 @@ impl ApplyRun<'_> {
     /// Begins the transaction, and checks that the plan still holds. Returns the order of the
     /// steps.
     async fn begin_and_check(&mut self) -> Result<Order, RunError> {
+        // A job that gives way does not begin, so that the newer one need not wait for it.
+        if let Err(error) = self.check_claim().await {
+            self.log_rejection(&error).await?;
+            return Err(error);
+        }
+
         let begin = self.transaction.send(Begin(self.scope()));
         let (begun, checked) = tokio::join!(begin, self.check_plan());
         begun.map_err(|_| actor_ended("the transaction"))??;
@@ -204,6 +271,14 @@ impl ApplyRun<'_> {
             self.log_rejection(error).await?;
         }
         order
+    }
+
+    /// Fails if a newer job has come. One that comes later will see the locks.
+    async fn check_claim(&self) -> Result<(), RunError> {
+        match &self.claim {
+            Some(claim) => claim.check(&self.context.locker.state().newest().await?),
+            None => Ok(()),
+        }
     }
 
     /// Reads the records under the locks, and returns them. Fails if the plan is stale.
@@ -330,9 +405,7 @@ impl ApplyRun<'_> {
         {
             add_error(applied, error);
         }
-        if self.is_saved {
-            applied.done = self.applied_revisions();
-        }
+        applied.done = self.applied_revisions();
 
         let status = match applied.error {
             None => Status::Applied,
@@ -413,7 +486,10 @@ impl ApplyRun<'_> {
 
 /// Gives the evaluator the values that it had when a saved plan was made.
 async fn restore_planned_values(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let records = Known::new(&context.graph, context.records().await?.records);
+    let records = Known::new(
+        &context.graph,
+        context.records(Reading::Records).await?.records,
+    );
     let input = PlanInput::of(records, context.nodes.clock.now());
     context.evaluator.ask(Load(input)).await?;
 

@@ -3,7 +3,7 @@
 use crate::cancellation::Cancellation;
 use crate::evaluator::client::EvaluatorClient;
 use crate::graph::current::CurrentGraph;
-use crate::loaded::Loaded;
+use crate::loaded::{Loaded, Reading};
 use crate::lock::LockLost;
 use crate::node::context::NodeContext;
 use crate::node::messages::{ActorId, NodeReport};
@@ -11,6 +11,7 @@ use crate::node::{Node, NodeState};
 use crate::progress::Progress;
 use crate::supervision::{EndGuard, Ended, Who};
 use crate::transaction::Transaction;
+use crate::trunk::{Rank, Trunk};
 use actix::{Addr, Recipient};
 use pravo_state::{Address, TransactionId, TransactionKind};
 use pravo_store::Locker;
@@ -33,6 +34,7 @@ pub(crate) struct RunContext {
     pub(crate) root: PathBuf,
     /// The records that the first plan starts from.
     pub(crate) loaded: RefCell<Option<Loaded>>,
+    pub(crate) trunk: Option<Trunk>,
     /// The planner, as the actors that it starts know it.
     pub(crate) reports: Recipient<NodeReport>,
     pub(crate) lost_locks: Recipient<LockLost>,
@@ -40,13 +42,19 @@ pub(crate) struct RunContext {
 }
 
 impl RunContext {
-    /// Returns the records that a plan starts from: the loaded ones for the first plan, and those
-    /// of the state for a later one.
-    pub(super) async fn records(&self) -> Result<Loaded, pravo_store::Error> {
+    /// Returns the state that a phase starts from: the loaded one for the first, and the present
+    /// one for a later phase.
+    pub(super) async fn records(&self, reading: Reading) -> Result<Loaded, pravo_store::Error> {
         match self.loaded.take() {
             Some(loaded) => Ok(loaded),
-            None => Loaded::read(&self.locker, false).await,
+            None => Loaded::read(&self.locker, reading).await,
         }
+    }
+
+    /// Returns the place of this job among the others, unless that does not concern the run.
+    pub(super) fn rank(&self) -> Option<Rank<'_>> {
+        let holder = self.locker.holder();
+        self.trunk.as_ref().map(|trunk| Rank { trunk, holder })
     }
 
     /// Starts the actor of a node.

@@ -36,7 +36,7 @@ use actix::Addr;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{
     Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
-    reach,
+    Seen, reach,
 };
 use pravo_state::{Address, Revision, Syntax};
 use pravo_store::LockError;
@@ -147,10 +147,13 @@ pub(super) async fn gather(
         policies: Vec::new(),
         unused_answers: Vec::new(),
         stopped,
+        seen: Seen::default(),
     };
 
-    // Only a saved plan can be applied in parts.
-    if options.save {
+    let splits = context
+        .rank()
+        .is_some_and(|it| it.splits(options.lock_timeout));
+    if options.save || splits {
         plan.needs = needs::find(graph, findings, &plan);
     }
     Ok(plan)

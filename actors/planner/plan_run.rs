@@ -11,11 +11,13 @@
 //! plan.
 
 mod active;
+mod commits;
 mod confirm;
 mod guard;
 mod hold;
 mod import;
 mod moves;
+mod others;
 mod propagate;
 mod refresh_expired;
 mod requests;
@@ -37,7 +39,7 @@ use crate::evaluator::state::PlanInput;
 use crate::evaluator::{Configure, Load};
 use crate::graph::ephemerals::Reader;
 use crate::known::Known;
-use crate::loaded::{Loaded, LocksAndOutputs};
+use crate::loaded::{Loaded, LocksAndOutputs, Reading};
 use crate::node::instance;
 use crate::node::plan::{NodeInput, Planned};
 use crate::node::visit::Finding;
@@ -49,8 +51,9 @@ use active::{ActiveNodes, Role};
 use actix::{Actor, Addr};
 use pravo_plan::{Plan, Reason, Refresh};
 use pravo_state::{
-    Address, Data, Diagnostic, Event, Lock, Mode, Status, TransactionId, TransactionKind,
+    Address, Data, Diagnostic, Event, Lock, Mode, Newest, Status, TransactionId, TransactionKind,
 };
+use pravo_store::RunningApply;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -99,6 +102,12 @@ struct PlanRun<'a> {
     losses: HashMap<String, usize>,
     /// The number of messages that were sent along edges.
     messages: u64,
+    /// The applies that held locks when the state was read.
+    running: Vec<RunningApply>,
+    /// The mark of the newest job at that time.
+    newest: Newest,
+    /// True if the mark was read before the locks, and those before the records.
+    is_read_in_order: bool,
     /// The records, and all that the nodes have reported so far.
     findings: Findings,
 }
@@ -113,6 +122,8 @@ impl<'a> PlanRun<'a> {
             ..
         } = self.options;
 
+        self.refuse_if_superseded()?;
+
         let mut warnings = Vec::new();
         if destroy {
             self.prepare_destroy().await?;
@@ -120,6 +131,11 @@ impl<'a> PlanRun<'a> {
             warnings = self.plan_declared().await?;
             self.hold_used_objects().await?;
             warnings.extend_from_slice(&self.context.graph.warnings);
+        }
+
+        let is_whole = self.findings.left_out.is_empty();
+        if !destroy && !drift {
+            self.leave_renewals().await?;
         }
         self.plan_removals().await?;
 
@@ -150,6 +166,12 @@ impl<'a> PlanRun<'a> {
         self.refuse_split_namesakes(&plan)?;
 
         self.mark_unused_answers(&mut plan).await?;
+
+        plan.seen.is_whole = is_whole;
+        if !drift {
+            self.note_running_applies(&mut plan).await?;
+            self.note_commits(&mut plan);
+        }
         Ok(plan)
     }
 
@@ -194,12 +216,13 @@ impl<'a> PlanRun<'a> {
         kind: TransactionKind,
         mut options: Options,
     ) -> Result<Self, RunError> {
+        let reading = Reading::for_plan(&options, context.locker.holder());
         let Loaded {
             records,
             rest,
             took,
-        } = context.records().await?;
-        let LocksAndOutputs { locks, outputs } = match rest {
+        } = context.records(reading).await?;
+        let rest = match rest {
             Some(rest) => rest,
             None => LocksAndOutputs::read(&context.locker).await?,
         };
@@ -228,11 +251,14 @@ impl<'a> PlanRun<'a> {
             errors: Vec::new(),
             losses: HashMap::new(),
             messages: 0,
+            running: rest.running,
+            newest: rest.newest,
+            is_read_in_order: rest.is_in_order,
             findings: Findings::new(
                 context.nodes.clock.now(),
                 Known::new(&context.graph, records),
-                locks,
-                outputs,
+                rest.locks,
+                rest.outputs,
             ),
         })
     }
@@ -320,6 +346,7 @@ impl<'a> PlanRun<'a> {
             now: self.findings.now,
             requests: Arc::new(self.requests.clone()),
             full: self.options.full,
+            done: Arc::clone(&self.options.done),
         }
     }
 

@@ -1,6 +1,7 @@
 //! A process that dies at a chosen step. After that, none of its requests reach the store or the
 //! provider.
 
+use super::turnstile::Turnstile;
 use pravo_store::{Answer, Durability, Error, MemoryStore, Object, ObjectStore, Version, Written};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,6 +13,7 @@ pub(crate) struct Life {
     dead: AtomicBool,
     /// Counts down the requests that concern no lock. The one that finds 1 fails.
     until_failure: AtomicU64,
+    turnstile: Option<Arc<Turnstile>>,
 }
 
 impl Life {
@@ -21,7 +23,20 @@ impl Life {
             dies_at,
             dead: AtomicBool::new(false),
             until_failure: AtomicU64::new(0),
+            turnstile: None,
         }
+    }
+
+    /// A process that takes each step through a turnstile.
+    pub(crate) fn behind(turnstile: Arc<Turnstile>) -> Self {
+        Self {
+            turnstile: Some(turnstile),
+            ..Self::new(None)
+        }
+    }
+
+    pub(crate) fn kill(&self) {
+        self.dead.store(true, Ordering::SeqCst);
     }
 
     /// Lets so many requests that concern no lock pass, and the next one fail.
@@ -43,6 +58,10 @@ impl Life {
 
     /// Takes one step. Returns true if the process is still alive.
     pub(crate) fn step(&self) -> bool {
+        if let Some(turnstile) = &self.turnstile {
+            turnstile.pass();
+        }
+
         let step = self.steps.fetch_add(1, Ordering::SeqCst);
         if self.dies_at == Some(step) {
             self.dead.store(true, Ordering::SeqCst);

@@ -160,6 +160,7 @@ fn locker() -> Locker {
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     };
     Locker::new(

@@ -1,6 +1,7 @@
 //! The result of an apply.
 
 use crate::error::Error;
+use pravo_actors::codes;
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_state::{Address, TransactionId};
@@ -35,6 +36,8 @@ pub struct Applied {
     pub needs_another_apply: bool,
     /// The first names of what waited, with commas between them.
     pub left: Option<String>,
+    /// A sentence that names the job with a higher `-sequence`, if one has taken over the work.
+    pub superseded: Option<String>,
     /// The progress of a saved or stored plan. It is `None` if all of it had been applied before.
     pub saved: Option<SavedProgress>,
 }
@@ -87,6 +90,41 @@ impl Applied {
         match outcome.error {
             None => Ok(applied),
             Some(error) => Err(applied.incomplete(error.into())),
+        }
+    }
+
+    /// Returns the result of a command that has applied these changes in earlier parts, and ends
+    /// with `last`. To be superseded is no error.
+    pub(crate) fn followed_by(self, last: Result<Self, Error>) -> Result<Self, Error> {
+        let (last, cause) = match last {
+            Ok(applied) => (applied, None),
+            Err(Error::Incomplete { applied, cause }) => (*applied, Some(*cause)),
+            Err(error) if self.transaction.is_some() || error.has_code(codes::SUPERSEDED) => {
+                let outputs = self.outputs.clone();
+                let nothing = Self {
+                    outputs,
+                    ..Self::default()
+                };
+                (nothing, Some(error))
+            }
+            Err(error) => return Err(error),
+        };
+
+        let total = Self {
+            added: self.added + last.added,
+            changed: self.changed + last.changed,
+            destroyed: self.destroyed + last.destroyed,
+            forgotten: self.forgotten + last.forgotten,
+            transaction: last.transaction.or(self.transaction),
+            ..last
+        };
+        match cause {
+            None => Ok(total),
+            Some(cause) if cause.has_code(codes::SUPERSEDED) => Ok(Self {
+                superseded: Some(cause.to_string()),
+                ..total
+            }),
+            Some(cause) => Err(total.incomplete(cause)),
         }
     }
 

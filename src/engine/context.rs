@@ -18,8 +18,10 @@ mod state;
 mod trust;
 
 use crate::error::Error;
+use crate::platform::git::{Git, History};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
+use pravo_actors::Ancestry;
 use pravo_plan::saved::{Saved, TerraformInputs};
 use pravo_spec::Settings;
 use pravo_state::meta::Dialect;
@@ -69,6 +71,8 @@ pub(crate) struct Context {
     seals: seen::Seals,
     /// The git commit of the root, once it was asked for.
     commit: Arc<OnceLock<Option<Commit>>>,
+    /// The value of `-sequence`.
+    sequence: Option<u64>,
     /// The id of the stored plan that the operation applies.
     stored_plan: Option<String>,
 
@@ -81,6 +85,11 @@ pub(crate) struct Context {
 impl Context {
     /// Begins an operation. It lasts until the guard is dropped.
     pub(crate) fn begin(project: &Project) -> ContextGuard {
+        Self::begin_job(project, None)
+    }
+
+    /// Like [`Context::begin`], for a job that may have a number.
+    pub(crate) fn begin_job(project: &Project, sequence: Option<u64>) -> ContextGuard {
         let options = &project.options;
         let machine = Machine::default();
 
@@ -105,6 +114,7 @@ impl Context {
             buckets: state::Buckets::default(),
             seals: Arc::default(),
             commit: Arc::default(),
+            sequence,
             stored_plan: None,
 
             warned: Arc::default(),
@@ -178,8 +188,14 @@ impl Context {
             actor: option_or_variable(&self.options.actor, "PRAVO_ACTOR"),
             reason: option_or_variable(&self.options.reason, "PRAVO_REASON"),
             commit: commit.clone(),
+            sequence: self.sequence,
             plan: self.stored_plan.clone(),
         }
+    }
+
+    /// Returns the history of the root's repository.
+    pub(crate) fn ancestry(&self) -> Arc<dyn Ancestry> {
+        Arc::new(History::new(Git::new(&self.root, &self.platform)))
     }
 
     /// Returns the locker of this command for a state.

@@ -67,6 +67,10 @@ impl Error {
         error_kind.code()
     }
 
+    pub(crate) fn has_code(&self, code: &str) -> bool {
+        self.diagnostics().iter().any(|it| it.code() == Some(code))
+    }
+
     pub(crate) fn failed(summary: impl Into<String>) -> Self {
         Self::Failed(vec![Diagnostic::error(summary)])
     }

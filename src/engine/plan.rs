@@ -13,6 +13,7 @@ mod keep;
 mod options;
 
 pub use keep::SaveOptions;
+pub(crate) use options::check_sequence;
 pub use options::{PlanOptions, Purpose};
 
 use crate::applied::Applied;
@@ -20,16 +21,18 @@ use crate::context::{Context, ContextGuard};
 use crate::document::{PlanDocument, text_of};
 use crate::error::Error;
 use crate::project::Project;
-use crate::retry::while_locked;
+use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::stored;
-use pravo_actors::ApplyOptions;
+use pravo_actors::{ApplyOptions, Trunk};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
-use pravo_state::Event;
 use pravo_state::policy::Approved;
+use pravo_state::{Address, Event, Revision};
 use serde_json::Value;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Instant;
 
 impl Project {
@@ -38,7 +41,19 @@ impl Project {
     /// # Errors
     /// Fails if the specification is wrong, or if a provider or the state fails.
     pub fn plan(&self, options: &PlanOptions) -> Result<Planned, Error> {
-        let mut planned = Planned::make(Context::begin(self), options)?;
+        // Only `plan_and_apply` can follow a part with another plan.
+        let options = PlanOptions {
+            unattended: false,
+            ..options.clone()
+        };
+        self.plan_after(&options, Done::default())
+    }
+
+    /// Makes a plan that does not repeat the changes that the command has made.
+    fn plan_after(&self, options: &PlanOptions, done: Done) -> Result<Planned, Error> {
+        options.check()?;
+        let context = Context::begin_job(self, options.sequence);
+        let mut planned = Planned::make_after(context, options, done)?;
         planned.emit_warnings();
         planned.find_overlaps();
 
@@ -53,7 +68,8 @@ impl Project {
     /// Plans and applies, as `pravo apply` does. Returns `None` if `approve` declines the plan.
     ///
     /// If another apply gets ahead of this one within [`PlanOptions::lock_timeout`], a new plan is
-    /// made, and `approve` is asked again. Set [`Purpose::Apply`] if it answers at once.
+    /// made, and `approve` is asked again. Set [`Purpose::Apply`] if it answers at once, and
+    /// [`PlanOptions::unattended`] if no person does.
     ///
     /// # Errors
     /// Returns the error of the plan, of `approve` or of [`Planned::apply`].
@@ -62,30 +78,56 @@ impl Project {
         options: &PlanOptions,
         mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
-        let mut attempt = |options: &PlanOptions| {
-            let mut planned = self.plan(options)?;
-            if !approve(&mut planned)? {
-                return Ok(None);
-            }
-            planned.apply().map(Some)
-        };
+        let mut total = Applied::default();
+        let mut done = Done::default();
+        let mut is_first = true;
+        let mut timeout = options.lock_timeout;
 
-        let started = Instant::now();
-        let timeout = options.lock_timeout;
-        let mut options = options.clone();
         loop {
-            let result = attempt(&options);
+            let started = Instant::now();
+            let kind = Attempt::PlanAndApply;
+            let round = retry::within(timeout, &options.cancel, kind, |lock_timeout| {
+                if !std::mem::take(&mut is_first) {
+                    Context::begin(self).emit(&Event::PlanningAgain);
+                }
 
-            let was_allowed_to_wait = !options.lock_timeout.is_zero();
-            options.lock_timeout = timeout.saturating_sub(started.elapsed());
-            match result {
-                Err(Error::Stale(_)) if was_allowed_to_wait => {}
-                Err(Error::Locked(_)) if !options.lock_timeout.is_zero() => {}
-                result => return result,
+                let options = PlanOptions {
+                    lock_timeout,
+                    ..options.clone()
+                };
+                let mut planned = self.plan_after(&options, Arc::clone(&done))?;
+                let is_approved = approve(&mut planned)?;
+                is_approved.then(|| planned.apply_round()).transpose()
+            });
+
+            let round = match round {
+                Ok(Some(round)) => round,
+                Ok(None) => return Ok(None),
+                Err(error) => return total.followed_by(Err(error)).map(Some),
+            };
+            let has_worked = round.applied.transaction.is_some();
+            total = total.followed_by(Ok(round.applied))?;
+            let Some(applied) = round.done_so_far else {
+                return Ok(Some(total));
+            };
+
+            // The timeout is for waiting, so it starts anew after work.
+            Arc::make_mut(&mut done).extend(applied);
+            if !has_worked {
+                timeout = timeout.saturating_sub(started.elapsed());
             }
-            Context::begin(self).emit(&Event::PlanningAgain);
         }
     }
+}
+
+/// The resources that earlier parts of a command have applied, with their revisions.
+type Done = Arc<BTreeMap<Address, Revision>>;
+
+/// The result of applying one plan.
+struct Round {
+    applied: Applied,
+    /// The resources that it has applied, if another plan has to follow.
+    done_so_far: Option<BTreeMap<Address, Revision>>,
 }
 
 /// A plan that was just made. It holds no lock.
@@ -108,11 +150,23 @@ pub struct Planned {
 impl Planned {
     /// Makes the plan, without emitting its own warnings.
     pub(crate) fn make(context: ContextGuard, options: &PlanOptions) -> Result<Self, Error> {
+        Self::make_after(context, options, Done::default())
+    }
+
+    fn make_after(context: ContextGuard, options: &PlanOptions, done: Done) -> Result<Self, Error> {
         context.start_collecting_warnings();
         let given_rules = policies::load_given(&context, &options.policies)?;
 
-        let (run, mut plan) = while_locked(options.lock_timeout, &options.cancel, |time_left| {
-            let session = options.for_session(time_left, context.wants_seal());
+        let (timeout, cancel) = (options.lock_timeout, &options.cancel);
+        let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
+            let mut session = options.for_session(time_left, context.wants_seal());
+            session.trunk = (!options.destroy).then(|| Trunk {
+                ancestry: context.ancestry(),
+                is_unattended: options.unattended,
+                allows_older: options.allow_older,
+            });
+            session.done = Arc::clone(&done);
+
             let run = Run::start(&context, session, &options.cancel)?;
             let plan = run.plan_with_policies(&given_rules)?;
             Ok((run, plan))
@@ -181,7 +235,12 @@ impl Planned {
     ///
     /// # Errors
     /// Returns [`Error::Incomplete`] if the apply began and failed. Otherwise nothing was changed.
-    pub fn apply(mut self) -> Result<Applied, Error> {
+    pub fn apply(self) -> Result<Applied, Error> {
+        let applied = self.apply_round().map(|round| round.applied);
+        Applied::default().followed_by(applied)
+    }
+
+    fn apply_round(mut self) -> Result<Round, Error> {
         if !self.options.allowed_purpose().can_be_applied() {
             return Err(Error::failed(
                 "a read-only plan cannot be applied directly; save it, and apply the file",
@@ -205,8 +264,17 @@ impl Planned {
             is_empty: plan.is_empty(),
             saved: None,
         });
-        let applied = Applied::expected(&plan);
-        applied.finish(self.run.apply(admitted, plan)?)
+        let expected = Applied::expected(&plan);
+        let mut outcome = self.run.apply(admitted, plan)?;
+
+        let done_so_far = outcome
+            .plans_again
+            .then(|| std::mem::take(&mut outcome.done));
+        let applied = expected.finish(outcome)?;
+        Ok(Round {
+            applied,
+            done_so_far,
+        })
     }
 
     /// Returns true if the plan changes a resource, an output or a policy.

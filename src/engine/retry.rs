@@ -1,7 +1,8 @@
-//! Waits within `-lock-timeout` for whatever refuses a command as locked.
+//! The one loop that tries a plan or an apply again within `-lock-timeout`.
 
 use crate::cancel::CancelToken;
 use crate::error::Error;
+use pravo_actors::codes;
 use std::time::{Duration, Instant};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -12,29 +13,71 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 /// The time after which a pause notices that it was cancelled.
 const CANCEL_CHECK: Duration = Duration::from_millis(50);
 
-/// Repeats an attempt for as long as it fails with [`Error::Locked`] and the timeout lasts. Each
-/// attempt is given the time that is left.
-pub(crate) fn while_locked<T>(
+/// The work of one attempt.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Attempt {
+    /// It makes a plan, or applies a saved one.
+    OneStep,
+    /// It makes a new plan and applies that, so it may succeed where the last plan was stale.
+    PlanAndApply,
+}
+
+/// What follows a failed attempt.
+enum Retry {
+    Now,
+    AfterPause,
+    Never,
+}
+
+/// Repeats an attempt for as long as that can help and the timeout lasts. Each attempt is given the
+/// time that is left.
+pub(crate) fn within<T>(
     timeout: Duration,
     cancel: &CancelToken,
+    kind: Attempt,
     mut attempt: impl FnMut(Duration) -> Result<T, Error>,
 ) -> Result<T, Error> {
     let started = Instant::now();
     let left = || timeout.saturating_sub(started.elapsed());
     let mut pause = FIRST_PAUSE;
     loop {
-        match attempt(left()) {
-            Err(Error::Locked(_)) if !left().is_zero() => {}
+        let given = left();
+        let error = match attempt(given) {
+            Err(error) => error,
             result => return result,
-        }
+        };
 
-        let end = Instant::now() + pause.min(left());
-        while Instant::now() < end {
-            if cancel.is_cancelled() {
-                return Err(Error::failed("cancelled; nothing was changed"));
+        match after(&error, kind, given, left()) {
+            Retry::Now => {}
+            Retry::AfterPause => {
+                sleep(pause.min(left()), cancel)?;
+                pause = (pause * 2).min(LONGEST_PAUSE);
             }
-            std::thread::sleep(CANCEL_CHECK);
+            Retry::Never => return Err(error),
         }
-        pause = (pause * 2).min(LONGEST_PAUSE);
     }
+}
+
+/// Decides what follows an attempt that was `given` some time to wait, and has some `left`.
+fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry {
+    let has_given_way = error.has_code(codes::SUPERSEDED) || error.has_code(codes::OLDER_COMMIT);
+    match error {
+        // An attempt that has waited to the end for its locks still gets its new plan.
+        Error::Stale(_) if kind == Attempt::PlanAndApply && !given.is_zero() && !has_given_way => {
+            Retry::Now
+        }
+        Error::Locked(_) if !left.is_zero() => Retry::AfterPause,
+        _ => Retry::Never,
+    }
+}
+
+fn sleep(span: Duration, cancel: &CancelToken) -> Result<(), Error> {
+    let end = Instant::now() + span;
+    while Instant::now() < end {
+        if cancel.is_cancelled() {
+            return Err(Error::failed("cancelled; nothing was changed"));
+        }
+        std::thread::sleep(CANCEL_CHECK);
+    }
+    Ok(())
 }

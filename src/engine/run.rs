@@ -22,7 +22,9 @@ use crate::terraform::take_over::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
-use pravo_actors::{Applied, ApplyOptions, Job, Loaded, Options, RunError, Session, Writes};
+use pravo_actors::{
+    Applied, ApplyOptions, Job, Loaded, Options, Reading, RunError, Session, Writes,
+};
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
@@ -113,7 +115,12 @@ impl Run {
 
         let will_plan = !matches!(mode, StartMode::Saved(_));
         let opened = open_state(context, &specification, &options)?;
-        let mut loaded = read_state(context, &opened, will_plan, &mut options.writes)?;
+        let reading = if will_plan {
+            Reading::for_plan(&options, &context.holder())
+        } else {
+            Reading::Records
+        };
+        let mut loaded = read_state(context, &opened, reading, &mut options.writes)?;
         if loaded.records.is_empty() && will_plan {
             report_empty_state(context, specification.settings());
         }
@@ -397,15 +404,15 @@ fn report_empty_state(context: &Context, settings: &Settings) {
 fn read_state(
     context: &Context,
     opened: &Opened,
-    will_plan: bool,
+    reading: Reading,
     writes: &mut Writes,
 ) -> Result<Loaded, Error> {
     let reader = context.locker(opened.state.clone());
-    let mut loaded = context.wait(Loaded::read(&reader, will_plan))?;
+    let mut loaded = context.wait(Loaded::read(&reader, reading))?;
 
     if moves::unfinished(&loaded.records).next().is_some() {
         let locker = locker_for(context, opened, writes)?;
-        context.wait(loaded.finish_moves(&locker, writes))?;
+        context.wait(loaded.finish_moves(&locker, reading, writes))?;
     }
     Ok(loaded)
 }

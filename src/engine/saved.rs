@@ -18,12 +18,13 @@ use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
 use crate::document::outline;
 use crate::error::Error;
+use crate::plan::check_sequence;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
-use crate::retry::while_locked;
+use crate::retry::{self, Attempt};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
-use pravo_actors::{Applied as Outcome, ErrorKind, Options, codes};
+use pravo_actors::{Applied as Outcome, ErrorKind, Options, Trunk, codes};
 use pravo_plan::saved::{Part, Saved, Unselectable};
 use pravo_plan::{Header, Plan};
 use pravo_state::diagnostic::shell_word;
@@ -40,7 +41,7 @@ fn apply(
     expected: Option<&Header>,
     options: &ApplyOptions,
 ) -> Result<Applied, Error> {
-    let context = &Context::begin(project);
+    let context = &Context::begin_job(project, options.sequence);
     let mut request = Request {
         options: options.clone(),
         given_rules: policies::load_given(context, &options.policies)?,
@@ -49,19 +50,21 @@ fn apply(
     };
 
     let mut retry = |attempt: &dyn Fn(&Request) -> Result<Applied, Error>| {
-        while_locked(options.lock_timeout, &options.cancel, |time_left| {
+        let (timeout, cancel) = (options.lock_timeout, &options.cancel);
+        retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
             request.options.lock_timeout = time_left;
             attempt(&request)
         })
     };
 
-    match plan {
+    let applied = match plan {
         PlanRef::File(path) => {
             let file = PlanFile::to_apply(context, path);
             retry(&|request| file::run(context, file.clone(), expected, request))
         }
         PlanRef::Stored(id) => retry(&|request| stored::run(context, id, request)),
-    }
+    };
+    Applied::default().followed_by(applied)
 }
 
 /// Applies the selected part of a plan.
@@ -71,9 +74,12 @@ fn apply_selection(
     saved: &Saved,
     request: &Request,
 ) -> Result<Applied, Error> {
+    let selection = &request.options.selection;
+    check_sequence(request.options.sequence, saved.plan.is_destroy(), selection)?;
+
     let name = source.name();
     let part = saved
-        .select(&request.options.selection)
+        .select(selection)
         .map_err(|why| selection_error(&name, &why))?;
     if saved.finished {
         return Ok(request.already_applied(context, &name));
@@ -226,6 +232,11 @@ fn start_unless_stale(
     let options = Options {
         selection: request.options.selection.clone(),
         lock_timeout: request.options.lock_timeout,
+        trunk: (!saved.plan.is_destroy()).then(|| Trunk {
+            ancestry: context.ancestry(),
+            is_unattended: false,
+            allows_older: request.options.allow_older,
+        }),
         ..Options::default()
     };
     Run::with(

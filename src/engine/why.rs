@@ -5,7 +5,7 @@ use crate::document::texts;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Purpose};
 use crate::project::Project;
-use crate::retry::while_locked;
+use crate::retry::{self, Attempt};
 use crate::run::Run;
 use pravo_actors::{Session, Writes};
 use pravo_plan::{Action, Plan};
@@ -42,13 +42,18 @@ impl Project {
             ..options.clone()
         };
 
-        let plan = while_locked(options.lock_timeout, &options.cancel, |time_left| {
-            let mut session = options.for_session(time_left, false);
-            if !options.read_only {
-                session.writes = Writes::Reads;
-            }
-            Run::start(&context, session, &options.cancel)?.call(Session::plan)
-        })?;
+        let plan = retry::within(
+            options.lock_timeout,
+            &options.cancel,
+            Attempt::OneStep,
+            |time_left| {
+                let mut session = options.for_session(time_left, false);
+                if !options.read_only {
+                    session.writes = Writes::Reads;
+                }
+                Run::start(&context, session, &options.cancel)?.call(Session::plan)
+            },
+        )?;
 
         for warning in &plan.warnings {
             context.warn(warning);

@@ -41,6 +41,9 @@ pub struct Summary {
     /// paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
+    /// Nodes that other applies are at work on.
+    #[serde(default)]
+    pub in_flight: usize,
     /// Records of resources.
     pub resources: usize,
     /// The number of these that were read from their providers.
@@ -111,6 +114,9 @@ impl Summary {
     /// Returns the "No changes" sentence, which depends on how much was read.
     pub fn no_changes_sentence(&self) -> String {
         match self.not_read {
+            _ if self.in_flight > 0 => {
+                "No changes for now, but another apply is still at work.".to_owned()
+            }
             _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.open => "No changes. Which other resources exist is known only after an \
                                apply."

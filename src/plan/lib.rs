@@ -32,7 +32,8 @@ pub use closing::{Summary, some_of};
 pub use document::{Shown, document};
 pub use outputs::{OutputAction, OutputChange, OutputValue};
 pub use plan::{
-    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, UsedEphemeral,
+    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Seen,
+    UsedEphemeral,
 };
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};

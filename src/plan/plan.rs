@@ -1,6 +1,9 @@
 //! The plan: everything that a run has decided to do.
 
 mod authors;
+mod seen;
+
+pub use seen::Seen;
 
 use crate::{Change, OutputChange, Reason, Summary};
 use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
@@ -210,7 +213,7 @@ pub struct Plan {
     #[serde(rename = "frozen")]
     pub planned_states: BTreeMap<Address, Box<PlannedState>>,
     /// For each node that is changed or read, the nodes that must be applied in the same part or
-    /// earlier. Filled only for a plan that is to be saved.
+    /// earlier. Filled only for a plan that may be applied in parts.
     pub needs: BTreeMap<Address, Vec<Address>>,
     /// In a part of a saved plan, the unused answers of the whole plan. No record holds them, and
     /// each part may need one as the credentials of a provider.
@@ -218,6 +221,9 @@ pub struct Plan {
     pub unused_answers: Vec<Change>,
     /// The stopped applies whose locks the plan found. Its apply takes over no others.
     pub stopped: BTreeSet<TransactionId>,
+    /// What it has seen of other jobs. A plan of an earlier release has seen nothing.
+    #[serde(default)]
+    pub seen: Seen,
 }
 
 impl Plan {

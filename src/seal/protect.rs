@@ -17,7 +17,8 @@ use pravo_state::meta::{FORMAT, SEALED_FORMAT};
 use pravo_state::policy::Role;
 use pravo_state::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
-    Ending, Error, LockError, Locker, META, OUTPUTS, POLICIES, Purpose, RECORDS, State, Written,
+    Ending, Error, LockError, Locker, META, NEWEST, OUTPUTS, POLICIES, Purpose, RECORDS, State,
+    Written,
 };
 
 /// The number of objects that are rewritten concurrently.
@@ -280,7 +281,7 @@ struct Rewriter<'a> {
 
 impl Rewriter<'_> {
     async fn all(&self) -> Result<Outcome, Error> {
-        let mut names = vec![OUTPUTS.to_owned()];
+        let mut names = vec![NEWEST.to_owned(), OUTPUTS.to_owned()];
         if self.work == Work::Rekey {
             names.push(POLICY_LIST.to_owned());
         }

@@ -15,7 +15,7 @@ use crate::{Access, Member, READERS_FILE, Seen};
 use pravo_state::Transaction;
 use pravo_state::policy::Role;
 use pravo_store::{
-    Error, LogCursor, META, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State, Version,
+    Error, LogCursor, META, NEWEST, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State, Version,
 };
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
@@ -241,7 +241,7 @@ fn is_sealed(key: &str) -> bool {
     let name = DIRECTORIES
         .iter()
         .find_map(|directory| key.strip_prefix(directory));
-    [OUTPUTS, POLICY_LIST].contains(&key)
+    [NEWEST, OUTPUTS, POLICY_LIST].contains(&key)
         || name.is_some_and(|name| name.ends_with(".json") && !name.starts_with('.'))
 }
 

@@ -84,6 +84,11 @@ pub enum Event {
     PlanMade,
     /// The state changed while an apply waited for locks, so a new plan is made.
     PlanningAgain,
+    /// An apply waits for another one, or leaves some of its changes until that has ended.
+    Waiting {
+        /// A sentence that names the other apply.
+        message: String,
+    },
     /// The resources that a plan changes were reserved.
     Reserved {
         /// Their number.

@@ -141,8 +141,10 @@ pub struct Holder {
     pub actor: Option<String>,
     /// The reason given with `--reason`.
     pub reason: Option<String>,
-    /// The git commit of its root. Transactions record it, locks don't.
+    /// The git commit of its root. A lock records only the hash.
     pub commit: Option<Commit>,
+    /// The value of `-sequence`. Only locks record it.
+    pub sequence: Option<u64>,
     /// The stored plan that it stores or applies. Reservations record it.
     pub plan: Option<String>,
 }

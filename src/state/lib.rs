@@ -5,8 +5,8 @@
 //!   [`Type`], and [`hash`] computes its digest. An [`AttributePath`] points into it.
 //! - [`Schema`] describes a resource type.
 //! - [`Record`] is the state of one node, and [`Revision`] is its version.
-//! - [`Lock`], [`Transaction`], [`Outputs`] and [`Meta`] are the other objects in a state.
-//!   [`Holder`] says who took a lock or ran a transaction.
+//! - [`Lock`], [`Transaction`], [`Outputs`], [`Newest`] and [`Meta`] are the other objects in a
+//!   state. [`Holder`] says who took a lock or ran a transaction.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
 //! - [`Time`] is a timestamp. [`ClockAndRng`] provides the clock and random numbers.
@@ -23,6 +23,7 @@ pub mod json;
 pub mod lock;
 pub mod meta;
 pub mod name;
+pub mod newest;
 pub mod number;
 pub mod output;
 pub mod path;
@@ -42,6 +43,7 @@ pub use event::{Event, Operation};
 pub use holder::{Holder, Host, Liveness, Standing, TransactionId};
 pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
+pub use newest::Newest;
 pub use number::Number;
 pub use output::{Output, OutputChanges, Outputs, Published};
 pub use path::{AttributePath, PathStep};

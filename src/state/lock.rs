@@ -2,6 +2,7 @@
 
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
+use crate::transaction::Commit;
 use crate::{Address, Time, TransactionId};
 use serde_json::{Map, Value};
 use std::sync::Arc;
@@ -56,6 +57,7 @@ impl Lock {
                 actor: None,
                 reason: None,
                 commit: None,
+                sequence: None,
                 plan: None,
             }
             .into(),
@@ -159,7 +161,11 @@ impl Lock {
             .put_some("renewed_at", self.renewed_at.as_ref())
             .put_some("txn", self.txn.as_ref());
         if self.kind == LockKind::Lock {
-            out.put_some("pid_start", holder.pid_start.as_ref());
+            out.put_some("pid_start", holder.pid_start.as_ref())
+                .put_some("commit", holder.commit.as_ref().map(|it| &it.hash));
+            if let Some(number) = holder.sequence {
+                out.put("sequence", number);
+            }
         }
         out.put_rest(&self.rest);
         out.text()
@@ -186,7 +192,10 @@ impl Lock {
                 command: fields.optional("command")?.unwrap_or_default(),
                 actor: fields.optional("actor")?,
                 reason: None,
-                commit: None,
+                commit: fields
+                    .optional("commit")?
+                    .map(|hash| Commit { hash, dirty: false }),
+                sequence: fields.optional("sequence")?,
                 plan: fields.optional("plan")?,
             }
             .into(),

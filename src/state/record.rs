@@ -236,6 +236,8 @@ pub struct RecordExtras {
     /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
     /// `$settings.modules`, and empty in a Terraform folder.
     pub destroy_commands: Option<String>,
+    /// The git commit of the apply that last changed its configuration.
+    pub commit: Option<Name>,
     /// The identity the provider gave it.
     pub identity: Option<Attributes>,
     /// The schema version of the identity.
@@ -265,6 +267,7 @@ impl Usual for RecordExtras {
         trail: None,
         ignored_keys: Vec::new(),
         destroy_commands: None,
+        commit: None,
         identity: None,
         identity_schema_version: None,
         sensitive: Vec::new(),
@@ -497,6 +500,7 @@ impl Record {
         if let Some(trail) = self.trail() {
             out.put("before_moves", serde_json::json!(trail));
         }
+        out.put_some("commit", self.extras.commit.as_ref());
         if let Some(module) = &self.extras.destroy_commands {
             out.put("destroy_commands", module.as_str());
         }
@@ -597,6 +601,7 @@ impl RecordExtras {
             departure: fields.optional("moving")?,
             trail: fields.optional("before_moves")?,
             destroy_commands: fields.optional("destroy_commands")?,
+            commit: fields.optional("commit")?,
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,
             identity_schema_version: fields.optional("identity_schema_version")?,

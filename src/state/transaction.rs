@@ -3,8 +3,8 @@
 mod authorship;
 mod scope;
 
-pub use authorship::{Authorship, Commit};
-pub use scope::Scope;
+pub use authorship::{Authorship, Commit, short_hash};
+pub use scope::{Renewal, Scope};
 
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
@@ -352,6 +352,7 @@ impl Transaction {
                 commit: fields
                     .optional("commit")?
                     .map(|hash| Commit { hash, dirty }),
+                sequence: None,
                 plan: None,
             },
             started: fields.take("started")?,

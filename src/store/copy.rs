@@ -5,7 +5,7 @@ mod push;
 
 use crate::state::{keys, read_meta};
 use crate::{
-    Error, META, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version, Written,
+    Error, META, NEWEST, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version, Written,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
@@ -98,9 +98,9 @@ impl State {
     }
 }
 
-/// Reads the outputs and the objects of some directories.
+/// Reads the mark of the newest job, the outputs, and the objects of some directories.
 async fn contents(backend: &dyn ObjectStore, directories: &[&str]) -> Result<Contents, Error> {
-    let mut all = vec![OUTPUTS.to_owned()];
+    let mut all = vec![NEWEST.to_owned(), OUTPUTS.to_owned()];
     for directory in directories {
         all.extend(keys(backend, directory, ".json").await?);
     }

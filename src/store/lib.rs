@@ -35,15 +35,15 @@ pub use edit::moves;
 pub use error::Error;
 pub use locks::{
     CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,
-    RENEW_EVERY, Released, Survey, Unlocked,
+    RENEW_EVERY, Released, RunningApply, Survey, Unlocked,
 };
 pub use memory::{Fault, MemoryStore};
 pub use objects::{Answer, Durability, Indexed, Listed, Object, ObjectStore, Version, Written};
 pub use process::{Processes, SystemProcesses};
 pub use seal::Seal;
 pub use state::{
-    Finding, History, Listing, LogCursor, META, OUTPUTS, OpenTransaction, PLANS, POLICIES, Problem,
-    RECORDS, Records, State, Verified, Versioned, address_of,
+    Finding, History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES,
+    Problem, RECORDS, Records, State, Verified, Versioned, address_of,
 };
 
 use std::pin::{Pin, pin};

@@ -20,6 +20,7 @@ mod marks;
 mod of_plan;
 mod one;
 mod read;
+mod running;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -27,6 +28,7 @@ mod tests;
 pub use by_hand::{Released, Unlocked};
 pub use error::{LockError, LockLost};
 pub use intent::Intent;
+pub use running::RunningApply;
 pub use survey::Survey;
 
 use crate::{Processes, State, Version, Versioned, mutex};

@@ -13,6 +13,7 @@ mod damage;
 mod history;
 mod log_cursor;
 mod meta;
+mod newest;
 mod outputs;
 mod policies;
 mod records;
@@ -43,6 +44,9 @@ pub const META: &str = "meta.json";
 
 /// The key of the outputs.
 pub const OUTPUTS: &str = "outputs.json";
+
+/// The key of the mark of the newest job.
+pub const NEWEST: &str = "newest.json";
 
 /// The directory of the records.
 pub const RECORDS: &str = "resources/";

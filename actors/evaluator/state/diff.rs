@@ -30,11 +30,21 @@ impl EvalState {
         }
 
         match self.diff_configured(index) {
+            Ok(NodeDecision::Reach(_)) if self.is_done(index) => NodeDecision::Skipped,
             // Ephemeral resources are opened only for nodes that are actually planned.
             Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(index)) => NodeDecision::Needs,
             Ok(decision) => decision,
             Err(errors) => NodeDecision::Failed(errors),
         }
+    }
+
+    /// Returns true if this command has applied a resource, and nothing has touched it since.
+    fn is_done(&self, index: usize) -> bool {
+        let is_as_applied = |record: &Record| {
+            let applied = self.input.done.get(&record.addr);
+            record.mode == Mode::Managed && applied.is_some_and(|it| record.fits(it))
+        };
+        self.record(index).is_some_and(is_as_applied) && self.pending_upstream(index).is_empty()
     }
 
     fn diff_configured(&mut self, index: usize) -> Result<NodeDecision, SpecErrors> {

@@ -272,6 +272,7 @@ impl Run<'_> {
         Writer {
             graph: &self.context.graph,
             txn: &self.work.txn,
+            commit: self.context.locker.holder().commit.as_ref(),
             now: self.context.clock.now(),
             sensitive: &self.work.subject.change.extras.sensitive,
             triggers: &self.triggers,

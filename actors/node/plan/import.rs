@@ -51,6 +51,7 @@ pub(super) async fn import(
     let writer = Writer {
         graph: &context.graph,
         txn: &work.txn,
+        commit: None,
         now: work.now,
         sensitive: &[],
         triggers: &Triggers::default(),

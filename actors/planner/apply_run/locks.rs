@@ -5,9 +5,10 @@ use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
-use pravo_state::Event;
 use pravo_state::transaction::Scope;
+use pravo_state::{Address, Event};
 use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -40,7 +41,8 @@ impl ApplyRun<'_> {
     /// Takes all locks or none, and starts their actors.
     pub(super) async fn acquire_locks(&mut self, lock_timeout: Duration) -> Result<(), RunError> {
         let context = self.context;
-        let addresses = self.jobs.iter().map(|job| job.address.clone()).collect();
+        let mut addresses = BTreeSet::from_iter(self.jobs.iter().map(|job| job.address.clone()));
+        addresses.extend(self.stand_in());
         let purpose = Purpose {
             txn: Some(self.txn.clone()),
             inherit: Inherit::Only(self.plan.stopped.clone()),
@@ -57,12 +59,19 @@ impl ApplyRun<'_> {
             LockError::Left { .. } => RunError::stale(self.is_saved, &[refusal]),
             _ => RunError::rejected("apply", &refusal),
         })?;
-        context
-            .progress
-            .emit(Event::LocksAcquired { count: held.len() });
+        let count = self.jobs.len();
+        context.progress.emit(Event::LocksAcquired { count });
         let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
         self.locks = Lock::start_all(held, locker, clock, context.lost_locks.clone());
         Ok(())
+    }
+
+    /// Returns the address that an apply of only outputs and policies locks, so that a newer job
+    /// sees it. No other apply needs that lock.
+    fn stand_in(&self) -> Option<Address> {
+        let is_needed = self.jobs.is_empty() && self.claim.is_some();
+        let text = is_needed.then(|| format!("$outputs.\"{}\"", self.txn))?;
+        Address::parse(&text).ok()
     }
 
     /// Returns the nodes that the transaction lists while it runs.
@@ -71,6 +80,7 @@ impl ApplyRun<'_> {
             holds: self.jobs.iter().map(|job| job.address.clone()).collect(),
             uses: self.intent.uses.clone(),
             destroys: self.intent.destroys.clone(),
+            renewal: self.renewal.clone(),
         }
     }
 
@@ -114,6 +124,11 @@ impl ApplyRun<'_> {
                 let released = self.context.locker.release_all(held, ending).await;
                 result = result.and(released.map_err(RunError::from));
             }
+        }
+        if let Some(address) = self.stand_in() {
+            let held = self.locks[&address].send(HandOver).await;
+            let held = held.map_err(|_| actor_ended("the lock of the outputs"))?;
+            self.context.locker.release(held, Ending::Done).await?;
         }
         self.context.locker.remove_inherited_journals().await;
         result

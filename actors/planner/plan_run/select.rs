@@ -66,7 +66,7 @@ impl PlanRun<'_> {
     }
 
     /// Returns every node and record, each with those that have to be planned together with it.
-    fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
+    pub(super) fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
         let (graph, records) = (&self.context.graph, &self.findings.records);
         let destroy = self.options.destroy;
         let mut needs = BTreeMap::<Address, Vec<Address>>::new();

@@ -219,6 +219,12 @@ pub(crate) struct Apply {
     /// The file of a saved plan or the id of a stored one, which is applied without asking
     #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
     pub(crate) file: Option<PathBuf>,
+    /// The number of this pipeline on its trunk; a job with a lower one changes nothing
+    #[arg(long, value_name = "N", conflicts_with_all = ["destroy", "only", "except"])]
+    pub(crate) sequence: Option<u64>,
+    /// Apply even if a newer commit or a higher --sequence has been applied
+    #[arg(long)]
+    pub(crate) allow_older: bool,
     /// The flags that it shares with `destroy`.
     #[command(flatten)]
     pub(crate) doing: Applying,

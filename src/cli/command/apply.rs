@@ -19,7 +19,9 @@ use pravo_render::text::counted;
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
     let project = &context.project;
-    let planning = arguments.scope.options(project, &arguments.doing.planning);
+    let mut planning = arguments.scope.options(project, &arguments.doing.planning);
+    planning.sequence = arguments.sequence;
+    planning.allow_older = arguments.allow_older;
     let Some(file_or_id) = &arguments.file else {
         return plan_and_apply(context, &arguments.doing, planning);
     };
@@ -27,12 +29,14 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let mut options = ApplyOptions::default();
     options.selection = planning.selection;
     options.lock_timeout = planning.lock_timeout;
+    options.sequence = planning.sequence;
+    options.allow_older = planning.allow_older;
     options.policies = arguments.doing.policy.clone();
     options.cancel = context.cancel.clone();
 
     match project.apply(&PlanRef::parse(project, file_or_id), &options) {
         // All of it was applied before, and an event has said so.
-        Ok(applied) if applied.saved.is_none() => Ok(Code::Done),
+        Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
         Ok(applied) => report::success(context.ui, &applied),
         Err(error) => report::failure(context.ui, error),
     }
@@ -65,6 +69,7 @@ fn plan_and_apply(
     } else {
         Purpose::Confirm
     };
+    options.unattended = arguments.auto_approve;
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
 

@@ -70,10 +70,16 @@ pub(crate) fn of_applied(applied: &Applied) -> [Value; 2] {
     ]
 }
 
+/// Builds the event for an apply whose work a newer job has taken over.
+pub(crate) fn superseded(message: &str) -> Value {
+    json!({"type": "superseded", "message": message})
+}
+
 /// Converts an engine event. Returns `None` for one that is not reported.
 pub(crate) fn of_run(event: &Event) -> Option<Value> {
     let (kind, addr, operation, elapsed, id) = match event {
         Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),
+        Event::Waiting { message } => return Some(json!({"type": "waiting", "message": message})),
         Event::CommandPrinted { addr, line } => {
             return Some(json!({"type": "command_output", "addr": addr, "line": line}));
         }

@@ -33,6 +33,7 @@ pub(crate) fn text(event: &Event) -> Option<String> {
         Event::PlanningAgain => {
             "The state changed while this apply waited; planning again.\n\n".to_owned()
         }
+        Event::Waiting { message } => format!("{message}\n"),
         Event::AlreadyApplied { plan } => {
             format!("Nothing is left to do: all of {plan} is applied.\n")
         }

@@ -1,6 +1,7 @@
 //! The options of a plan, and the options of the actors that follow from them.
 
 use crate::cancel::CancelToken;
+use crate::error::Error;
 use pravo_actors::{Options, Writes};
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
@@ -26,6 +27,17 @@ pub struct PlanOptions {
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
+    /// The number of this job among those of a trunk, as `-sequence` gives it. A job with a lower
+    /// number than another is superseded, and changes nothing.
+    pub sequence: Option<u64>,
+    /// If true, this job counts as the newest whatever has come before it, as with `-allow-older`.
+    pub allow_older: bool,
+    /// If true, no person reads the plans of [`Project::plan_and_apply`], as with `-auto-approve`.
+    /// It then refuses to undo a newer commit. Within the `lock_timeout` it first applies the
+    /// changes that other jobs leave free.
+    ///
+    /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
+    pub unattended: bool,
     /// If true, writes nothing to the state. Such a plan has to be saved before it is applied.
     pub read_only: bool,
     /// Cancels the plan and its apply.
@@ -49,6 +61,9 @@ impl Default for PlanOptions {
             selection: Selection::All,
             policies: Vec::new(),
             lock_timeout: Duration::ZERO,
+            sequence: None,
+            allow_older: false,
+            unattended: false,
             read_only: false,
             cancel: CancelToken::default(),
             purpose: Purpose::Any,
@@ -59,6 +74,11 @@ impl Default for PlanOptions {
 }
 
 impl PlanOptions {
+    /// Fails if the options contradict each other.
+    pub(super) fn check(&self) -> Result<(), Error> {
+        check_sequence(self.sequence, self.destroy, &self.selection)
+    }
+
     /// Returns the purpose, as far as `read_only` allows it.
     pub(super) fn allowed_purpose(&self) -> Purpose {
         if self.read_only && self.purpose != Purpose::Show {
@@ -106,6 +126,21 @@ impl PlanOptions {
             None => warning,
         }
     }
+}
+
+/// Fails if a job has a number, but not the whole root to apply.
+pub(crate) fn check_sequence(
+    sequence: Option<u64>,
+    is_destroy: bool,
+    selection: &Selection,
+) -> Result<(), Error> {
+    if sequence.is_some() && (is_destroy || !matches!(selection, Selection::All)) {
+        return Err(Error::failed(
+            "-sequence is not for a part or a destroy, which can't take over the work of an older \
+             job; leave the flag out",
+        ));
+    }
+    Ok(())
 }
 
 /// The intended use of a plan. A plan that is made for one use is quicker, and may need fewer

@@ -1,10 +1,17 @@
-//! Finds the git commit of a root.
+//! Runs git in a root, and finds its commit.
+
+mod history;
+
+pub(crate) use history::History;
 
 use super::Platform;
 use pravo_state::transaction::Commit;
+use std::ffi::OsString;
+use std::fmt;
 use std::fs;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
 
 const TERRAFORM_FILES: &[&str] = &[
     "*.tf",
@@ -16,20 +23,78 @@ const TERRAFORM_FILES: &[&str] = &[
     ":(exclude).terraform",
 ];
 
+/// The program git, in a directory.
+#[derive(Clone)]
+pub(crate) struct Git {
+    directory: PathBuf,
+    variables: Vec<(OsString, OsString)>,
+}
+
+impl Git {
+    pub(crate) fn new(directory: &Path, platform: &Platform) -> Self {
+        Self {
+            directory: directory.to_owned(),
+            variables: platform.public_variables(),
+        }
+    }
+
+    /// Returns a command that changes nothing in the repository, and fetches nothing.
+    fn command(&self) -> Command {
+        let mut command = Command::new("git");
+        command
+            .arg("--no-optional-locks")
+            .current_dir(&self.directory)
+            .env_clear()
+            .envs(self.variables.iter().cloned())
+            .env("GIT_NO_LAZY_FETCH", "1")
+            .stdin(Stdio::null());
+        command
+    }
+
+    /// Runs git with a text as its input.
+    fn run(&self, arguments: &[&str], input: &str) -> io::Result<Output> {
+        let mut child = self
+            .command()
+            .args(arguments)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()?;
+
+        // git may answer before it has read all. If it ends early, its status says so.
+        let mut pipe = child.stdin.take().expect("the input is piped");
+        std::thread::scope(|scope| {
+            scope.spawn(move || pipe.write_all(input.as_bytes()));
+            child.wait_with_output()
+        })
+    }
+}
+
+/// Leaves out the environment, which may hold secrets.
+impl fmt::Debug for Git {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Git").field(&self.directory).finish()
+    }
+}
+
+fn is_hash(text: &str) -> bool {
+    text.len() >= 40 && text.chars().all(|c| c.is_ascii_hexdigit())
+}
+
 /// Returns the commit that is checked out, or `None` outside of a repository and before its first
 /// commit.
 pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
     let mut directories = root.ancestors().map(|directory| directory.join(".git"));
     let repository = directories.find(|directory| directory.exists())?;
     let commit = ask_git(root, &repository, platform).or_else(|| read_head(&repository))?;
-    let is_hash = commit.hash.len() >= 40 && commit.hash.chars().all(|c| c.is_ascii_hexdigit());
-    is_hash.then_some(commit)
+    is_hash(&commit.hash).then_some(commit)
 }
 
 /// Only source files count as changes: a state or a saved plan beside them is none.
 fn ask_git(root: &Path, repository: &Path, platform: &Platform) -> Option<Commit> {
-    let output = Command::new("git")
-        .args(["--no-optional-locks", "status", "--porcelain=v2"])
+    let output = Git::new(root, platform)
+        .command()
+        .args(["status", "--porcelain=v2"])
         .args(["--branch", "--no-ahead-behind", "--untracked-files=all"])
         .args(["--", "*.cue", ":(exclude)cue.mod"])
         .args(if pravo_spec::terraform::is_folder(root) {
@@ -37,10 +102,6 @@ fn ask_git(root: &Path, repository: &Path, platform: &Platform) -> Option<Commit
         } else {
             &[]
         })
-        .current_dir(root)
-        .env_clear()
-        .envs(platform.public_variables())
-        .stdin(Stdio::null())
         .output()
         .ok()?;
     if !output.status.success() {

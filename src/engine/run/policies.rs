@@ -95,7 +95,7 @@ impl Run {
         let mut plan = self.plan_resources(given)?;
 
         let mut recorded = Policies::new();
-        if !plan.is_destroy() && plan.left_out.is_empty() {
+        if !plan.is_destroy() && plan.seen.is_whole {
             recorded = self.recorded_policies()?;
             self.add_policy_changes(&mut plan, &recorded);
         }

@@ -103,6 +103,11 @@ pub struct ApplyOptions {
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
+    /// See [`PlanOptions::sequence`](crate::PlanOptions::sequence). The plan is then stale if
+    /// another job has changed any resource since it was made.
+    pub sequence: Option<u64>,
+    /// If true, the plan is applied even if a newer commit has been applied since it was made.
+    pub allow_older: bool,
     /// Cancels the apply.
     pub cancel: CancelToken,
 }
@@ -113,6 +118,8 @@ impl Default for ApplyOptions {
             selection: Selection::All,
             policies: Vec::new(),
             lock_timeout: Duration::ZERO,
+            sequence: None,
+            allow_older: false,
             cancel: CancelToken::default(),
         }
     }

@@ -11,8 +11,9 @@ use pravo_store::{Copied, Overwrite, State};
 use std::path::{Path, PathBuf};
 
 /// The names in the directory of a state.
-const NAMES: [&str; 8] = [
+const NAMES: [&str; 9] = [
     "meta.json",
+    "newest.json",
     "outputs.json",
     "resources",
     "txn",

@@ -258,6 +258,7 @@ fn a_lock_left_by_an_apply_names_it() {
             actor: None,
             reason: None,
             commit: None,
+            sequence: None,
             plan: None,
         }
         .into(),

@@ -1,4 +1,4 @@
-//! Chooses the changes of a saved plan that one apply makes.
+//! Chooses the changes of a plan that one apply makes.
 
 use super::Saved;
 use crate::{Action, Change, Plan};
@@ -30,7 +30,7 @@ pub enum Unselectable {
     },
 }
 
-/// The part of a saved plan that one apply carries out.
+/// The part of a plan that one apply carries out.
 #[derive(Clone, Debug)]
 pub struct Part {
     /// The plan, with the chosen changes alone.
@@ -93,10 +93,7 @@ impl Part {
 impl Saved {
     /// Returns the changes that are not applied yet.
     pub fn pending(&self) -> impl Iterator<Item = &Change> {
-        self.plan
-            .changes
-            .iter()
-            .filter(|change| change.extras.applied.is_none())
+        self.plan.pending()
     }
 
     /// Returns the number of changes that are not applied yet.
@@ -112,13 +109,13 @@ impl Saved {
         match selection {
             Selection::All => Ok(self.rest()),
             Selection::Only(names) => self.only(self.named(names)?),
-            Selection::Except(names) => Ok(self.except(self.named(names)?)),
+            Selection::Except(names) => Ok(self.plan.except(self.named(names)?)),
         }
     }
 
     /// Returns everything that is not applied yet.
     pub fn rest(&self) -> Part {
-        self.part(|_| true)
+        self.plan.part(|_| true)
     }
 
     /// Returns the pending changes among these names.
@@ -147,11 +144,43 @@ impl Saved {
             });
         }
         let is_last = counted.is_subset(&needed);
-        Ok(self.part(|address| is_last || needed.contains(address)))
+        Ok(self
+            .plan
+            .part(|address| is_last || needed.contains(address)))
+    }
+}
+
+impl Plan {
+    /// Returns the changes that can be applied now, while another plan has to settle these nodes.
+    pub fn free_part(&self, blocked: Nodes<'_>) -> Part {
+        let needed_by = reversed(&self.needs);
+        let mut left = closure(blocked, &needed_by);
+
+        // The next plan would not see a trigger whose change this part has made.
+        loop {
+            let changes = self.changes.iter();
+            let triggered = changes.filter(|it| it.is_triggered() && left.contains(&it.address));
+            let triggers: Nodes<'_> = triggered
+                .flat_map(|change| change.dependencies.iter())
+                .filter(|node| self.expects.contains_key(*node) && !left.contains(node))
+                .collect();
+            if triggers.is_empty() {
+                break;
+            }
+            left.extend(closure(triggers, &needed_by));
+        }
+
+        let mut part = self.part(|address| !left.contains(address));
+        part.plan.policies.clear();
+        part
+    }
+
+    fn pending(&self) -> impl Iterator<Item = &Change> {
+        self.changes.iter().filter(|it| it.extras.applied.is_none())
     }
 
     fn except(&self, named: Nodes<'_>) -> Part {
-        let needed_by = reversed(&self.plan.needs);
+        let needed_by = reversed(&self.needs);
         let left = closure(named, &needed_by);
         self.part(|address| !left.contains(address))
     }
@@ -159,8 +188,8 @@ impl Saved {
     fn part(&self, is_chosen: impl Fn(&Address) -> bool) -> Part {
         let pending = self.pending().map(|change| &change.address);
         let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
-        let needed = closure(chosen.clone(), &self.plan.needs);
-        let mut plan = self.plan.clone();
+        let needed = closure(chosen.clone(), &self.needs);
+        let mut plan = self.clone();
         let unused = plan.changes.iter().filter(|change| change.extras.unused);
         plan.unused_answers = unused.cloned().collect();
         plan.changes

@@ -56,6 +56,7 @@ fn plan() -> Plan {
         needs: BTreeMap::new(),
         unused_answers: Vec::new(),
         stopped: Default::default(),
+        seen: Default::default(),
         summary: Summary::default(),
         open: Vec::new(),
         held: Vec::new(),

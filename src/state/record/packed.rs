@@ -36,6 +36,7 @@ struct Entry<'a> {
     dependencies: Vec<&'a str>,
     also_uses: Vec<&'a str>,
     config_hash: &'a str,
+    commit: Option<&'a str>,
     identity: Option<(&'a str, i64)>,
     /// The whole record as JSON, if it has any other field.
     text: Option<String>,
@@ -99,6 +100,7 @@ impl<'a> Entry<'a> {
                 .map(Address::as_str)
                 .collect(),
             config_hash: &record.config_hash,
+            commit: record.extras.commit.as_deref(),
             identity: identity.zip(record.extras.identity_schema_version),
             text: None,
         }
@@ -129,6 +131,7 @@ impl<'a> Entry<'a> {
         let extras = RecordExtras {
             private: Opaque::new(self.private.to_vec()),
             provider_config,
+            commit: self.commit.map(Into::into),
             identity: self.identity.map(|(text, _)| Attributes::restored(text)),
             identity_schema_version: self.identity.map(|(_, version)| version),
             also_uses: self

@@ -20,9 +20,14 @@ pub struct Commit {
     pub dirty: bool,
 }
 
+/// Returns the first digits of a commit's hash, for messages.
+pub fn short_hash(hash: &str) -> String {
+    one_line(hash.get(..DIGITS).unwrap_or(hash))
+}
+
 impl fmt::Display for Commit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&one_line(self.hash.get(..DIGITS).unwrap_or(&self.hash)))?;
+        f.write_str(&short_hash(&self.hash))?;
         if self.dirty {
             f.write_str(" with uncommitted changes")?;
         }

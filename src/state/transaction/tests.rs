@@ -42,6 +42,7 @@ fn holder() -> Holder {
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     }
 }

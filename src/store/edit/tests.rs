@@ -80,6 +80,7 @@ async fn open(memory: &Arc<MemoryStore>, machine: &Arc<Machine>) -> Locker {
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     };
     Locker::new(

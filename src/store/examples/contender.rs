@@ -52,6 +52,7 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     };
     let locker = Locker::new(state, processes, Arc::new(Real), holder);

@@ -108,7 +108,7 @@ impl Locker {
 
     /// Returns true if the holder of a lock has begun to apply, so that it will not release the
     /// lock soon. A reservation always counts as begun.
-    async fn has_begun(&self, lock: &Lock) -> bool {
+    pub(super) async fn has_begun(&self, lock: &Lock) -> bool {
         let Some(txn) = &lock.txn else {
             return lock.kind == LockKind::Reservation;
         };

@@ -48,6 +48,7 @@ impl Scene {
             actor: None,
             reason: None,
             commit: None,
+            sequence: None,
             plan: None,
         };
         let processes = Arc::clone(&self.machine) as Arc<dyn Processes>;

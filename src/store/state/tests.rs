@@ -32,6 +32,7 @@ fn holder() -> Holder {
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     }
 }

@@ -16,6 +16,11 @@ pub(super) fn success(ui: Ui, applied: &Applied) -> Result<Code, Failure> {
         ui.say(&format!("\n{} [txn {id}]\n", completion(applied)));
     }
 
+    if let Some(sentence) = &applied.superseded {
+        ui.emit([events::superseded(sentence)]);
+        ui.say(&format!("Nothing more is applied: {sentence}.\n"));
+    }
+
     if let Some(saved) = &applied.saved
         && let Some(left @ 1..) = saved.remaining
     {

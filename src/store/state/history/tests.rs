@@ -21,6 +21,7 @@ fn log(lines: &str) -> Vec<Transaction> {
         actor: None,
         reason: None,
         commit: None,
+        sequence: None,
         plan: None,
     };
     let entry = |(n, line): (i64, &str)| {

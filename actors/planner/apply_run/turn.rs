@@ -1,0 +1,233 @@
+//! Decides if it is the turn of an apply, before it takes any lock.
+//!
+//! A job writes the mark of the newest job and then looks at the locks. Every job takes its locks
+//! and then reads that mark. So of two jobs, either the older one gives way or the newer one sees it.
+
+use crate::planner::context::RunContext;
+use crate::planner::others;
+use crate::run::RunError;
+use crate::trunk::{Rank, Relation, is_ranked, older_commit};
+use pravo_plan::Plan;
+use pravo_plan::saved::Part;
+use pravo_plan::stale::{expected, stale};
+use pravo_state::policy::PolicyChange;
+use pravo_state::{Address, Event, Newest};
+use pravo_store::{RunningApply, Survey};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// What an apply may do with its plan.
+pub(super) enum Turn {
+    /// The plan is all that there is to do.
+    Whole,
+    /// Another plan has to follow, once one of these applies has ended.
+    Again {
+        awaited: Vec<RunningApply>,
+        /// The nodes whose changes have to wait for that plan.
+        blocked: BTreeSet<Address>,
+    },
+}
+
+/// The claim of an apply to be no older than the others.
+pub(super) struct Claim<'a> {
+    rank: Rank<'a>,
+    /// True if the plan changes more than `-replace` asks for.
+    has_edits: bool,
+    /// The mark that a reader of the plan was warned of.
+    accepted: Option<Newest>,
+}
+
+impl<'a> Claim<'a> {
+    /// Returns `None` if this job can't be compared with any other.
+    pub(super) fn of(context: &'a RunContext, plan: &Plan) -> Option<Self> {
+        let rank = context.rank().filter(|it| is_ranked(it.holder))?;
+        let renewal = others::renewal(&context.graph, plan);
+        Some(Self {
+            rank,
+            has_edits: others::has_edits(plan, renewal.as_ref()),
+            accepted: (!rank.trunk.is_unattended).then(|| plan.seen.newest.clone()),
+        })
+    }
+
+    /// Fails if a newer job has come, whose work this one must leave alone.
+    pub(super) fn check(&self, newest: &Newest) -> Result<(), RunError> {
+        self.rank.refuse_if_superseded(newest)?;
+
+        let is_wanted = self.rank.trunk.allows_older || self.accepted.as_ref() == Some(newest);
+        match self.rank.behind(newest) {
+            Some(sentence) if self.has_edits && !is_wanted => Err(older_commit(sentence)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the mark after this job has taken up the whole root.
+    fn next_mark(&self, old: &Newest) -> Result<Newest, RunError> {
+        if !self.rank.trunk.allows_older {
+            self.check(old)?;
+            if !self.has_edits && self.rank.behind(old).is_some() {
+                return Ok(old.clone());
+            }
+        }
+        Ok(self.rank.mark(old))
+    }
+}
+
+/// Marks this job as the newest if its plan is whole, and looks for older ones that it has missed.
+/// For a saved plan, `later` has the changes that are not selected.
+///
+/// # Errors
+/// Fails if a newer job has come. Also fails if an older one is or was at work, unless this job can
+/// plan again.
+pub(super) async fn take(
+    context: &RunContext,
+    plan: &Plan,
+    later: Option<&[Address]>,
+    lock_timeout: Duration,
+) -> Result<Turn, RunError> {
+    let Some(rank) = context.rank() else {
+        return Ok(Turn::Whole);
+    };
+    if let Some(sentence) = &plan.seen.undone {
+        return Err(older_commit(sentence.clone()));
+    }
+
+    let is_whole = plan.seen.is_whole && later.is_none_or(<[Address]>::is_empty);
+    if rank.has_number() && !is_whole {
+        return Err(RunError::failed(
+            "-sequence is for a plan of the whole root, because only that can take over the work of \
+             an older job; leave the flag out, or make such a plan",
+        ));
+    }
+
+    let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
+    let splits = rank.splits(lock_timeout);
+    if !may_have_missed && !splits {
+        return Ok(Turn::Whole);
+    }
+
+    // The locks come first, so that an apply which ends in between shows in the records.
+    let survey = context.locker.survey().await?;
+    let (older, awaited) = find_awaited(context, rank, plan, &survey, splits);
+    let awaited = context.locker.once_begun(awaited).await?;
+    let is_overtaken = plan.seen.has_older_applies
+        || older > 0
+        || may_have_missed && has_missed(context, plan, survey).await?;
+    if !is_overtaken && awaited.is_empty() {
+        return Ok(Turn::Whole);
+    }
+
+    if !splits && let Some(first) = awaited.first() {
+        if lock_timeout.is_zero() {
+            return Err(others::refusal(first));
+        }
+        others::wait_for_any(context, &awaited, lock_timeout).await?;
+    }
+    if !rank.trunk.is_unattended {
+        let reason = "another job has been at work since the plan was made";
+        return Err(RunError::stale(later.is_some(), &[reason]));
+    }
+
+    let blocked = find_blocked(context, plan, &awaited).await?;
+    Ok(Turn::Again { awaited, blocked })
+}
+
+/// Returns the changes that need none of the blocked nodes, if there are any and others are awaited.
+pub(super) fn free_part(
+    context: &RunContext,
+    plan: &Plan,
+    awaited: &[RunningApply],
+    blocked: &BTreeSet<Address>,
+) -> Option<Part> {
+    let first = awaited.first()?;
+    let part = plan.free_part(blocked.iter().collect());
+
+    let count = |plan: &Plan| plan.changes.iter().filter(|it| it.needs_consent()).count();
+    let (free, all) = (count(&part.plan), count(plan));
+    if free > 0 && free < all {
+        let other = others::at_work(first);
+        let message = format!("Applying {free} of {all} changes now; the rest waits for {other}.");
+        context.progress.emit(Event::Waiting { message });
+    }
+    (free > 0).then_some(part)
+}
+
+/// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
+async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
+    let Some(claim) = Claim::of(context, plan) else {
+        return Ok(false);
+    };
+    let state = context.locker.state();
+    let old = state.update_newest(|old| claim.next_mark(old)).await?;
+
+    // What somebody has reviewed, or another branch has overtaken, is applied as it is.
+    let rank = claim.rank;
+    let follows = || rank.relation(old.commit.as_deref()) == Relation::Older;
+    Ok(rank.has_number() || rank.trunk.is_unattended && follows())
+}
+
+/// Returns the number of older jobs that are at work, and all applies that this one has to wait for.
+fn find_awaited(
+    context: &RunContext,
+    rank: Rank<'_>,
+    plan: &Plan,
+    survey: &Survey,
+    splits: bool,
+) -> (usize, Vec<RunningApply>) {
+    let mut running = context.locker.running_applies(survey);
+    running.retain(|it| !plan.seen.harmless.contains(&it.txn));
+    let (mut awaited, rest) = rank.split_older(others::concerning(&context.graph, plan, running));
+    let older = awaited.len();
+
+    // Of any other job, only the locks that this one needs count.
+    for mut apply in rest.into_iter().filter(|_| splits) {
+        apply.nodes.retain(|node| plan.expects.contains_key(node));
+        if !apply.nodes.is_empty() {
+            awaited.push(apply);
+        }
+    }
+    (older, awaited)
+}
+
+/// Returns true if an apply has ended or stopped since the plan read the state.
+async fn has_missed(context: &RunContext, plan: &Plan, survey: Survey) -> Result<bool, RunError> {
+    let locks = survey.read.into_whole()?;
+    let mut stopped = locks
+        .iter()
+        .filter_map(|it| context.locker.stopped_apply_of(it));
+    if stopped.any(|txn| !plan.stopped.contains(txn)) {
+        return Ok(true);
+    }
+
+    let state = context.locker.state();
+    let (records, outputs, policies) =
+        tokio::try_join!(state.records(), state.outputs(), state.policies())?;
+
+    // A policy that seems removed may be in a part of the specification that is not decided yet.
+    let is_unplanned = |change: &PolicyChange| {
+        plan.policies.iter().all(|it| it.addr != change.addr)
+            && (change.after.is_some() || plan.open.is_empty())
+    };
+    let policy_changes = PolicyChange::between(&policies, &context.graph.rules);
+
+    let records = records.values().map(|stored| &stored.value);
+    let digest = others::digest(plan, records, outputs.as_ref());
+    Ok(plan.seen.digest != Some(digest) || policy_changes.iter().any(is_unplanned))
+}
+
+/// Returns the nodes that others hold, and those whose records are no longer as the plan expects.
+async fn find_blocked(
+    context: &RunContext,
+    plan: &Plan,
+    awaited: &[RunningApply],
+) -> Result<BTreeSet<Address>, RunError> {
+    let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| it.nodes.clone()));
+    if blocked.is_empty() {
+        return Ok(blocked);
+    }
+
+    let addresses = Vec::from_iter(expected(plan).into_keys().cloned());
+    let records = context.locker.state().some_records(&addresses).await?;
+    let changed = stale(plan, |address| Some(&records.get(address)?.value));
+    blocked.extend(changed.into_iter().map(|it| it.address));
+    Ok(blocked)
+}

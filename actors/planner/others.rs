@@ -1,0 +1,176 @@
+//! What a plan and its apply both have to know about the other jobs on their state.
+
+use crate::graph::ResourceGraph;
+use crate::planner::context::RunContext;
+use crate::run::RunError;
+use pravo_plan::{Change, Plan, Reason};
+use pravo_state::diagnostic::few;
+use pravo_state::transaction::Renewal;
+use pravo_state::{Address, Event, Lock, Mode, Outputs, Record, hash};
+use pravo_store::{LockError, RunningApply};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The most nodes that one sentence names.
+pub(super) const MOST_NAMED: usize = 5;
+
+const FIRST_PAUSE: Duration = Duration::from_millis(100);
+
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
+/// Returns the applies with only those of their nodes that a plan answers for. A whole plan also
+/// answers for nodes that it has never heard of, because it would have to remove them.
+pub(super) fn concerning(
+    graph: &ResourceGraph,
+    plan: &Plan,
+    mut applies: Vec<RunningApply>,
+) -> Vec<RunningApply> {
+    let is_selected = |node: &Address| {
+        plan.expects.contains_key(node)
+            || graph.index(node).is_some() && plan.left_out.binary_search(node).is_err()
+    };
+    if !plan.seen.is_whole {
+        applies
+            .iter_mut()
+            .for_each(|it| it.nodes.retain(is_selected));
+        applies.retain(|it| !it.nodes.is_empty());
+    }
+    applies
+}
+
+/// Returns the changes that a plan makes only because of `-replace`, if there are any.
+pub(super) fn renewal(graph: &ResourceGraph, plan: &Plan) -> Option<Renewal> {
+    let unedited = || plan.changes.iter().filter(|it| !is_edited(it));
+    let with_hash = |change: &Change| {
+        let hash = plan
+            .planned_states
+            .get(&change.address)?
+            .config_hash
+            .as_deref()?;
+        Some((change.address.clone(), hash.to_owned()))
+    };
+    let requested = unedited().filter(|it| it.reasons.contains(&Reason::ReplacementRequested));
+    let replaced = BTreeMap::from_iter(requested.filter_map(with_hash));
+    if replaced.is_empty() {
+        return None;
+    }
+
+    let is_below = graph
+        .graph
+        .reachable(replaced.keys().filter_map(|it| graph.index(it)));
+    let follows = |node: &&Address| {
+        !replaced.contains_key(*node) && graph.index(node).is_some_and(|index| is_below[index])
+    };
+    let following = unedited().map(|it| &it.address).filter(follows);
+    Some(Renewal {
+        following: following.cloned().collect(),
+        replaced,
+        fingerprint: plan.header.fingerprint.clone(),
+    })
+}
+
+/// Returns true if a change shows that the text differs from the record.
+fn is_edited(change: &Change) -> bool {
+    change.reasons.iter().any(|reason| {
+        matches!(
+            reason,
+            Reason::New
+                | Reason::SpecificationChanged(..)
+                | Reason::LastApplyUnfinished
+                | Reason::LifecycleChanged(..)
+        )
+    })
+}
+
+/// Returns true if a plan changes more than `-replace` asks for, and so may undo another commit.
+pub(super) fn has_edits(plan: &Plan, renewal: Option<&Renewal>) -> bool {
+    let Some(renewal) = renewal else {
+        return plan.has_changes();
+    };
+    let mut changes = plan.changes.iter().filter(|it| it.needs_consent());
+    !plan.policies.is_empty()
+        || changes.any(|it| !renewal.covers(&it.address, &renewal.fingerprint))
+}
+
+/// Returns a digest of all that an apply can change and a plan leaves as it is. The records must be
+/// sorted.
+pub(super) fn digest<'a>(
+    plan: &Plan,
+    records: impl Iterator<Item = &'a Record>,
+    outputs: Option<&Outputs>,
+) -> String {
+    let mut text = outputs.cloned().unwrap_or_default().to_text();
+    for record in records.filter(|it| it.mode == Mode::Managed) {
+        if plan.expects.contains_key(&record.addr) {
+            continue;
+        }
+
+        let facts = (
+            (&record.addr, &record.generation, &record.config_hash),
+            (record.applied_at, record.refreshed_at.is_none()),
+            (&record.dependencies, record.recorded_lifecycle()),
+        );
+        writeln!(text, "{facts:?}").expect("a string takes any text");
+    }
+    hash::sha256_hex(text.as_bytes())
+}
+
+/// Says who is at work on what.
+pub(super) fn at_work(apply: &RunningApply) -> String {
+    let nodes = few(&apply.nodes, MOST_NAMED);
+    format!("{apply}, which is at work on {nodes}")
+}
+
+/// Returns the error for an apply that can't go on before another one has ended.
+pub(super) fn refusal(apply: &RunningApply) -> RunError {
+    let addr = apply.nodes.first().unwrap_or(&apply.lock.addr).clone();
+    let held = LockError::Held {
+        lock: Box::new(Lock {
+            addr,
+            ..apply.lock.clone()
+        }),
+        others: apply.nodes.len().saturating_sub(1),
+    };
+    let advice = format!("{apply} has to end first; -lock-timeout says how long to wait for that");
+    RunError::rejected("apply", &held).with_advice(&advice)
+}
+
+/// Waits until one of the applies has ended.
+///
+/// # Errors
+/// Fails at the end of the timeout, after an interrupt, and once this job is superseded.
+pub(super) async fn wait_for_any(
+    context: &RunContext,
+    applies: &[RunningApply],
+    timeout: Duration,
+) -> Result<(), RunError> {
+    let Some(first) = applies.first() else {
+        return Ok(());
+    };
+    let message = format!("Waiting for {}.", at_work(first));
+    context.progress.emit(Event::Waiting { message });
+
+    let locker = &context.locker;
+    let started = Instant::now();
+    let mut pause = FIRST_PAUSE;
+    while locker.still_running(applies).await?.len() == applies.len() {
+        if let Some(rank) = context.rank().filter(|it| it.has_number()) {
+            rank.refuse_if_superseded(&locker.state().newest().await?)?;
+        }
+        if context.cancellation.is_interrupted() {
+            return Err(RunError::failed(
+                "the apply was interrupted while it waited",
+            ));
+        }
+
+        let left = timeout.saturating_sub(started.elapsed());
+        if left.is_zero() {
+            return Err(refusal(first));
+        }
+        tokio::time::sleep(pause.min(left)).await;
+        pause = (pause * 2).min(LONGEST_PAUSE);
+    }
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! Finds the work of other commits that a plan undoes.
+
+use super::PlanRun;
+use crate::planner::others::{self, MOST_NAMED};
+use crate::run::RunError;
+use crate::trunk::{Rank, Relation, is_ranked};
+use pravo_plan::Plan;
+use pravo_state::Address;
+use pravo_state::diagnostic::few;
+use pravo_state::transaction::short_hash;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The resources that a plan changes, and the commits that last changed them.
+#[derive(Default)]
+struct Work<'a> {
+    nodes: Vec<&'a Address>,
+    commits: BTreeSet<&'a str>,
+}
+
+impl PlanRun<'_> {
+    /// Spares a job its plan if a newer one has come already.
+    pub(super) fn refuse_if_superseded(&self) -> Result<(), RunError> {
+        match self.context.rank() {
+            Some(rank) if !rank.trunk.allows_older => rank.refuse_if_superseded(&self.newest),
+            _ => Ok(()),
+        }
+    }
+
+    /// Notes what the apply has to compare, and warns of changes to the work of other commits.
+    pub(super) fn note_commits(&self, plan: &mut Plan) {
+        let Some(rank) = self.context.rank() else {
+            return;
+        };
+
+        plan.seen.newest = self.newest.clone();
+        plan.seen.is_settled = self.is_read_in_order && rank.mark(&self.newest) == self.newest;
+        let may_compare = self.options.apply_follows && is_ranked(rank.holder);
+        if plan.seen.is_whole && (self.options.save || may_compare && !plan.seen.is_settled) {
+            let records = self.findings.records.sorted().map(|stored| &stored.value);
+            let digest = others::digest(plan, records, self.findings.outputs.as_ref());
+            plan.seen.digest = Some(digest);
+        }
+
+        let mut undone = None;
+        let mut warnings = Vec::new();
+        for (relation, work) in self.work_of_others(rank, plan) {
+            match relation {
+                Relation::Newer => undone = Some(work.sentence("which is newer than this one")),
+                Relation::Unrelated if !rank.has_number() => {
+                    warnings.push(work.sentence("which this checkout does not contain"));
+                }
+                Relation::Unknown if !rank.has_number() => {
+                    warnings
+                        .push(work.sentence("and git can't tell if this checkout contains that"));
+                }
+                _ => {}
+            }
+        }
+
+        let renewal = others::renewal(&self.context.graph, plan);
+        if undone.is_none() && others::has_edits(plan, renewal.as_ref()) {
+            undone = rank.behind(&self.newest);
+        }
+        if rank.refuses_older() {
+            plan.seen.undone = undone;
+        } else {
+            plan.warnings.extend(undone);
+        }
+        plan.warnings.extend(warnings);
+    }
+
+    fn work_of_others<'a>(&'a self, rank: Rank<'_>, plan: &Plan) -> BTreeMap<Relation, Work<'a>> {
+        let changes = plan.changes.iter().filter(|it| it.needs_consent());
+        let records = changes.filter_map(|it| self.findings.records.get(&it.address));
+        let stamped = records.filter_map(|it| Some((&it.addr, it.extras.commit.as_deref()?)));
+        let stamped = Vec::from_iter(stamped);
+        let relations = rank.relations(stamped.iter().map(|(_, commit)| *commit).collect());
+
+        let mut by_relation = BTreeMap::<Relation, Work<'_>>::new();
+        for (node, commit) in stamped {
+            let work = by_relation.entry(relations[commit]).or_default();
+            work.nodes.push(node);
+            work.commits.insert(commit);
+        }
+        by_relation
+    }
+}
+
+impl Work<'_> {
+    fn sentence(&self, ending: &str) -> String {
+        let nodes = few(self.nodes.iter().copied(), MOST_NAMED);
+        let first = short_hash(self.commits.first().unwrap_or(&""));
+        let others = if self.commits.len() > 1 {
+            "among others "
+        } else {
+            ""
+        };
+        format!("this plan changes {nodes}, last applied {others}from commit {first}, {ending}")
+    }
+}

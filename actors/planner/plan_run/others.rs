@@ -1,0 +1,158 @@
+//! Keeps a plan from passing over the nodes that other applies are at work on.
+
+use super::PlanRun;
+use crate::node::plan::Entry;
+use crate::planner::others::{self, MOST_NAMED};
+use crate::run::RunError;
+use crate::trunk::Rank;
+use pravo_plan::saved::{closure, reversed};
+use pravo_plan::{Action, Plan, Reason};
+use pravo_state::Address;
+use pravo_state::diagnostic::few;
+use pravo_state::transaction::Renewal;
+use pravo_store::RunningApply;
+use std::collections::BTreeSet;
+
+/// The most applies that get a warning of their own.
+const MOST_WARNINGS: usize = 3;
+
+impl PlanRun<'_> {
+    /// Leaves out the resources that lack an object only because another apply is halfway through
+    /// a `-replace`, with all that depends on them.
+    pub(super) async fn leave_renewals(&mut self) -> Result<(), RunError> {
+        for apply in self.running.clone() {
+            let is_missing = |node: &&Address| {
+                let entry = self.entry_of(node);
+                entry.is_some_and(|it| it.action == Action::Create)
+            };
+            let missing = BTreeSet::from_iter(apply.nodes.iter().filter(is_missing));
+            if missing.is_empty() {
+                continue;
+            }
+            let Some(renewal) = self.context.locker.renewal_of(&apply).await? else {
+                continue;
+            };
+
+            let needed_by = reversed(&self.needs());
+            let below = closure(missing, &needed_by);
+            if !self.has_own_work(&below, &renewal) {
+                let graph = &self.context.graph;
+                let indexes = Vec::from_iter(below.iter().filter_map(|node| graph.index(node)));
+                self.findings.forget(graph, &indexes);
+                self.findings.left_out.extend(below.into_iter().cloned());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns true if this plan may want anything of these nodes that a renewal does not do.
+    fn has_own_work(&self, nodes: &BTreeSet<&Address>, renewal: &Renewal) -> bool {
+        let graph = &self.context.graph;
+        let is_own = |node: &&Address| {
+            let Some(entry) = self.entry_of(node) else {
+                return graph.index(node).is_none() && !self.findings.left_out.contains(*node);
+            };
+            let hash = entry.planned_state.config_hash.as_deref();
+            let is_edited = renewal
+                .replaced
+                .get(*node)
+                .is_some_and(|it| hash != Some(it));
+            let is_requested = self.requests.get(*node);
+            let is_requested =
+                is_requested.is_some_and(|it| it.contains(&Reason::ReplacementRequested));
+            is_edited || is_requested || !renewal.covers(node, &graph.fingerprint)
+        };
+
+        let mut read = graph.outputs.iter().flat_map(|it| it.dependencies.iter());
+        let may_hide_output =
+            renewal.fingerprint != graph.fingerprint && read.any(|it| nodes.contains(it));
+        may_hide_output || nodes.iter().any(is_own)
+    }
+
+    fn entry_of(&self, node: &Address) -> Option<&Entry> {
+        self.findings.entries.get(self.context.graph.index(node)?)
+    }
+
+    /// Makes an apply wait for those of older jobs, and warns of all others.
+    ///
+    /// # Errors
+    /// Fails if an older job is at work, and the apply of this plan could not plan again after it.
+    pub(super) async fn note_running_applies(&self, plan: &mut Plan) -> Result<(), RunError> {
+        let mut rest = others::concerning(&self.context.graph, plan, self.running.clone());
+        let unfinished = rest.iter().map(|it| self.unfinished(it).count());
+        plan.summary.in_flight = unfinished.sum();
+
+        if let Some(rank) = self.context.rank().filter(|_| self.options.apply_follows) {
+            let (older, newer) = rank.split_older(rest);
+            rest = newer;
+            if rank.splits(self.options.lock_timeout) {
+                plan.seen.has_older_applies = !older.is_empty();
+            } else {
+                self.refuse_beside(rank, &older).await?;
+                plan.seen.harmless = older.iter().map(|it| it.txn.clone()).collect();
+                rest.extend(older);
+            }
+        }
+
+        let warnings = self.warnings_of(&rest, plan);
+        plan.warnings.extend(warnings);
+        Ok(())
+    }
+
+    /// Returns the nodes whose results an apply has not recorded yet.
+    fn unfinished<'a>(&self, apply: &'a RunningApply) -> impl Iterator<Item = &'a Address> {
+        apply.nodes.iter().filter(|node| {
+            let record = self.findings.records.get(node);
+            record.is_none_or(|it| it.txn.as_ref() != Some(&apply.txn))
+        })
+    }
+
+    /// Fails if an older job has edits left to apply. Within the timeout it waits for them first, so
+    /// that the next plan succeeds.
+    async fn refuse_beside(&self, rank: Rank<'_>, older: &[RunningApply]) -> Result<(), RunError> {
+        let fingerprint = &self.context.graph.fingerprint;
+        for apply in older {
+            let renewal = self.context.locker.renewal_of(apply).await?;
+            let is_renewed = |node| {
+                renewal
+                    .as_ref()
+                    .is_some_and(|it| it.covers(node, fingerprint))
+            };
+
+            // A job with a number also answers for the outputs, which an apply writes last.
+            if !rank.has_number() && self.unfinished(apply).all(is_renewed) {
+                continue;
+            }
+
+            let timeout = self.options.lock_timeout;
+            if !timeout.is_zero() {
+                others::wait_for_any(self.context, std::slice::from_ref(apply), timeout).await?;
+            }
+            return Err(others::refusal(apply));
+        }
+        Ok(())
+    }
+
+    /// Names the nodes that the applies are at work on. The lock speaks for one that the plan changes.
+    fn warnings_of(&self, applies: &[RunningApply], plan: &Plan) -> Vec<String> {
+        let is_passed_over = |node: &&Address| !plan.expects.contains_key(*node);
+        let nodes_of = |apply| Vec::from_iter(self.unfinished(apply).filter(is_passed_over));
+        let mut found = Vec::from_iter(applies.iter().map(|it| (it.to_string(), nodes_of(it))));
+        found.retain(|(_, nodes)| !nodes.is_empty());
+
+        if found.len() > MOST_WARNINGS {
+            let more = found.split_off(MOST_WARNINGS - 1);
+            let name = format!("one of {} more applies", more.len());
+            found.push((
+                name,
+                more.into_iter().flat_map(|(_, nodes)| nodes).collect(),
+            ));
+        }
+
+        let warning = |(name, nodes)| {
+            let nodes = few(nodes, MOST_NAMED);
+            format!("{name} is at work on {nodes}; this plan does not know the result")
+        };
+        found.into_iter().map(warning).collect()
+    }
+}

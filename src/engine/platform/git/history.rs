@@ -1,0 +1,82 @@
+//! Asks git which of two commits is the newer. Whatever it can't prove is unknown.
+
+use super::{Git, is_hash};
+use pravo_actors::{Ancestry, Relation};
+use std::collections::{HashMap, HashSet};
+use std::sync::{Mutex, PoisonError};
+
+/// The history of a repository. It is asked about one commit of its own.
+#[derive(Debug)]
+pub(crate) struct History {
+    git: Git,
+    answers: Mutex<HashMap<String, Relation>>,
+}
+
+impl History {
+    pub(crate) fn new(git: Git) -> Self {
+        Self {
+            git,
+            answers: Mutex::default(),
+        }
+    }
+
+    /// Returns the lines that git prints for some commits, or `None` if it fails.
+    fn lines(&self, arguments: &[&str], commits: &[&str]) -> Option<HashSet<String>> {
+        let input = String::from_iter(commits.iter().map(|commit| format!("{commit}\n")));
+        let output = self.git.run(arguments, &input).ok()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let lines = text.lines().map(str::to_owned).collect();
+        output.status.success().then_some(lines)
+    }
+
+    /// Returns the relations that git knows, with the same few calls for any number of commits.
+    fn ask(&self, own: &str, others: &[&str]) -> Option<HashMap<String, Relation>> {
+        let check = ["cat-file", "--batch-check=%(objectname) %(objecttype)"];
+        let objects = self.lines(&check, others)?;
+        let is_present = |hash: &&str| objects.contains(&format!("{hash} commit"));
+        let present = Vec::from_iter(others.iter().copied().filter(is_present));
+        if present.is_empty() {
+            return None;
+        }
+
+        let not_own = format!("^{own}");
+        let outside = self.lines(&["rev-list", &not_own, "--stdin"], &present)?;
+        let (mut newer, mut is_whole) = (HashSet::new(), false);
+        if !outside.is_empty() {
+            newer = self.lines(
+                &["rev-list", "--ancestry-path", &not_own, "--stdin"],
+                &present,
+            )?;
+            let is_shallow = self.lines(&["rev-parse", "--is-shallow-repository"], &[])?;
+            is_whole = is_shallow.contains("false");
+        }
+
+        let relation = |hash: &str| match (outside.contains(hash), newer.contains(hash)) {
+            (false, _) => Relation::Older,
+            (true, true) => Relation::Newer,
+            (true, false) if is_whole => Relation::Unrelated,
+            (true, false) => Relation::Unknown,
+        };
+        let relations = present
+            .iter()
+            .map(|&hash| (hash.to_owned(), relation(hash)));
+        Some(relations.collect())
+    }
+}
+
+impl Ancestry for History {
+    fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation> {
+        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+
+        // The commits come from the state, so git must not get any other text.
+        let is_new = |text: &&str| is_hash(text) && !answers.contains_key(*text);
+        let new = Vec::from_iter(others.iter().copied().filter(is_new));
+        if !new.is_empty() {
+            answers.extend(new.iter().map(|&hash| (hash.to_owned(), Relation::Unknown)));
+            answers.extend(self.ask(own, &new).unwrap_or_default());
+        }
+
+        let relation = |hash: &&str| answers.get(*hash).copied().unwrap_or(Relation::Unknown);
+        others.iter().map(relation).collect()
+    }
+}

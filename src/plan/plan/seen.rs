@@ -1,0 +1,29 @@
+//! What a plan has seen of the other jobs on its state.
+
+use pravo_state::{Newest, TransactionId};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The facts by which an apply tells if another job has got ahead of its plan.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Seen {
+    /// True if the plan answers for the whole root, and not for a part that the user has selected.
+    pub is_whole: bool,
+    /// The mark of the newest job.
+    pub newest: Newest,
+    /// A digest of the outputs, and of the resources that the plan does not change.
+    pub digest: Option<String>,
+    /// True if the mark was that of this job before anything else was read. No older job can have
+    /// begun since.
+    #[serde(skip)]
+    pub is_settled: bool,
+    /// True if an older job was at work, so that another plan has to follow this one.
+    #[serde(skip)]
+    pub has_older_applies: bool,
+    /// The running applies of older jobs that have no edit left to apply.
+    #[serde(skip)]
+    pub harmless: BTreeSet<TransactionId>,
+    /// The work of newer commits that the plan undoes, as a sentence.
+    #[serde(skip)]
+    pub undone: Option<String>,
+}

@@ -1,0 +1,115 @@
+//! Finds the applies that are running, and waits for them.
+
+use super::all::LOOK;
+use super::{Locker, Survey, lock_key};
+use crate::Error;
+use pravo_state::text::one_line;
+use pravo_state::transaction::{Renewal, short_hash};
+use pravo_state::{Address, Lock, LockKind, Standing, TransactionId};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// The pause between two looks at an apply that is still taking its locks.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// An apply that holds locks.
+#[derive(Clone, Debug)]
+pub struct RunningApply {
+    /// Its transaction.
+    pub txn: TransactionId,
+    /// One of its locks.
+    pub lock: Lock,
+    /// The nodes that it holds.
+    pub nodes: BTreeSet<Address>,
+}
+
+/// Formats it as `the apply of commit HASH (WHO on HOST)`.
+impl fmt::Display for RunningApply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let holder = &self.lock.holder;
+        match &holder.commit {
+            Some(commit) => write!(f, "the apply of commit {}", short_hash(&commit.hash))?,
+            None => f.write_str("another apply")?,
+        }
+
+        let who = one_line(holder.who());
+        write!(f, " ({who} on {})", one_line(holder.host.name()))
+    }
+}
+
+impl Locker {
+    /// Returns the applies that hold the live locks of a survey, the oldest first.
+    pub fn running_applies(&self, survey: &Survey) -> Vec<RunningApply> {
+        let read = survey.read.found.iter().map(|stored| &stored.value);
+        let mut by_txn = BTreeMap::new();
+        for lock in read.chain(&survey.skipped) {
+            let Some(txn) = lock.txn.as_ref().filter(|_| lock.kind == LockKind::Lock) else {
+                continue;
+            };
+
+            // The lock of a plan names a stopped apply too, if it has taken one of its locks over.
+            let process = (txn, lock.holder.host.as_str(), lock.holder.pid);
+            let apply = by_txn.entry(process).or_insert_with(|| RunningApply {
+                txn: txn.clone(),
+                lock: lock.clone(),
+                nodes: BTreeSet::new(),
+            });
+            apply.nodes.insert(lock.addr.clone());
+        }
+
+        let applies = by_txn.into_values();
+        Vec::from_iter(applies.filter(|it| self.standing(&it.lock) != Standing::Stale))
+    }
+
+    /// Returns what an apply changes only because of `-replace`, once it has begun.
+    ///
+    /// # Errors
+    /// Fails if its transaction can't be read.
+    pub async fn renewal_of(&self, apply: &RunningApply) -> Result<Option<Renewal>, Error> {
+        let transaction = self.state.transaction(&apply.txn).await?;
+        Ok(transaction.and_then(|it| it.scope?.renewal))
+    }
+
+    /// Returns those of the applies that still hold their locks.
+    ///
+    /// # Errors
+    /// Fails if a lock can't be read.
+    pub async fn still_running(
+        &self,
+        applies: &[RunningApply],
+    ) -> Result<Vec<RunningApply>, Error> {
+        let keys = Vec::from_iter(applies.iter().map(|it| lock_key(&it.lock.addr)));
+        let locks = self.state.read_locks(&keys).await.into_whole()?;
+        let live = locks
+            .iter()
+            .filter(|it| self.standing(it) != Standing::Stale);
+        let nonces = BTreeSet::from_iter(live.map(|it| &it.nonce));
+
+        let running = applies.iter().filter(|it| nonces.contains(&it.lock.nonce));
+        Ok(running.cloned().collect())
+    }
+
+    /// Gives applies that are still taking their locks a moment to begin or to give up. Returns
+    /// those that have not given up.
+    ///
+    /// # Errors
+    /// Fails if a lock can't be read.
+    pub async fn once_begun(&self, applies: Vec<RunningApply>) -> Result<Vec<RunningApply>, Error> {
+        let deadline = Instant::now() + LOOK;
+        let mut running = Vec::new();
+        for apply in applies {
+            let mut left = vec![apply];
+            while let [apply] = &left[..]
+                && Instant::now() < deadline
+                && !self.has_begun(&apply.lock).await
+            {
+                tokio::time::sleep(PAUSE).await;
+                left = self.still_running(&left).await?;
+            }
+            running.extend(left);
+        }
+        Ok(running)
+    }
+}
