@@ -204,18 +204,20 @@ impl ResourceGraph {
         own.unwrap_or(self.conventions.dependents_see)
     }
 
-    /// Returns the nodes that the root's conditions read, without those that are held or depend on
-    /// one of `unfinished`. Returns `None` if there is nothing to check.
+    /// Returns the nodes that the root's conditions read, without those that are held, are left
+    /// out, or depend on one of `unfinished`. Returns `None` if there is nothing to check.
     pub(crate) fn checked_nodes<'a>(
         &self,
         unfinished: impl IntoIterator<Item = &'a Address>,
+        is_left_out: impl Fn(&Address) -> bool,
     ) -> Option<Vec<usize>> {
         let checked = self.checked.as_ref()?;
         let is_behind = self
             .graph
             .reachable(unfinished.into_iter().filter_map(|it| self.index(it)));
 
-        let indexes = checked.iter().filter_map(|address| self.index(address));
+        let planned = checked.iter().filter(|address| !is_left_out(address));
+        let indexes = planned.filter_map(|address| self.index(address));
         Some(
             indexes
                 .filter(|index| !is_behind[*index] && !self.open.holds(*index))

@@ -14,6 +14,7 @@
 //! the planner only as the recipient of one kind of message. A record is written before any step
 //! that waits for it starts. Nothing is restarted.
 
+pub mod branch;
 mod cancellation;
 pub mod codes;
 mod diagnostics;

@@ -1,5 +1,6 @@
 //! The options of a session and of an apply, and the result of an import.
 
+use crate::branch::Branch;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
@@ -34,6 +35,8 @@ pub struct Options {
     pub replace: Vec<Address>,
     /// The part of the estate that is planned.
     pub selection: Selection,
+    /// The edits of the branch, if only those are planned.
+    pub branch: Option<Arc<Branch>>,
     /// True to list the skipped nodes too, with their reasons.
     pub explain: bool,
     /// True if the plan will be saved, so that it has to list which changes need each other.
@@ -107,6 +110,7 @@ impl Default for Options {
             full: false,
             replace: Vec::new(),
             selection: Selection::All,
+            branch: None,
             explain: false,
             save: false,
             apply_follows: false,

@@ -8,6 +8,7 @@
 //!
 //! Read next: `graph.rs` for what the actors know at the start, and `planner.rs` for what they do.
 
+use crate::branch::Branch;
 use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
 use crate::evaluator::Evaluator;
@@ -187,6 +188,11 @@ impl Session {
     /// Returns the rules that the specification declares.
     pub fn rules(&self) -> &Rules {
         &self.graph.rules
+    }
+
+    /// Returns the edits of the branch, if only those are planned.
+    pub fn branch(&self) -> Option<&Branch> {
+        self.options.branch.as_deref()
     }
 
     /// Creates a policy checker for a plan, given rules and their names for messages.

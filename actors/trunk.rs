@@ -140,15 +140,20 @@ impl<'a> Rank<'a> {
 
         let commit = newer.commit.as_deref().map(short_hash);
         let of_commit = commit.map(|it| format!(" of commit {it}"));
-        let summary = format!(
-            "job {own} is superseded by job {}{}, which takes over its work",
-            newer.number,
-            of_commit.unwrap_or_default()
-        );
-        Err(RunError {
-            error_kind: ErrorKind::Stale,
-            diagnostics: vec![Diagnostic::error(summary).with_code(codes::SUPERSEDED)],
-        })
+        let other = format!("job {}{}", newer.number, of_commit.unwrap_or_default());
+
+        // To give way would lose this commit and all that follow, while every job succeeds.
+        if self.relation(newer.commit.as_deref()) == Relation::Older {
+            let summary = format!("job {own} has a lower number than {other}, but a newer commit");
+            let help = "if that number was too high, run the newest job once with -allow-older";
+            return Err(given_way(
+                Diagnostic::error(summary).with_help(help),
+                codes::OLDER_COMMIT,
+            ));
+        }
+
+        let summary = format!("job {own} is superseded by {other}, which takes over its work");
+        Err(given_way(Diagnostic::error(summary), codes::SUPERSEDED))
     }
 
     /// Returns a sentence about the commit of the mark, if that is newer than this job's.
@@ -164,9 +169,16 @@ impl<'a> Rank<'a> {
 /// Returns the error for an apply that would undo a newer commit.
 pub(crate) fn older_commit(sentence: String) -> RunError {
     let help = "apply the newest commit; to go back on purpose, pass -allow-older";
-    let diagnostic = Diagnostic::error(sentence).with_code(codes::OLDER_COMMIT);
+    given_way(
+        Diagnostic::error(sentence).with_help(help),
+        codes::OLDER_COMMIT,
+    )
+}
+
+/// Returns the error of a job that gives way to the work of another. No new plan would mend it.
+pub(crate) fn given_way(diagnostic: Diagnostic, code: &'static str) -> RunError {
     RunError {
         error_kind: ErrorKind::Stale,
-        diagnostics: vec![diagnostic.with_help(help)],
+        diagnostics: vec![diagnostic.with_code(code)],
     }
 }

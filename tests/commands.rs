@@ -6,7 +6,8 @@
 //! between commands is written at that moment. `PRAVO_UPDATE=1` rewrites what was printed.
 //!
 //! Each script is a test of its own: `cargo test --workspace commands::lifecycle::twins` runs
-//! `tests/commands/lifecycle/twins.txtar`.
+//! `tests/commands/lifecycle/twins.txtar`. Those in `git` need that program, and run with
+//! `-- --ignored`.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 #![allow(
     clippy::disallowed_methods,
@@ -41,7 +42,8 @@ fn main() -> ExitCode {
     let trials = Vec::from_iter(scripts(&root).into_iter().map(|path| {
         let name = path.strip_prefix(&root).unwrap().with_extension("");
         let name = format!("commands::{}", name.display()).replace('/', "::");
-        Trial::test(name, move || check(&path))
+        let needs_git = name.starts_with("commands::git::");
+        Trial::test(name, move || check(&path)).with_ignored_flag(needs_git)
     }));
     assert!(!trials.is_empty(), "tests/commands holds no script");
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()

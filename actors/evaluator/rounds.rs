@@ -40,6 +40,11 @@ pub(crate) struct FindUnused(pub(crate) Vec<NewAnswer>);
 #[rtype(result = "Result<Vec<Diagnostic>, SpecErrors>")]
 pub(crate) struct CheckConditions(pub(crate) Vec<usize>);
 
+/// Returns the digest of what the text wants of each of these nodes, with the values of this plan.
+#[derive(Message)]
+#[rtype(result = "Vec<String>")]
+pub(crate) struct Describe(pub(crate) Vec<usize>);
+
 /// Gives the functions that are unknown in a plan their values.
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -50,6 +55,14 @@ impl Handler<CheckConditions> for Evaluator {
 
     fn handle(&mut self, asked: CheckConditions, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.check_conditions(&asked.0))
+    }
+}
+
+impl Handler<Describe> for Evaluator {
+    type Result = AtomicResponse<Self, Vec<String>>;
+
+    fn handle(&mut self, Describe(indexes): Describe, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |state| Vec::from_iter(indexes.iter().map(|it| state.describe(*it).digest)))
     }
 }
 

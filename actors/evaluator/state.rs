@@ -3,6 +3,7 @@
 mod changed;
 mod commands;
 mod constraints;
+mod describe;
 mod diff;
 mod ephemerals;
 mod memory;
@@ -27,6 +28,7 @@ use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Syntax, Time};
 
+pub(crate) use describe::{Description, Match};
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};
 pub(crate) use opinion::{Claims, Objection, Opinion};

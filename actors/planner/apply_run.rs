@@ -475,12 +475,16 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes whose changes failed, wait for a later apply, or were not planned.
     fn unfinished(&self) -> impl Iterator<Item = &Address> {
+        self.unapplied().chain(&self.plan.left_out)
+    }
+
+    /// Returns the nodes whose changes failed or wait for a later apply.
+    fn unapplied(&self) -> impl Iterator<Item = &Address> {
         self.jobs
             .iter()
             .filter(|job| !job.is_done())
             .map(|job| &job.address)
             .chain(&self.later)
-            .chain(&self.plan.left_out)
     }
 }
 

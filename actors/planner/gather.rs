@@ -58,8 +58,7 @@ pub(super) async fn gather(
     }
 
     // Nodes and outputs that wait for an undecided part are held for the next apply.
-    let (mut outputs, marked_outputs) =
-        outputs::changes(context, findings, options.destroy).await?;
+    let (mut outputs, marked_outputs) = outputs::changes(context, findings, options).await?;
     let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
     let held_nodes = held.len();
     let mut containers = Vec::new();
@@ -109,7 +108,10 @@ pub(super) async fn gather(
         .collect();
 
     let mut warnings = open.clone();
-    warnings.extend(announce::partial(findings));
+    warnings.extend(match &options.branch {
+        Some(branch) => branch.warning(),
+        None => announce::partial(findings),
+    });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
     if options.drift {
         warnings.extend(under_other_config(findings));

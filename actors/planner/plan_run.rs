@@ -11,6 +11,7 @@
 //! plan.
 
 mod active;
+mod branch;
 mod commits;
 mod confirm;
 mod guard;
@@ -133,7 +134,7 @@ impl<'a> PlanRun<'a> {
             warnings.extend_from_slice(&self.context.graph.warnings);
         }
 
-        let is_whole = self.findings.left_out.is_empty();
+        let is_whole = self.findings.left_out.is_empty() && self.options.branch.is_none();
         if !destroy && !drift {
             self.leave_renewals().await?;
         }
@@ -161,11 +162,12 @@ impl<'a> PlanRun<'a> {
             self.confirm_no_changes().await?;
         }
 
+        self.mark_unused_answers(&mut plan).await?;
+
         // A plan for a part must not harm what it leaves out.
+        self.check_branch(&plan).await?;
         self.refuse_stranded_users(&plan)?;
         self.refuse_split_namesakes(&plan)?;
-
-        self.mark_unused_answers(&mut plan).await?;
 
         plan.seen.is_whole = is_whole;
         if !drift {

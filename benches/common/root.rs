@@ -28,6 +28,8 @@ pub fn peer() -> Option<&'static str> {
 
 pub struct Root {
     program: String,
+    /// The name of the file with the resources.
+    file: &'static str,
     dir: TempDir,
 }
 
@@ -37,30 +39,72 @@ impl Root {
     /// # Errors
     /// Fails if a file can't be written, or if `init` fails.
     pub fn new(program: &str, text: &str, endpoint: Option<&str>) -> Result<Self, Box<dyn Error>> {
+        if program == PEER {
+            return Self::with_backend(program, text, &endpoint.map(backend).unwrap_or_default());
+        }
+
+        let root = Self::empty(program, "main.cue")?;
+        let settings = endpoint.map(settings).unwrap_or_default();
+        fs::write(
+            root.path("state.cue"),
+            format!("package estate\n{settings}"),
+        )?;
+        root.write(text)?;
+        root.run("init")?;
+        Ok(root)
+    }
+
+    /// Like [`Root::new`], with a Terraform folder for either program.
+    ///
+    /// # Errors
+    /// See [`Root::new`].
+    pub fn folder(program: &str, text: &str, endpoint: &str) -> Result<Self, Box<dyn Error>> {
+        Self::with_backend(program, text, &backend(endpoint))
+    }
+
+    fn with_backend(program: &str, text: &str, backend: &str) -> Result<Self, Box<dyn Error>> {
+        let root = Self::empty(program, "main.tf")?;
+        fs::write(root.path("backend.tf"), backend)?;
+
+        // Without a resource, OpenTofu asks no registry for the provider.
+        root.write(if program == PEER { "" } else { text })?;
+        root.run("init")?;
+        root.write(text)?;
+        Ok(root)
+    }
+
+    fn empty(program: &str, file: &'static str) -> std::io::Result<Self> {
         let root = Self {
             program: program.to_owned(),
+            file,
             dir: tempfile::tempdir()?,
         };
         fs::write(root.path("cli.tfrc"), cli_config())?;
-
-        if program == PEER {
-            fs::write(
-                root.path("backend.tf"),
-                endpoint.map(backend).unwrap_or_default(),
-            )?;
-            // Without a resource, OpenTofu asks no registry for the provider.
-            root.run("init")?;
-            root.write(text)?;
-        } else {
-            let settings = endpoint.map(settings).unwrap_or_default();
-            fs::write(
-                root.path("state.cue"),
-                format!("package estate\n{settings}"),
-            )?;
-            root.write(text)?;
-            root.run("init")?;
-        }
         Ok(root)
+    }
+
+    /// Commits the resources, in a repository that it makes if there is none.
+    ///
+    /// # Errors
+    /// Fails if git does.
+    pub fn commit(&self) -> Result<(), Box<dyn Error>> {
+        let script = "git init -q; git add *.tf
+            git -c user.name=bench -c user.email=bench@example.com commit -qm edit";
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", script]).current_dir(self.dir.path());
+        Ok(succeeded(&shell.output()?)?)
+    }
+
+    /// Returns a copy in another directory.
+    ///
+    /// # Errors
+    /// Fails if it can't be written.
+    pub fn copy(&self) -> Result<Self, Box<dyn Error>> {
+        let copy = Self::empty(&self.program, self.file)?;
+        let mut command = Command::new("cp");
+        command.arg("-a").arg(self.path(".")).arg(copy.dir.path());
+        succeeded(&command.output()?)?;
+        Ok(copy)
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -72,12 +116,7 @@ impl Root {
     /// # Errors
     /// Fails if the file can't be written.
     pub fn write(&self, text: &str) -> std::io::Result<()> {
-        let name = if self.program == PEER {
-            "main.tf"
-        } else {
-            "main.cue"
-        };
-        fs::write(self.path(name), text)
+        fs::write(self.path(self.file), text)
     }
 
     pub fn command(&self, words: &str) -> Command {

@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 use std::time::Instant;
 
 /// Resources whose creation takes a second.
-pub const SLEEPS: &str = r#"package estate
+const SLEEPS: &str = r#"package estate
 import ("list", "pravo.dev/providers/hashicorp/time")
 $time: time.#Provider
 for n in list.Range(0, 65, 1) {"s\(n)": $time.#Resource.time_sleep & {create_duration: "1s"}}

@@ -1,80 +1,100 @@
-//! Starts many jobs at once on one state in a bucket. Each plans and replaces a resource of its
-//! own, which takes a second, and starts with an empty cache.
+//! Starts the jobs of many commits of a trunk at once, on one state in a bucket. Each commit replaces
+//! another resource of a Terraform folder, which takes a second. Each job has a clone of its own,
+//! and an empty cache.
 
 use crate::Result;
 use crate::chart::{Panel, Series};
 use crate::common::root::{PEER, PRAVO, Root, peer};
-use crate::common::together::{SLEEPS, succeeded};
+use crate::common::together::succeeded;
 use pravo_test_bucket::Server;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 const LATENCY: Duration = Duration::from_millis(30);
 
-/// The resources of [`SLEEPS`] for OpenTofu.
-const SLEEPS_OF_PEER: &str = r#"resource "time_sleep" "s" {
-  count           = 65
-  create_duration = "1s"
-}
-"#;
+const RESOURCES: usize = 64;
+
+/// OpenTofu's jobs pause for longer and longer, so more of them take over a quarter of an hour.
+const MOST_JOBS_OF_PEER: usize = 16;
 
 pub fn run(counts: &[usize]) -> Result<Panel> {
     let mut series = vec![measure("pravo", PRAVO, counts)?];
     if let Some(peer) = peer() {
-        series.push(measure("OpenTofu", peer, counts)?);
+        let mut counts = counts.to_vec();
+        counts.retain(|count| *count <= MOST_JOBS_OF_PEER);
+        series.push(measure("OpenTofu", peer, &counts)?);
     }
     Ok(Panel {
         title: "Many jobs on one state",
-        x: "jobs that start at once",
-        y: "applies a minute",
+        x: "commits whose jobs start at once",
+        y: "jobs a minute",
         series,
     })
 }
 
 fn measure(name: &str, program: &str, counts: &[usize]) -> Result<Series> {
-    let is_peer = program == PEER;
-    let server = Server::start(&[]);
-    let text = if is_peer { SLEEPS_OF_PEER } else { SLEEPS };
-    let root = Root::new(program, text, Some(&server.endpoint()))?;
-    root.run("apply -auto-approve -parallelism=65")?;
-    server.store().latency = LATENCY;
-
     println!("\n{name}, {LATENCY:?} a request");
     let mut points = Vec::new();
     for count in counts.iter().copied() {
-        let seconds = run_jobs(&root, is_peer, count)?;
+        let (seconds, is_at_newest) = run_trunk(program, count)?;
         let rate = count as f64 * 60.0 / seconds;
-        println!("{count:>3} jobs {seconds:>7.1} s {rate:>6.0} applies a minute");
+        let end = if is_at_newest {
+            "the newest"
+        } else {
+            "an older"
+        };
+        println!("{count:>3} jobs {seconds:>7.1} s {rate:>6.0} a minute, ends at {end} commit");
         points.push((count, rate));
     }
     Ok(Series {
         name: name.to_owned(),
         colour: 0,
-        is_peer,
+        is_peer: program == PEER,
         points,
     })
 }
 
-/// Returns the seconds until the last job has succeeded.
-fn run_jobs(root: &Root, is_peer: bool, count: usize) -> Result<f64> {
-    let started = Instant::now();
-    let jobs = Vec::from_iter((0..count).map(|n| {
-        let address = if is_peer {
-            format!("time_sleep.s[{n}]")
-        } else {
-            format!("s{n}")
-        };
-        root.command(&format!(
-            "apply -auto-approve -lock-timeout=30m -replace={address}"
-        ))
-        .env("PRAVO_CACHE_DIR", format!(".cache-{count}-{n}"))
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-    }));
+/// Returns the text of the commit with this number.
+fn text(commit: usize) -> String {
+    let resource = |number: usize| {
+        format!(
+            "resource \"time_sleep\" \"s{number}\" {{\n  create_duration = \"1s\"\n  triggers = {{ \
+             edited = {} }}\n}}\n",
+            number < commit
+        )
+    };
+    (0..RESOURCES).map(resource).collect()
+}
 
+/// Returns the seconds until the last job has succeeded, and true if a plan of the newest commit is
+/// empty then.
+fn run_trunk(program: &str, count: usize) -> Result<(f64, bool)> {
+    let server = Server::start(&[]);
+    let root = Root::folder(program, &text(0), &server.endpoint())?;
+    root.commit()?;
+    root.run(&format!("apply -auto-approve -parallelism={RESOURCES}"))?;
+
+    let mut clones = Vec::new();
+    for commit in 1..=count {
+        root.write(&text(commit))?;
+        root.commit()?;
+        clones.push(root.copy()?);
+    }
+    server.store().latency = LATENCY;
+
+    let started = Instant::now();
+    let jobs = Vec::from_iter(clones.iter().zip(1..).map(|(clone, number)| {
+        let mut command = clone.command("apply -auto-approve -lock-timeout=30m");
+        if program != PEER {
+            command.arg(format!("-sequence={number}"));
+        }
+        command.env("PRAVO_CACHE_DIR", ".empty-cache");
+        command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
+    }));
     for job in jobs {
         succeeded(&job?.wait_with_output()?)?;
     }
-    Ok(started.elapsed().as_secs_f64())
+    let seconds = started.elapsed().as_secs_f64();
+
+    Ok((seconds, root.run("plan")?.contains("No changes.")))
 }

@@ -21,6 +21,7 @@ mod latency;
 #[allow(dead_code, reason = "no bench uses all of it")]
 mod process;
 #[path = "../common/root.rs"]
+#[allow(dead_code, reason = "no bench uses all of it")]
 mod root;
 #[path = "../common/together.rs"]
 mod together;

@@ -18,7 +18,7 @@ mod state;
 mod trust;
 
 use crate::error::Error;
-use crate::platform::git::{Git, History};
+use crate::platform::git::{Base, Git, History};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use pravo_actors::Ancestry;
@@ -50,6 +50,9 @@ pub(crate) struct Context {
     pub(crate) is_terraform: bool,
     /// The inputs of a Terraform folder in the saved plan that is applied.
     pub(crate) planned: Option<TerraformInputs>,
+
+    /// The base of a branch, if the specification is read from its files.
+    pub(crate) base: Option<Arc<Base>>,
 
     /// The dialect of a Terraform folder, once its state was asked.
     pub(crate) known_dialect: Arc<OnceLock<Dialect>>,
@@ -103,6 +106,7 @@ impl Context {
             inject_vars: options.inject_vars,
             is_terraform: project.is_terraform(),
             planned: None,
+            base: None,
             known_dialect: Arc::default(),
             written: Arc::default(),
 
@@ -144,6 +148,22 @@ impl Context {
         Self {
             stored_plan: Some(id.to_owned()),
             ..self.clone()
+        }
+    }
+
+    /// Returns this context for reading the specification of a base.
+    pub(crate) fn for_base(&self, base: Arc<Base>) -> Self {
+        Self {
+            base: Some(base),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the path from which a file or a directory of the specification is read.
+    pub(crate) fn locate(&self, path: PathBuf) -> PathBuf {
+        match &self.base {
+            Some(base) => base.locate(&path),
+            None => path,
         }
     }
 

@@ -167,7 +167,7 @@ impl Planned {
             });
             session.done = Arc::clone(&done);
 
-            let run = Run::start(&context, session, &options.cancel)?;
+            let run = Run::start_from(&context, options.base.as_deref(), session, cancel)?;
             let plan = run.plan_with_policies(&given_rules)?;
             Ok((run, plan))
         })?;

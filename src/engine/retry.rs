@@ -60,7 +60,8 @@ pub(crate) fn within<T>(
 
 /// Decides what follows an attempt that was `given` some time to wait, and has some `left`.
 fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry {
-    let has_given_way = error.has_code(codes::SUPERSEDED) || error.has_code(codes::OLDER_COMMIT);
+    let final_codes = [codes::SUPERSEDED, codes::OLDER_COMMIT, codes::NEEDS_REBASE];
+    let has_given_way = final_codes.iter().any(|code| error.has_code(code));
     match error {
         // An attempt that has waited to the end for its locks still gets its new plan.
         Error::Stale(_) if kind == Attempt::PlanAndApply && !given.is_zero() && !has_given_way => {

@@ -9,6 +9,7 @@
 //!
 //! Read next: `actors/session.rs`.
 
+mod branch;
 mod checkout;
 pub(crate) mod policies;
 
@@ -49,6 +50,8 @@ const EVENT_PAUSE: Duration = Duration::from_millis(10);
 pub(crate) enum StartMode<'a> {
     /// A whole specification.
     Whole,
+    /// A whole one, of which only the edits since it left this branch are planned.
+    Branch(&'a str),
     /// One that may lack parts: for a destroy, or while a configuration is still to be written.
     Unfinished,
     /// A saved plan. The function returns the part of it that has to be current. It is called after
@@ -89,10 +92,23 @@ impl Run {
         options: Options,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let mode = if options.destroy {
-            StartMode::Unfinished
-        } else {
-            StartMode::Whole
+        Self::start_from(context, None, options, cancel)
+    }
+
+    /// Like [`Run::start`], with the value of `-base`.
+    ///
+    /// # Errors
+    /// Also fails if others have changed what the branch edits.
+    pub(crate) fn start_from(
+        context: &Context,
+        base: Option<&str>,
+        options: Options,
+        cancel: &CancelToken,
+    ) -> Result<Self, Error> {
+        let mode = match base {
+            _ if options.destroy => StartMode::Unfinished,
+            Some(reference) => StartMode::Branch(reference),
+            None => StartMode::Whole,
         };
         let specification = load(context, options.destroy)?;
         Self::with(context, specification, options, mode, cancel)
@@ -126,7 +142,7 @@ impl Run {
         }
 
         // A stray file must not make a Terraform folder look like a root with nothing to do.
-        let is_whole = matches!(mode, StartMode::Whole);
+        let is_whole = matches!(mode, StartMode::Whole | StartMode::Branch(_));
         if (is_whole || options.destroy && loaded.records.is_empty())
             && specification.declarations().is_empty()
             && let Some(error) = context.hidden_folder(Severity::Error)
@@ -168,6 +184,11 @@ impl Run {
             plan_with_moved_records = has_moved_records.then_some(plan);
         } else {
             baseline = Baseline::of(loaded.records.clone());
+        }
+
+        if let StartMode::Branch(reference) = mode {
+            let edits = branch::compare(context, &specification, reference, &loaded.records)?;
+            options.branch = Some(Arc::new(edits));
         }
 
         // All checks have passed, so the state may be created now.

@@ -51,7 +51,8 @@ impl Project {
                 if !options.read_only {
                     session.writes = Writes::Reads;
                 }
-                Run::start(&context, session, &options.cancel)?.call(Session::plan)
+                let base = options.base.as_deref();
+                Run::start_from(&context, base, session, &options.cancel)?.call(Session::plan)
             },
         )?;
 

@@ -28,6 +28,7 @@ mod site;
 mod stored;
 mod terraform;
 mod text;
+mod trunk;
 mod unused;
 mod viewer;
 

@@ -81,7 +81,7 @@ impl ApplyRun<'_> {
     /// Returns the outputs that read something this apply did not finish.
     fn held(&self) -> HashSet<String> {
         let graph = &self.context.graph;
-        let indexes = self.unfinished().filter_map(|address| graph.index(address));
+        let indexes = self.unapplied().filter_map(|address| graph.index(address));
         let reached = graph.graph.reachable(indexes);
         let is_open = |address: &Address| graph.index(address).is_some_and(|index| reached[index]);
         let outputs = graph.outputs.iter();

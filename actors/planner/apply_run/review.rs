@@ -13,7 +13,12 @@ use std::collections::{BTreeSet, HashMap};
 impl ApplyRun<'_> {
     /// Checks the conditions of a Terraform folder again, now that all values are known.
     pub(super) async fn check_conditions(&self) -> Result<(), RunError> {
-        let Some(nodes) = self.context.graph.checked_nodes(self.unfinished()) else {
+        let is_left_out = |node: &Address| self.plan.left_out.binary_search(node).is_ok();
+        let Some(nodes) = self
+            .context
+            .graph
+            .checked_nodes(self.unapplied(), is_left_out)
+        else {
             return Ok(());
         };
         for diagnostic in self.context.evaluator.ask(CheckConditions(nodes)).await?? {

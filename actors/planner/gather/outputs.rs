@@ -1,8 +1,10 @@
 //! Finds the outputs that a plan changes.
 
+use crate::branch::Branch;
 use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
+use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
@@ -17,20 +19,21 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) async fn changes(
     context: &RunContext,
     findings: &Findings,
-    destroy: bool,
+    options: &Options,
 ) -> Result<(BTreeMap<String, OutputChange>, Vec<String>), RunError> {
     let graph = &context.graph;
     let recorded = recorded_outputs(findings.outputs.as_ref())?;
 
     // A partial plan changes only the outputs that follow from its part.
-    let is_partial = !findings.left_out.is_empty();
+    let branch = options.branch.as_deref();
+    let is_partial = !findings.left_out.is_empty() || branch.is_some();
     let mut wanted = if is_partial {
         recorded.clone()
     } else {
         BTreeMap::new()
     };
 
-    if destroy {
+    if options.destroy {
         for output in &graph.outputs {
             if output
                 .dependencies
@@ -43,9 +46,16 @@ pub(super) async fn changes(
         return Ok((output_changes(&recorded, &wanted), Vec::new()));
     }
 
+    // Those that a branch removes are not declared.
+    wanted.retain(|name, _| branch.is_none_or(|it| !it.outputs.contains(name)));
+
     let mut selected = BTreeSet::new();
     for (index, output) in graph.outputs.iter().enumerate() {
-        if reads_left_out(output, findings) {
+        let is_selected = match branch {
+            Some(branch) => is_of_branch(output, branch, graph, findings),
+            None => !reads_left_out(output, findings),
+        };
+        if !is_selected {
             continue;
         }
         context
@@ -82,6 +92,18 @@ pub(super) async fn changes(
         }
     }
     Ok((changes, marked))
+}
+
+/// Returns true if a branch edits an output, or changes what it reads.
+fn is_of_branch(
+    output: &OutputDecl,
+    branch: &Branch,
+    graph: &ResourceGraph,
+    findings: &Findings,
+) -> bool {
+    let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
+    branch.outputs.contains(output.address.as_str())
+        || read.any(|index| findings.entries.get(index).is_some())
 }
 
 fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {

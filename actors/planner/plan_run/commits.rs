@@ -71,7 +71,10 @@ impl PlanRun<'_> {
 
     fn work_of_others<'a>(&'a self, rank: Rank<'_>, plan: &Plan) -> BTreeMap<Relation, Work<'a>> {
         let changes = plan.changes.iter().filter(|it| it.needs_consent());
-        let records = changes.filter_map(|it| self.findings.records.get(&it.address));
+        let branch = self.options.branch.as_ref();
+        let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
+        let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
+        let records = nodes.filter_map(|it| self.findings.records.get(it));
         let stamped = records.filter_map(|it| Some((&it.addr, it.extras.commit.as_deref()?)));
         let stamped = Vec::from_iter(stamped);
         let relations = rank.relations(stamped.iter().map(|(_, commit)| *commit).collect());

@@ -10,7 +10,8 @@ use pravo_state::{Address, Diagnostic, Mode};
 impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
     pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
-        let Some(nodes) = self.context.graph.checked_nodes(&self.findings.left_out) else {
+        let is_left_out = |node: &Address| self.findings.left_out.contains(node);
+        let Some(nodes) = self.context.graph.checked_nodes([], is_left_out) else {
             return Ok(Vec::new());
         };
         let warnings = self.context.evaluator.ask(CheckConditions(nodes)).await??;

@@ -14,6 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 impl PlanRun<'_> {
     /// Notes the nodes and records that this plan leaves out.
     pub(super) fn select(&mut self) -> Result<(), RunError> {
+        if let Some(branch) = &self.options.branch {
+            let left_out = self.outside_of(branch)?;
+            return self.leave_out(left_out, "-base");
+        }
+
         let (flag, names) = match &self.options.selection {
             Selection::All => return Ok(()),
             Selection::Only(names) => ("-only", names),
@@ -33,21 +38,24 @@ impl PlanRun<'_> {
             named.extend(below);
             deciding.extend(containers.into_iter().flatten());
         }
-        let mut left_out: BTreeSet<Address> =
-            if matches!(self.options.selection, Selection::Only(_)) {
-                named.extend(deciding);
-                let chosen = closure(named, &needs);
-                needs
-                    .keys()
-                    .filter(|node| !chosen.contains(node))
-                    .cloned()
-                    .collect()
-            } else {
-                closure(named, &reversed(&needs))
-                    .into_iter()
-                    .cloned()
-                    .collect()
-            };
+        let left_out: BTreeSet<Address> = if matches!(self.options.selection, Selection::Only(_)) {
+            named.extend(deciding);
+            let chosen = closure(named, &needs);
+            needs
+                .keys()
+                .filter(|node| !chosen.contains(node))
+                .cloned()
+                .collect()
+        } else {
+            closure(named, &reversed(&needs))
+                .into_iter()
+                .cloned()
+                .collect()
+        };
+        self.leave_out(left_out, flag)
+    }
+
+    fn leave_out(&mut self, mut left_out: BTreeSet<Address>, flag: &str) -> Result<(), RunError> {
         // Changes that an earlier round has planned stay in the plan.
         let graph = &self.context.graph;
         left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));

@@ -6,6 +6,9 @@ use pravo_render::markdown::MIN_BYTES;
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// The flags of `apply` that mean nothing for a saved plan.
+const FOR_NEW_PLANS: [&str; 6] = ["base", "destroy", "full", "replace", "refresh", "reserve"];
+
 /// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
 pub(crate) struct Planning {
@@ -30,6 +33,9 @@ pub(crate) struct Scope {
     /// Destroy these resources and create them again; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "destroy")]
     replace: Vec<Addresses>,
+    /// Plan only what this branch has edited since it left REF, such as origin/main
+    #[arg(long, value_name = "REF", conflicts_with_all = ["destroy", "only", "except"])]
+    base: Option<String>,
     /// The flags that select a part.
     #[command(flatten)]
     part: Part,
@@ -217,10 +223,13 @@ pub(crate) struct Drift {
 #[derive(Debug, Args)]
 pub(crate) struct Apply {
     /// The file of a saved plan or the id of a stored one, which is applied without asking
-    #[arg(conflicts_with_all = ["destroy", "full", "replace", "refresh", "reserve"])]
+    #[arg(conflicts_with_all = FOR_NEW_PLANS)]
     pub(crate) file: Option<PathBuf>,
+    /// Apply the stored plan that fits this checkout, without asking
+    #[arg(long, conflicts_with = "file", conflicts_with_all = FOR_NEW_PLANS)]
+    pub(crate) stored: bool,
     /// The number of this pipeline on its trunk; a job with a lower one changes nothing
-    #[arg(long, value_name = "N", conflicts_with_all = ["destroy", "only", "except"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["base", "destroy", "only", "except"])]
     pub(crate) sequence: Option<u64>,
     /// Apply even if a newer commit or a higher --sequence has been applied
     #[arg(long)]
@@ -279,6 +288,7 @@ impl Scope {
         options.full = self.full;
         options.replace = joined(&self.replace);
         options.selection = self.part.selection();
+        options.base = self.base.clone();
         options
     }
 }

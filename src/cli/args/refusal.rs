@@ -59,7 +59,9 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit 
 /// Refuses flags that mean nothing without `--json`, and a question that nobody sees with it.
 pub(super) fn unfit_for_json(cli: &Cli) -> Result<(), EarlyExit> {
     let text = match (&cli.command, cli.global.json) {
-        (Command::Apply(apply), true) if apply.file.is_none() && !apply.doing.auto_approve => {
+        (Command::Apply(apply), true)
+            if apply.file.is_none() && !apply.stored && !apply.doing.auto_approve =>
+        {
             "apply --json cannot ask for a confirmation; add -auto-approve or a saved plan"
         }
         (Command::Destroy(destroy), true) if !destroy.doing.auto_approve => {

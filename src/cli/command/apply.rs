@@ -22,8 +22,10 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let mut planning = arguments.scope.options(project, &arguments.doing.planning);
     planning.sequence = arguments.sequence;
     planning.allow_older = arguments.allow_older;
-    let Some(file_or_id) = &arguments.file else {
-        return plan_and_apply(context, &arguments.doing, planning);
+    let plan = match &arguments.file {
+        Some(file_or_id) => PlanRef::parse(project, file_or_id),
+        None if arguments.stored => PlanRef::Stored(project.stored_plans()?.for_checkout()?),
+        None => return plan_and_apply(context, &arguments.doing, planning),
     };
 
     let mut options = ApplyOptions::default();
@@ -34,7 +36,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     options.policies = arguments.doing.policy.clone();
     options.cancel = context.cancel.clone();
 
-    match project.apply(&PlanRef::parse(project, file_or_id), &options) {
+    match project.apply(&plan, &options) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
         Ok(applied) => report::success(context.ui, &applied),

@@ -128,7 +128,7 @@ impl Context {
     /// Returns the options for loading CUE.
     pub(crate) fn load_options(&self) -> LoadOptions {
         LoadOptions {
-            root: self.root.clone(),
+            root: self.locate(self.root.clone()),
             tags: self.tags.clone(),
             variables: self.system.clone(),
             modules: self.platform.module_cache_dir(),

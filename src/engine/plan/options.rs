@@ -23,6 +23,9 @@ pub struct PlanOptions {
     pub replace: Vec<Address>,
     /// The resources to plan, as `-only` and `-except` select them.
     pub selection: Selection,
+    /// A branch or commit, as `-base` takes it. Only what the checkout has edited since it left that
+    /// is planned.
+    pub base: Option<String>,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
@@ -59,6 +62,7 @@ impl Default for PlanOptions {
             full: false,
             replace: Vec::new(),
             selection: Selection::All,
+            base: None,
             policies: Vec::new(),
             lock_timeout: Duration::ZERO,
             sequence: None,
@@ -76,6 +80,12 @@ impl Default for PlanOptions {
 impl PlanOptions {
     /// Fails if the options contradict each other.
     pub(super) fn check(&self) -> Result<(), Error> {
+        let is_selected = !matches!(self.selection, Selection::All);
+        if self.base.is_some() && (self.destroy || is_selected || self.sequence.is_some()) {
+            return Err(Error::failed(
+                "-base does not go with -only, -except, -destroy or -sequence",
+            ));
+        }
         check_sequence(self.sequence, self.destroy, &self.selection)
     }
 

@@ -1,7 +1,9 @@
 //! Runs git in a root, and finds its commit.
 
+mod base;
 mod history;
 
+pub(crate) use base::Base;
 pub(crate) use history::History;
 
 use super::Platform;

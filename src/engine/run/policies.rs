@@ -90,14 +90,14 @@ impl Run {
     }
 
     /// Makes a plan that also brings the recorded policies up to the declared ones. A destroy and a
-    /// partial plan leave them as they are.
+    /// partial plan leave them as they are, and a branch changes only those that it edits.
     pub(crate) fn plan_with_policies(&self, given: &NamedRules) -> Result<Plan, Error> {
         let mut plan = self.plan_resources(given)?;
 
         let mut recorded = Policies::new();
-        if !plan.is_destroy() && plan.seen.is_whole {
+        if !plan.is_destroy() && (plan.seen.is_whole || self.session().branch().is_some()) {
             recorded = self.recorded_policies()?;
-            self.add_policy_changes(&mut plan, &recorded);
+            self.add_policy_changes(&mut plan, &recorded)?;
         }
 
         self.name_authors_of_removed_work(&mut plan, &recorded)?;
@@ -135,7 +135,7 @@ impl Run {
         Ok(plan)
     }
 
-    fn add_policy_changes(&self, plan: &mut Plan, recorded: &Policies) {
+    fn add_policy_changes(&self, plan: &mut Plan, recorded: &Policies) -> Result<(), Error> {
         // A policy that seems removed may be in a part of the specification that is not decided
         // yet.
         let is_undecided = |address: &Address| {
@@ -147,12 +147,16 @@ impl Run {
         plan.policies = PolicyChange::between(recorded, self.session().rules());
         plan.policies
             .retain(|change| change.after.is_some() || !is_undecided(&change.addr));
+        if let Some(branch) = self.session().branch() {
+            branch.select_policies(&mut plan.policies)?;
+        }
 
         for change in &plan.policies {
             if let Some(rule) = &change.after {
                 plan.warnings.extend(rule_warnings(&change.addr, rule));
             }
         }
+        Ok(())
     }
 
     /// Looks up who made the resources and policies that the plan removes.

@@ -7,8 +7,8 @@ use crate::error::Error;
 use crate::run::Checkout;
 use crate::state::Listing;
 use pravo_actors::{PolicyChecker, PolicyResult};
-use pravo_plan::Plan;
-use pravo_state::policy::{Demand, Policies};
+use pravo_plan::{Plan, PlanMode};
+use pravo_state::policy::{Demand, Policies, Role};
 use pravo_store::Records;
 use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
 
@@ -38,6 +38,39 @@ impl StoredPlans {
     /// Fails if the plans can't be listed.
     pub fn list_by_state(&self, all: bool) -> Result<Listing<Review>, Error> {
         self.compare_all(all, &Baseline::default())
+    }
+
+    /// Returns the ID of the plan to apply from this checkout: of those that fit it and that the
+    /// caller's key has stored, the newest with the fewest approvals missing. If none fits, it is
+    /// the one that was applied from this commit.
+    ///
+    /// # Errors
+    /// Returns [`Error::Stale`] if there is no such plan.
+    pub fn for_checkout(&self) -> Result<String, Error> {
+        let member = self
+            .store
+            .seal
+            .as_ref()
+            .map(|it| it.acting_as(Role::Writer));
+        let key = member.transpose()?.map(|it| it.key);
+        let mut own = self.list(true)?.found;
+        own.retain(|it| it.summary.key == key && it.summary.mode == PlanMode::Apply.as_str());
+
+        let commit = self.context.holder().commit.filter(|it| !it.dirty);
+        let last = own
+            .iter()
+            .find(|it| commit.is_some() && it.commit == commit);
+        let applied = last.filter(|it| matches!(it.status, PlanStatus::Applied(_)));
+
+        let fitting = own.iter().filter(|it| it.fits() == Some(true));
+        let best = fitting.min_by_key(|it| it.missing);
+        match best.or(applied) {
+            Some(review) => Ok(review.id.clone()),
+            None => Err(Error::stale(
+                "no stored plan fits this checkout and the state; \"pravo plan list\" says why, and \
+                 \"pravo plan --store\" makes a new one",
+            )),
+        }
     }
 
     fn compare_all(&self, all: bool, baseline: &Baseline) -> Result<Listing<Review>, Error> {

@@ -16,14 +16,14 @@ impl Host for Context {
     }
 
     fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
-        let file = fs::File::open(self.provider_dir.join(path))?;
+        let file = fs::File::open(self.locate(self.provider_dir.join(path)))?;
         let mut bytes = Vec::new();
         file.take(limit as u64 + 1).read_to_end(&mut bytes)?;
         Ok(bytes)
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {
-        match fs::metadata(self.provider_dir.join(path)) {
+        match fs::metadata(self.locate(self.provider_dir.join(path))) {
             Ok(found) if found.is_file() => Ok(FileKind::File),
             Ok(found) if found.is_dir() => Ok(FileKind::Directory),
             Ok(_) => Ok(FileKind::Other),
@@ -33,7 +33,7 @@ impl Host for Context {
     }
 
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        let entries = fs::read_dir(self.provider_dir.join(directory))?;
+        let entries = fs::read_dir(self.locate(self.provider_dir.join(directory)))?;
         entries
             .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
             .collect()

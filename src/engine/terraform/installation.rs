@@ -1,7 +1,9 @@
 //! Gives the evaluator the providers and modules that `pravo init` has installed. It downloads
-//! nothing.
+//! only the modules that the base of a branch has in other versions.
 
 use crate::context::Context;
+use crate::init::InitOptions;
+use crate::platform::git::Base;
 use crate::providers::installer_for;
 use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
@@ -36,6 +38,27 @@ impl Installed {
         }
     }
 
+    fn read_modules(&self) -> Result<Modules, String> {
+        let context = &self.context;
+        let root = context.locate(context.provider_dir.clone());
+        Modules::read(&root, &context.data_directory())
+    }
+
+    /// Installs a module among the files of a base, which leaves those of the checkout as they are.
+    fn install_for(&self, base: &Base, module: &RemoteModule) -> Result<String, String> {
+        let context = &self.context;
+        let data = context.provider_dir.join(context.data_directory());
+        base.unshare(&data)
+            .and_then(|()| base.unshare(&data.join("modules")))
+            .map_err(|error| format!("cannot install it for {}: {error}", data.display()))?;
+
+        let options = crate::init::options(context, &InitOptions::default());
+        let listener = |event: pravo_install::Event<'_>| crate::init::emit(context, event);
+        let installer = pravo_install::Installer::new(options, &listener);
+        let installer = installer.map_err(|error| error.to_string())?;
+        self.read_modules()?.install(&installer, wanted(module))
+    }
+
     fn plugins(&self) -> MutexGuard<'_, HashMap<String, Plugin>> {
         self.plugins.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -43,10 +66,11 @@ impl Installed {
 
 impl Installation for Installed {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
-        let modules = self.modules.get_or_init(|| {
-            Modules::read(&self.context.provider_dir, &self.context.data_directory())
-        });
-        modules.as_ref()?.find(wanted(module))
+        let modules = self.modules.get_or_init(|| self.read_modules());
+        match (modules.as_ref()?.find(wanted(module)), &self.context.base) {
+            (Err(_), Some(base)) => self.install_for(base, module),
+            (found, _) => found,
+        }
     }
 
     fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
@@ -58,7 +82,13 @@ impl Installation for Installed {
         source: &str,
         requirement: &Requirement,
     ) -> Result<Arc<ProviderSchema>, String> {
-        let constraints = BTreeMap::from([(source.to_owned(), requirement.constraint())]);
+        // A base is read with the providers of its branch.
+        let constraint = self
+            .context
+            .base
+            .is_none()
+            .then(|| requirement.constraint());
+        let constraints = BTreeMap::from([(source.to_owned(), constraint.unwrap_or_default())]);
         let installer = Installer {
             types: Some(requirement.types.clone()),
             ..installer_for(&self.context, constraints)

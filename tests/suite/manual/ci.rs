@@ -5,44 +5,41 @@ use crate::world::{KEYS, World, has, text};
 use pravo_test_bucket::{BUCKET, Server};
 use serde_json::Value;
 
-const GITHUB: &str = ".github/workflows/pravo.yml";
+/// The number of resources, all of them in one file.
+const RESOURCES: usize = 16;
 
-const BRANCHES: &str = ".github/workflows/pravo-branches.yml";
-const GITLAB: &str = ".gitlab-ci.yml";
-
-const MAIN: &str = r#"package infra
-
-import (
-	"pravo.dev/pravo"
-	"pravo.dev/providers/hashicorp/random"
-)
-
-$random: random.#Provider
-#Pet:    $random.#Resource.random_pet
-web:     #Pet
-two:     pravo.#Policy & {rule: approvals: min: 1}
+/// A data source that writes a file, as `archive_file` does, and a resource that needs that file.
+const PACKED: &str = r#"
+data "local_command" "pack" {
+  command   = "sh"
+  arguments = ["-c", "cp $0 code.zip; cat $0", "code"]
+}
+resource "local_file" "upload" {
+  source   = "code.zip"
+  filename = "uploaded-${data.local_command.pack.stdout}"
+}
 "#;
 
-/// Makes the repository, the keys and the sealed state. Bob works on the branches `a` and `b`.
-/// A stand-in for `curl` writes what it would post to a file.
+/// Makes the repository and the state. Stand-ins for `gh` and `curl` keep what they would post.
 const SET_UP: &str = r#"
 git config --global user.name t; git config --global user.email t@example.com
-mkdir bin; printf '#!/bin/sh\ncat - comment.json > ../posted' > bin/curl; chmod +x bin/curl
-cd repo; git init -qb main; mkdir -p infra/.pravo/access
+mkdir bin; printf '#!/bin/sh\ncp plan.md ../posted' | tee bin/gh > bin/curl; chmod +x bin/*
+cd repo; git init -qb main; printf one > infra/code; printf 'code.zip\nuploaded-*\n.terraform' > .gitignore
+pravo -C infra init; pravo -C infra apply -auto-approve
+git add -A; git commit -qm first
+"#;
+
+/// Seals the state, and lets every plan need an approval.
+const SEAL: &str = r#"
+cd repo; mkdir -p infra/.pravo/access
 for key in ann:admin bob:writer eve:writer ci:writer; do
   line=$(PRAVO_CONFIG_DIR=../${key%:*} pravo id new --name ${key%:*} | tail -n 1)
   echo "$line role:${key#*:}" >> infra/.pravo/access/readers.txt
 done
 export PRAVO_CONFIG_DIR=../ann
-pravo -C infra init; pravo -C infra protect init --encrypt --yes
-pravo -C infra apply -auto-approve
-git add -A; git commit -qm first
-for branch in a b; do
-  git checkout -qb $branch main
-  printf 'package infra\n%s: #Pet\n' $branch > infra/$branch.cue
-  git add -A; git commit -qm $branch
-done
-git checkout -q main
+printf 'import "pravo.dev/pravo"\ntwo: pravo.#Policy & {rule: approvals: min: 1}' > infra/_pravo.cue
+pravo -C infra protect init --encrypt --yes; pravo -C infra apply -auto-approve
+git add -A; git add -f infra/.pravo/access; git commit -qm sealed
 "#;
 
 /// A repository, its people, and the runner of one of the two services.
@@ -50,6 +47,16 @@ struct Project {
     world: World,
     workflow: Value,
     _server: Server,
+}
+
+fn main_file(endpoint: &str) -> String {
+    let backend = format!(
+        "terraform {{\n backend \"s3\" {{\n bucket = {BUCKET:?}\n key = \"infra\"\n region = \
+         \"us-east-1\"\n endpoints = {{ s3 = {endpoint:?} }}\n use_path_style = true\n }}\n}}\n"
+    );
+    let resource =
+        |n| format!("resource \"terraform_data\" \"r{n}\" {{\n input = \"r{n}-old\"\n}}\n");
+    backend + &String::from_iter((0..RESOURCES).map(resource)) + PACKED
 }
 
 impl Project {
@@ -60,11 +67,8 @@ impl Project {
             let name = block.text.lines().next().unwrap().strip_prefix("# ");
             world.write(&format!("repo/{}", name.unwrap()), &block.text);
         }
-        let state = format!(
-            "$settings: state: {{bucket: {BUCKET:?}, endpoint: {:?}, path_style: true}}\n",
-            server.endpoint()
-        );
-        world.write("repo/infra/main.cue", [MAIN, &state].concat());
+        world.write("repo/infra/main.tf", main_file(&server.endpoint()));
+
         let workflow = world.ok(&["cue", "export", &format!("repo/{workflow}")]);
         let project = Self {
             workflow: serde_json::from_str(&workflow).unwrap(),
@@ -73,6 +77,26 @@ impl Project {
         };
         project.shell(0, SET_UP, &[]);
         project
+    }
+
+    /// Makes a branch with the edit of a command, which runs in the root.
+    fn branch(&self, name: &str, parent: &str, edit: &str) {
+        let script = format!(
+            "cd repo/infra; git checkout -qb {name} {parent}; {edit}; git commit -qam {name}
+            git checkout -q main"
+        );
+        self.shell(0, &script, &[]);
+    }
+
+    /// Makes the branch `b` followed by a number, which edits the resource with that number.
+    fn edit_resource(&self, number: usize, parent: &str) -> String {
+        let name = format!("b{number}");
+        self.branch(
+            &name,
+            parent,
+            &format!("sed -i s/r{number}-old/{name}/ main.tf"),
+        );
+        name
     }
 
     #[track_caller]
@@ -92,27 +116,34 @@ impl Project {
         self.shell(0, &script, &[])
     }
 
-    /// Runs a job for bob in a fresh clone, with nothing but the cache of earlier jobs.
+    /// Runs a job for bob in a fresh clone. Its pipeline has the number in the name of the branch.
     #[track_caller]
     fn job(&self, code: i32, name: &str, branch: &str) -> String {
         let job = match self.workflow.get("jobs") {
             Some(jobs) => self.github_job(&jobs[name]),
             None => self.gitlab_job(&self.workflow[name]),
         };
-        let restore = match job.cache.as_str() {
-            "" => String::new(),
-            cache => {
-                format!("mkdir -p ../kept \"$(dirname {cache})\"; ln -s \"$HOME/kept\" {cache}")
-            }
-        };
+        let depth = if job.is_shallow { "--depth=1" } else { "" };
+        let number = branch.trim_start_matches('b');
         let script = format!(
-            "rm -rf job-{branch}; git clone -q repo job-{branch}; cd job-{branch}
-            git checkout -q --detach origin/{branch}
-            {restore}
-            export PATH=$HOME/bin:$PATH HOME=$PWD/home\n{}",
+            "rm -rf job-{branch}; git clone -q {depth} -b {branch} \"file://$PWD/repo\" job-{branch}
+            cd job-{branch}; git checkout -q --detach
+            export PATH=$HOME/bin:$PATH HOME=$PWD/home GITHUB_RUN_NUMBER={number} CI_PIPELINE_IID={number}
+            {}",
             job.commands.join("\n")
         );
         self.shell(code, &script, &job.variables)
+    }
+
+    /// Runs a job for several branches at once. All of them must succeed.
+    fn jobs(&self, name: &str, branches: &[String]) -> Vec<String> {
+        std::thread::scope(|scope| {
+            let running = branches
+                .iter()
+                .map(|it| scope.spawn(|| self.job(0, name, it)));
+            let running = Vec::from_iter(running);
+            running.into_iter().map(|it| it.join().unwrap()).collect()
+        })
     }
 
     fn github_job(&self, job: &Value) -> Job {
@@ -120,10 +151,8 @@ impl Project {
             "${{ secrets.PRAVO_IDENTITY }}" => self.world.read("ci/identity.txt"),
             "${{ secrets.AWS_ACCESS_KEY_ID }}" => KEYS.0.to_owned(),
             "${{ secrets.AWS_SECRET_ACCESS_KEY }}" => KEYS.1.to_owned(),
-            "${{ github.actor }}" | "${{ github.event.pull_request.user.login }}" => "Bob".into(),
+            "${{ github.event.pull_request.user.login }}" => "Bob".into(),
             "${{ github.event.pull_request.html_url }}" => "request 7".to_owned(),
-            "${{ github.token }}" => "token".to_owned(),
-            "${{ github.event.pull_request.comments_url }}" => "url".to_owned(),
             plain => plain.to_owned(),
         };
         let steps = job["steps"].as_array().unwrap();
@@ -132,32 +161,30 @@ impl Project {
         Job {
             variables: Vec::from_iter(variables.map(|(name, value)| (name.clone(), expand(value)))),
             commands: texts(steps.iter().map(|step| &step["run"])),
-            cache: texts(steps.iter().map(|step| &step["with"]["path"])).concat(),
+            is_shallow: steps[0]["with"]["fetch-depth"] != 0,
         }
     }
 
     fn gitlab_job(&self, job: &Value) -> Job {
+        let expand = |value: &Value| {
+            let text = value.as_str().unwrap().replace("$GITLAB_USER_LOGIN", "Bob");
+            text.replace("$CI_MERGE_REQUEST_IID", "7")
+        };
+        let declared = [&self.workflow, job].map(|it| it["variables"].as_object());
+        let declared = declared.into_iter().flatten().flatten();
+        let mut variables = Vec::from_iter(declared.map(|(name, it)| (name.clone(), expand(it))));
+
         let identity = self.world.dir.join("ci/identity.txt");
-        let given = [
-            ("PRAVO_IDENTITY", identity.to_str().unwrap()),
-            ("GITLAB_USER_LOGIN", "Bob"),
-            ("CI_MERGE_REQUEST_IID", "7"),
-            ("COMMENT_TOKEN", "token"),
-        ];
-        let declared = self.workflow["variables"].as_object().unwrap().iter();
-        let declared = declared.map(|(name, value)| (name.as_str(), value.as_str().unwrap()));
-        let variables = declared.chain(given);
-        let default = &self.workflow["default"];
-        let scripts = [
-            &default["before_script"],
-            &job["script"],
-            &job["after_script"],
-        ]
-        .into_iter();
+        if identity.exists() {
+            variables.push(("PRAVO_IDENTITY".to_owned(), identity.display().to_string()));
+        }
+
+        let before = &self.workflow["default"]["before_script"];
+        let scripts = [before, &job["script"], &job["after_script"]].into_iter();
         Job {
-            variables: Vec::from_iter(variables.map(|(name, value)| (name.into(), value.into()))),
             commands: texts(scripts.filter_map(Value::as_array).flatten()),
-            cache: default["cache"]["paths"][0].as_str().unwrap().to_owned(),
+            is_shallow: !variables.contains(&("GIT_DEPTH".to_owned(), "0".to_owned())),
+            variables,
         }
     }
 }
@@ -166,8 +193,8 @@ impl Project {
 struct Job {
     variables: Vec<(String, String)>,
     commands: Vec<String>,
-    /// The directory that is kept between jobs.
-    cache: String,
+    /// True if its clone has only one commit.
+    is_shallow: bool,
 }
 
 fn texts<'a>(values: impl Iterator<Item = &'a Value>) -> Vec<String> {
@@ -180,120 +207,108 @@ fn stored_id(printed: &str) -> &str {
     rest.split_once(';').unwrap().0
 }
 
-fn merge_two_branches(workflow: &str) {
+/// Runs the jobs of eight commits of a trunk at once, of which the last takes back the one before.
+fn apply_a_trunk(workflow: &str) {
     let project = Project::new(workflow);
-    let hash = |branch| {
-        let script = format!("git -C repo rev-parse --short=12 {branch}");
-        format!("  commit: {}", project.shell(0, &script, &[]))
+    project.branch("b0", "main", "printf two > code");
+    let mut commits = vec!["b0".to_owned()];
+    for number in 1..7 {
+        commits.push(project.edit_resource(number, &commits[number - 1]));
+    }
+    project.branch("b7", "b6", "sed -i s/b6/r6-old/ main.tf");
+    commits.push("b7".to_owned());
+
+    project.job(0, "plan", "b1");
+    has(
+        &project.world.read("posted"),
+        "### Plan: 1 to add, 1 to change",
+    );
+
+    project.jobs("apply", &commits);
+    has(
+        &project.job(0, "apply", "b6"),
+        "job 6 is superseded by job 7 of commit",
+    );
+    project.shell(0, "git -C repo merge -q b7", &[]);
+    let plan = project.by("ann", "plan -refresh=false");
+    assert!(!plan.contains("terraform_data"), "{plan}");
+    has(
+        &project.by("ann", "state show local_file.upload"),
+        "uploaded-two",
+    );
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn a_trunk_on_github_ends_at_its_newest_commit() {
+    apply_a_trunk(".github/workflows/pravo.yml");
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn a_trunk_on_gitlab_ends_at_its_newest_commit() {
+    apply_a_trunk(".gitlab-ci.yml");
+}
+
+/// Plans, approves and applies branches that each edit another resource of one file.
+fn apply_branches(workflow: &str, count: usize) {
+    let project = Project::new(workflow);
+    project.shell(0, SEAL, &[]);
+    project.branch("rival", "main", "sed -i s/r0-old/rival/ main.tf");
+    project.branch("code", "main", "printf two > code");
+    let mut branches =
+        Vec::from_iter((0..count).map(|number| project.edit_resource(number, "main")));
+    branches.push("code".to_owned());
+    let plan_and_approve = |branches: &[String]| {
+        for printed in project.jobs("plan", branches) {
+            project.by("eve", &format!("plan approve {}", stored_id(&printed)));
+        }
     };
-    let (first, second) = (project.job(0, "plan", "a"), project.job(0, "plan", "b"));
-    let (first, second) = (stored_id(&first), stored_id(&second));
-    for wanted in [
-        "Bearer token",
-        "### Plan: 1 to add",
-        "Needs: `1 approval",
-        second,
-    ] {
-        has(&project.world.read("posted"), wanted);
-    }
-    let shown = project.by("eve", &format!("plan show {first}"));
-    for wanted in ["request 7\n", &hash("a"), "1 is missing", "stale here"] {
-        has(&shown, wanted);
-    }
-    project.by("eve", &format!("plan approve {second}"));
-    project.by("bob", &format!("plan approve {first}"));
-    project.shell(0, "git -C repo merge -q --no-ff -m merge a", &[]);
-    has(&project.job(5, "apply", "main"), "stored for bob");
-    project.by("eve", &format!("plan approve {first}"));
+
+    // Neither no approval nor that of its author will do.
+    let printed = project.job(0, "plan", "b0");
+    has(&project.world.read("posted"), "Needs: `1 approval");
     has(
-        &project.job(0, "apply", "main"),
-        "1 added, 0 changed, 0 des",
+        &project.by("eve", &format!("plan show {}", stored_id(&printed))),
+        "request 7\n",
     );
-    has(&project.by("eve", "state log -n 1"), &hash("main"));
+    project.job(5, "apply", "b0");
+    project.by("bob", &format!("plan approve {}", stored_id(&printed)));
+    has(&project.job(5, "apply", "b0"), "stored for bob");
 
-    // The plan of the second branch was made without the first.
-    project.shell(0, "git -C repo merge -q --no-ff -m merge b", &[]);
-    let again = project.job(2, "apply", "main");
-    project.by("eve", &format!("plan approve {}", stored_id(&again)));
+    // Some are planned before any other is applied, and some when they are behind.
+    let (early, late) = branches.split_at(count / 2);
+    let (first, second) = early.split_at(early.len() / 2);
+    plan_and_approve(early);
+    plan_and_approve(&["rival".to_owned()]);
+    project.jobs("apply", second);
+    project.job(2, "report", "main");
+    plan_and_approve(late);
+    project.jobs("apply", &[late, first].concat());
+    has(&project.job(0, "apply", "b0"), "Nothing is left to do");
+
+    for job in ["plan", "apply"] {
+        has(&project.job(3, job, "rival"), "rebase it on origin/main");
+    }
+
+    let merge = format!("git -C repo merge -q -m merge {}", branches.join(" "));
+    project.shell(0, &merge, &[]);
+    let listing = project.by("eve", "plan -refresh=false -read-only");
+    assert!(!listing.contains("terraform_data"), "{listing}");
     has(
-        &project.job(0, "apply", "main"),
-        "1 added, 0 changed, 0 des",
+        &project.by("eve", "state show local_file.upload"),
+        "uploaded-two",
     );
-    has(&project.job(0, "apply", "main"), "No changes");
-    project.job(0, "drift", "main");
-    assert_eq!(project.by("eve", "state list").lines().count(), 3);
-    for kept in ["kept/cache/buckets", "kept/config/seen"] {
-        assert!(project.world.dir.join(kept).exists(), "{kept}");
-    }
-    assert_eq!(project.world.holding("kept", "AGE-SECRET-KEY"), [""; 0]);
 }
 
 #[test]
-#[ignore = "needs git and jq; .ci/run runs it"]
-fn the_github_workflow_applies_what_was_approved() {
-    merge_two_branches(GITHUB);
+#[ignore = "needs git; .ci/run runs it"]
+fn sixteen_pull_requests_of_one_file_land_with_one_approval_each() {
+    apply_branches(".github/workflows/pravo-branches.yml", RESOURCES);
 }
 
 #[test]
-#[ignore = "needs git and jq; .ci/run runs it"]
-fn the_gitlab_workflow_applies_what_was_approved() {
-    merge_two_branches(GITLAB);
-}
-
-/// Makes eight branches with a part each, and one more for the first part.
-const PARTS: &str = r#"
-cd repo
-for branch in p0 p1 p2 p3 p4 p5 p6 p7 p0-late; do
-  git checkout -qb $branch main
-  part=${branch%-*}
-  printf 'package infra\n%s: pet: #Pet & {prefix: "%s"}\n' $part $branch > infra/part_$part.cue
-  git add -A; git commit -qm $branch
-done
-git checkout -q main
-"#;
-
-#[test]
-#[ignore = "needs git and jq; .ci/run runs it"]
-fn eight_pull_requests_are_applied_from_their_branches_with_one_approval_each() {
-    let project = &Project::new(BRANCHES);
-    project.shell(0, PARTS, &[]);
-    let branches = Vec::from_iter((0..8).map(|n| format!("p{n}")));
-
-    let printed = Vec::from_iter(branches.iter().map(|branch| project.job(0, "plan", branch)));
-    project.job(5, "apply", "p0");
-    for printed in &printed {
-        project.by("eve", &format!("plan approve {}", stored_id(printed)));
-    }
-
-    // The second half is behind main when it is applied.
-    for half in branches.chunks(4) {
-        std::thread::scope(|scope| {
-            for branch in half {
-                scope.spawn(move || {
-                    has(
-                        &project.job(0, "apply", branch),
-                        "1 added, 0 changed, 0 des",
-                    )
-                });
-            }
-        });
-        project.job(2, "report", "main");
-        project.shell(
-            0,
-            &format!("git -C repo merge -q -m merge {}", half.join(" ")),
-            &[],
-        );
-    }
-
-    has(&project.job(0, "report", "main"), "No changes");
-    for behind in ["p0-late", "a"] {
-        has(&project.job(1, "plan", behind), "Rebase this branch");
-    }
-
-    let removal = "cd repo; git checkout -qb gone; git rm -q infra/part_p7.cue
-        git commit -qm gone; git checkout -q main";
-    project.shell(0, removal, &[]);
-    let printed = project.job(0, "plan", "gone");
-    project.by("eve", &format!("plan approve {}", stored_id(&printed)));
-    has(&project.job(0, "apply", "gone"), "1 destroyed");
+#[ignore = "needs git; .ci/run runs it"]
+fn merge_requests_on_gitlab_land_with_one_approval_each() {
+    apply_branches(".gitlab-ci-branches.yml", 4);
 }

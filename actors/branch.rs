@@ -1,0 +1,217 @@
+//! Finds what a branch edits, by comparing its text and that of its base with the same records.
+//!
+//! The engine calls [`Branch::between`] before a plan with `-base`. A record that fits neither text
+//! is the work of somebody else: the plan leaves it alone, or is refused if it can't.
+//!
+//! Read next: `planner/plan_run/branch.rs` selects the nodes of that plan.
+
+mod files;
+mod text;
+
+pub use files::Files;
+pub use text::Text;
+
+use crate::codes;
+use crate::evaluator::state::Match;
+use crate::run::RunError;
+use crate::trunk::given_way;
+use pravo_state::diagnostic::few;
+use pravo_state::policy::{PolicyChange, Rules};
+use pravo_state::transaction::short_hash;
+use pravo_state::{Address, Diagnostic, Record};
+use pravo_store::{Records, Versioned};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use text::Node;
+
+/// The most nodes that a message names.
+const MOST_NAMED: usize = 10;
+
+/// What git knows of a branch.
+#[derive(Debug)]
+pub struct Origin {
+    /// The value of `-base`.
+    pub reference: String,
+    /// The commits that it has and its base has not.
+    pub commits: BTreeSet<String>,
+    /// The files that differ.
+    pub files: Files,
+}
+
+/// The edits of a branch.
+#[derive(Debug, Default)]
+pub struct Branch {
+    pub(crate) reference: String,
+    /// The nodes and records that it edits, and those that depend on them.
+    pub(crate) reached: BTreeSet<Address>,
+    /// The nodes and records that others have changed, each with the digest of what the branch
+    /// wants of it if it is declared.
+    pub(crate) foreign: BTreeMap<Address, Option<String>>,
+    /// The nodes whose records are known to be of one of the two texts.
+    pub(crate) proven: BTreeSet<Address>,
+    /// The data sources that it does not edit, and that may read files of the checkout.
+    pub(crate) file_readers: BTreeSet<Address>,
+    /// The outputs that it edits.
+    pub(crate) outputs: BTreeSet<String>,
+    /// The policies of the base.
+    base_rules: Rules,
+}
+
+/// Whose work a difference between a text and a record is.
+enum Owner {
+    /// There is no difference.
+    Nobody,
+    Branch,
+    Others,
+    Both,
+}
+
+impl Branch {
+    /// Compares two texts that were read with the same records.
+    ///
+    /// # Errors
+    /// Fails if the branch edits what somebody else has changed.
+    pub fn between(
+        base: Text,
+        own: &Text,
+        records: &Records,
+        origin: &Origin,
+    ) -> Result<Self, RunError> {
+        let mut branch = Self {
+            reference: origin.reference.clone(),
+            ..Self::default()
+        };
+        let mut edited = Vec::new();
+        let mut conflicts = Vec::new();
+
+        let declared = base.nodes.keys().chain(own.nodes.keys());
+        for address in BTreeSet::from_iter(declared.chain(records.keys())) {
+            let (was, is) = (base.nodes.get(address), own.nodes.get(address));
+            let record = records.get(address).map(|stored| &stored.value);
+            match owner(was, is, record, origin) {
+                Owner::Branch => edited.push(address),
+                Owner::Both => conflicts.push(address),
+                Owner::Others => {
+                    let digest = is.map(|node| node.digest.clone());
+                    branch.foreign.insert(address.clone(), digest);
+                }
+                Owner::Nobody if is.is_some_and(|node| node.may_read_files) => {
+                    branch.file_readers.insert(address.clone());
+                }
+                Owner::Nobody => {}
+            }
+            if was
+                .iter()
+                .chain(&is)
+                .any(|it| it.against_record == Match::Same)
+            {
+                branch.proven.insert(address.clone());
+            }
+        }
+        if !conflicts.is_empty() {
+            let records = conflicts
+                .iter()
+                .filter_map(|it| Some(&records.get(*it)?.value));
+            return Err(branch.conflict(&conflicts, records));
+        }
+
+        branch.reached = own.with_dependents(edited);
+        let names = base.outputs.keys().chain(own.outputs.keys());
+        let outputs = names.filter(|it| base.outputs.get(*it) != own.outputs.get(*it));
+        branch.outputs = outputs.cloned().collect();
+        branch.base_rules = base.rules;
+        Ok(branch)
+    }
+
+    /// Keeps only those changes of policies that the branch edits.
+    ///
+    /// # Errors
+    /// Fails if somebody else has changed one of them.
+    pub fn select_policies(&self, changes: &mut Vec<PolicyChange>) -> Result<(), RunError> {
+        let of_base = |change: &PolicyChange| self.base_rules.get(&change.addr);
+        changes.retain(|change| change.after.as_ref() != of_base(change));
+
+        let conflicts = changes
+            .iter()
+            .filter(|it| it.before.as_ref() != of_base(it));
+        let conflicts = Vec::from_iter(conflicts.map(|it| &it.addr));
+        if conflicts.is_empty() {
+            return Ok(());
+        }
+        Err(self.conflict(&conflicts, std::iter::empty()))
+    }
+
+    /// Returns the error for nodes that the branch needs and others have changed.
+    pub(crate) fn conflict<'a>(
+        &self,
+        nodes: &[&Address],
+        mut records: impl Iterator<Item = &'a Record>,
+    ) -> RunError {
+        let names = few(nodes.iter().copied(), MOST_NAMED);
+        let commit = records.find_map(|it| it.extras.commit.as_deref());
+        let by = commit.map(|it| format!(" (last by commit {})", short_hash(it)));
+        let summary = format!(
+            "this branch needs {names}, which others have changed{}; rebase it on {}",
+            by.unwrap_or_default(),
+            self.reference
+        );
+
+        let help = "if it is up to date, that change is not merged or its base is not applied yet";
+        given_way(
+            Diagnostic::error(summary).with_help(help),
+            codes::NEEDS_REBASE,
+        )
+    }
+
+    /// Returns a warning that names the work of others.
+    pub(crate) fn warning(&self) -> Option<String> {
+        let names = few(self.foreign.keys(), MOST_NAMED);
+        (!self.foreign.is_empty()).then(|| {
+            format!("left as they are, because others have changed them and this branch has not: {names}")
+        })
+    }
+
+    /// Returns the records as applies have left them, without the moves and imports of plans.
+    pub fn applied_records(records: &Records) -> Records {
+        let applied = records.values().filter(|it| !it.extras.is_planned_import);
+        let at_home = |stored: &Arc<Versioned<Record>>| match stored.extras.moved_from.first() {
+            None => (stored.addr.clone(), Arc::clone(stored)),
+            Some(home) => {
+                let mut returned = Versioned::clone(stored);
+                returned.value.addr = home.clone();
+                returned.value.extras.moved_from.clear();
+                (home.clone(), Arc::new(returned))
+            }
+        };
+        applied.map(at_home).collect()
+    }
+}
+
+/// Decides whose work it is if a node `was` in the base, `is` in the branch, and has this record.
+fn owner(was: Option<&Node>, is: Option<&Node>, record: Option<&Record>, origin: &Origin) -> Owner {
+    let differs = |node: Option<&Node>| match node {
+        Some(node) => node.against_record == Match::Differs,
+        None => record.is_some(),
+    };
+    let has_other_version = is.is_some_and(|it| it.has_other_version);
+    let is_upgraded = has_other_version && origin.files.has_edited_lock();
+    let is_edited = was.map(|it| &it.digest) != is.map(|it| &it.digest)
+        || is.is_some_and(|it| it.names_edited_file)
+        || is_upgraded;
+
+    // An earlier commit of the branch may have been applied.
+    let commit = record.and_then(|it| it.extras.commit.as_deref());
+    if commit.is_some_and(|it| origin.commits.contains(it)) && differs(is) {
+        return Owner::Branch;
+    }
+
+    let is_of_others = differs(was) && differs(is)
+        || has_other_version && !is_upgraded
+        || is.is_some_and(|it| it.names_outdated_file);
+    match (is_edited, is_of_others) {
+        (true, true) => Owner::Both,
+        (true, false) => Owner::Branch,
+        (false, true) => Owner::Others,
+        (false, false) => Owner::Nobody,
+    }
+}

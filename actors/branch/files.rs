@@ -1,0 +1,74 @@
+//! The files of a branch that a provider may read by their paths.
+
+use pravo_provider::lock::LOCK_FILE;
+use pravo_state::Data;
+use std::collections::BTreeSet;
+use std::path::{Component, Path, PathBuf};
+
+/// No longer text is taken for a path.
+const LONGEST_PATH: usize = 4096;
+
+/// The files of a checkout that differ from those of its base, apart from those of the
+/// specification. All paths are absolute.
+#[derive(Debug)]
+pub struct Files {
+    /// The directory of the repository.
+    pub top: PathBuf,
+    /// The directory that providers run in.
+    pub root: PathBuf,
+    /// The files that the branch edits.
+    pub edited: BTreeSet<PathBuf>,
+    /// The files that have changed since on the branch that it started from.
+    pub outdated: BTreeSet<PathBuf>,
+}
+
+impl Files {
+    pub(super) fn has_edited_lock(&self) -> bool {
+        self.edited.contains(&self.root.join(LOCK_FILE))
+    }
+
+    pub(super) fn is_edited(&self, path: &Path) -> bool {
+        has_any_at(&self.edited, path)
+    }
+
+    pub(super) fn is_outdated(&self, path: &Path) -> bool {
+        has_any_at(&self.outdated, path)
+    }
+
+    /// Returns the paths in the repository that the texts of a configuration may stand for.
+    pub(super) fn paths_in(&self, config: &Data) -> Vec<PathBuf> {
+        let mut paths = Vec::new();
+        let mut waiting = vec![config];
+        while let Some(value) = waiting.pop() {
+            match value {
+                Data::String(text) => paths.extend(self.path_of(text)),
+                Data::List(items) => waiting.extend(items),
+                Data::Map(entries) => waiting.extend(entries.values()),
+                Data::Dynamic(_, inner) => waiting.push(inner),
+                Data::Null | Data::Bool(_) | Data::Number(_) | Data::Unknown => {}
+            }
+        }
+        paths
+    }
+
+    fn path_of(&self, text: &str) -> Option<PathBuf> {
+        if text.is_empty() || text.len() > LONGEST_PATH {
+            return None;
+        }
+
+        let mut path = PathBuf::new();
+        for component in self.root.join(text).components() {
+            match component {
+                Component::ParentDir => drop(path.pop()),
+                other => path.push(other),
+            }
+        }
+        path.starts_with(&self.top).then_some(path)
+    }
+}
+
+/// Returns true if one of the files is at a path, or below it.
+fn has_any_at(files: &BTreeSet<PathBuf>, path: &Path) -> bool {
+    let first = files.range(path.to_owned()..).next();
+    first.is_some_and(|file| file.starts_with(path))
+}

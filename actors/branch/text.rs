@@ -1,0 +1,100 @@
+//! Evaluates every node of a specification with the recorded values of all others.
+
+use super::Files;
+use crate::evaluator::state::{Description, EvalState, Match, PlanInput};
+use crate::graph::{Installed, ResourceGraph};
+use crate::known::Known;
+use crate::run::RunError;
+use crate::specified::Specified;
+use pravo_plan::OutputValue;
+use pravo_state::policy::Rules;
+use pravo_state::{Address, Mode, Time};
+use pravo_store::Records;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// What one commit wants of a state. The default wants nothing.
+#[derive(Default)]
+pub struct Text {
+    pub(super) nodes: BTreeMap<Address, Node>,
+    /// The value of each output, unless it has errors.
+    pub(super) outputs: BTreeMap<String, Option<OutputValue>>,
+    pub(super) rules: Rules,
+    graph: Option<Arc<ResourceGraph>>,
+}
+
+/// What it wants of one node.
+pub(super) struct Node {
+    pub(super) digest: String,
+    pub(super) against_record: Match,
+    pub(super) has_other_version: bool,
+    /// True if its configuration has the path of a file that the branch edits, or of a directory
+    /// with one. Only its provider reads that, so the digest does not show the edit.
+    pub(super) names_edited_file: bool,
+    /// The same for a file that has changed on the branch that this one started from.
+    pub(super) names_outdated_file: bool,
+    /// True for a data source whose configuration has a path in the checkout.
+    pub(super) may_read_files: bool,
+}
+
+impl Text {
+    /// Evaluates a specification. No provider is asked.
+    ///
+    /// # Errors
+    /// Fails if its nodes can't be found, or one has a type that is not installed.
+    pub fn read(
+        mut specification: Box<dyn Specified>,
+        installed: BTreeMap<String, Installed>,
+        records: &Records,
+        files: &Files,
+        now: Time,
+    ) -> Result<Self, RunError> {
+        let spec = specification.as_mut();
+        let graph = ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new())?;
+        let graph = Arc::new(graph);
+        let mut state = EvalState::new(specification, Arc::clone(&graph), None);
+        state.load(PlanInput::of(Known::new(&graph, records.clone()), now));
+
+        let mut nodes = BTreeMap::new();
+        for &index in &graph.sorted {
+            let decl = &graph.nodes[index].decl;
+            let node = Node::new(state.describe(index), decl.mode, files);
+            nodes.insert(decl.address.clone(), node);
+        }
+
+        let outputs = state.outputs(&BTreeMap::new()).into_iter();
+        Ok(Self {
+            nodes,
+            outputs: outputs.map(|(name, value)| (name, value.ok())).collect(),
+            rules: graph.rules.clone(),
+            graph: Some(graph),
+        })
+    }
+
+    /// Returns these addresses, and those of all nodes that depend on them.
+    pub(super) fn with_dependents(&self, addresses: Vec<&Address>) -> BTreeSet<Address> {
+        let mut all = BTreeSet::from_iter(addresses.into_iter().cloned());
+        if let Some(resources) = &self.graph {
+            let graph = &resources.graph;
+            let is_below = graph.reachable(all.iter().filter_map(|it| graph.index(it)));
+            let below = (0..is_below.len()).filter(|index| is_below[*index]);
+            all.extend(below.map(|index| graph.address(index).clone()));
+        }
+        all
+    }
+}
+
+impl Node {
+    fn new(description: Description, mode: Mode, files: &Files) -> Self {
+        let paths = files.paths_in(&description.config);
+        let is_data = mode == Mode::Data;
+        Self {
+            digest: description.digest,
+            against_record: description.against_record,
+            has_other_version: description.has_other_version,
+            names_edited_file: paths.iter().any(|it| files.is_edited(it)),
+            names_outdated_file: is_data && paths.iter().any(|it| files.is_outdated(it)),
+            may_read_files: is_data && paths.iter().any(|it| it.exists()),
+        }
+    }
+}

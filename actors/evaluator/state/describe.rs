@@ -1,0 +1,89 @@
+//! Describes what a text wants of a node, so that two texts can be compared with one record.
+
+use super::EvalState;
+use super::diff::present;
+use pravo_plan::Reason;
+use pravo_plan::reach::{self, Present};
+use pravo_state::{Data, Mode, hash};
+
+/// The result of comparing a text with a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Match {
+    Same,
+    Differs,
+    /// The configuration is not known, or the record does not say which one made it.
+    Unknown,
+}
+
+/// What a text wants of a node, given the values that are published so far.
+pub(crate) struct Description {
+    /// A digest of its configuration, with the unknown parts, and of all else that the text says.
+    pub(crate) digest: String,
+    pub(crate) against_record: Match,
+    /// True if the record is of another version of its provider.
+    pub(crate) has_other_version: bool,
+    /// The configuration, or an unknown value if it has errors. The plan reports those.
+    pub(crate) config: Data,
+}
+
+impl EvalState {
+    pub(crate) fn describe(&mut self, index: usize) -> Description {
+        let graph = std::sync::Arc::clone(&self.graph);
+        let node = &graph.nodes[index];
+        let resource_type = &node.decl.resource_type;
+
+        let config = self.config_at(index).unwrap_or(Data::Unknown);
+        let hash = self.hash_of(index, &config).ok().flatten();
+        let triggers = self.triggers_at(index).unwrap_or_default();
+        let provider = self.provider(&resource_type.provider_key).ok();
+        let provider = provider.filter(|it| it.is_usable()).map(|it| it.summary);
+
+        let record = self.record(index);
+        let now = Present {
+            triggers: Some(&triggers),
+            ..present(&graph, index, record, hash.as_deref(), &[])
+        };
+        let unknown_config = hash.is_none().then_some(&config);
+        let facts = (now, unknown_config, &provider, &node.decl.extras.from);
+
+        let causes = reach::causes(record, &now, false);
+        let is_elsewhere = record
+            .zip(provider.as_ref())
+            .is_some_and(|(record, now)| reach::has_other_provider_config(record, now));
+        let against_record = match record {
+            None if node.decl.mode == Mode::Data => Match::Unknown,
+            _ if is_elsewhere || causes.iter().any(is_difference) => Match::Differs,
+            _ if causes.iter().any(is_doubt) => Match::Unknown,
+            _ => Match::Same,
+        };
+
+        Description {
+            digest: hash::sha256_hex(format!("{facts:?}").as_bytes()),
+            against_record,
+            has_other_version: causes
+                .iter()
+                .any(|it| matches!(it, Reason::ProviderVersion(..))),
+            config,
+        }
+    }
+}
+
+/// Returns true for the causes which show that a record was made from another text.
+fn is_difference(cause: &Reason) -> bool {
+    matches!(
+        cause,
+        Reason::New
+            | Reason::SpecificationChanged(..)
+            | Reason::LifecycleChanged(..)
+            | Reason::TypeChanged(..)
+            | Reason::SourceChanged(..)
+            | Reason::InstanceChanged(..)
+    )
+}
+
+fn is_doubt(cause: &Reason) -> bool {
+    matches!(
+        cause,
+        Reason::InputsUnknown(_) | Reason::Imported(_) | Reason::LastApplyUnfinished
+    )
+}

@@ -1,0 +1,107 @@
+//! Plans only what a branch edits, and refuses it if that reaches the work of others.
+
+use super::PlanRun;
+use crate::branch::Branch;
+use crate::evaluator::rounds::Describe;
+use crate::run::RunError;
+use pravo_plan::saved::{closure, reversed};
+use pravo_plan::{Plan, Reason};
+use pravo_state::Address;
+use std::collections::BTreeSet;
+
+impl PlanRun<'_> {
+    /// Returns the nodes and records that a branch neither reaches nor needs. The work of others is
+    /// among them, and is read as it is recorded.
+    pub(super) fn outside_of(&self, branch: &Branch) -> Result<BTreeSet<Address>, RunError> {
+        let is_foreign = |node: &Address| branch.foreign.contains_key(node);
+        let all = self.needs();
+        let mut needs = all.clone();
+        needs.retain(|node, _| !is_foreign(node));
+        needs
+            .values_mut()
+            .for_each(|it| it.retain(|node| !is_foreign(node)));
+
+        let starts = branch.reached.iter().chain(&self.options.replace);
+        let starts = BTreeSet::from_iter(starts.filter(|node| !is_foreign(node)));
+        let near = starts
+            .iter()
+            .flat_map(|node| self.findings.deciders.near(node));
+        let deciders = BTreeSet::from_iter(near.flatten());
+
+        let needed_by = reversed(&needs);
+        let mut chosen = closure(starts, &needed_by);
+        chosen.extend(&deciders);
+        let chosen = closure(chosen, &needs);
+
+        // A record can stand in for the node of another branch, unless it is gone or has to decide.
+        let inputs = chosen.iter().filter_map(|node| all.get(*node)).flatten();
+        let missing = inputs.filter(|node| self.findings.records.get(node).is_none());
+        let needed = missing.chain(deciders).chain(&self.options.replace);
+        self.refuse_conflicts(branch, needed.filter(|node| is_foreign(node)).collect())?;
+
+        let outside = all.keys().filter(|node| !chosen.contains(node));
+        Ok(outside.cloned().collect())
+    }
+
+    /// Fails if the changes of a branch reach what others have changed, or would undo it.
+    pub(super) async fn check_branch(&self, plan: &Plan) -> Result<(), RunError> {
+        let Some(branch) = &self.options.branch else {
+            return Ok(());
+        };
+        let mut conflicts = self.reached_foreign(branch, plan).await?;
+
+        let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
+        let destroyed = BTreeSet::from_iter(destroyed.map(|it| &it.address));
+        let records = branch
+            .foreign
+            .keys()
+            .filter_map(|it| self.findings.records.get(it));
+        let users = records.filter(|record| record.used().any(|it| destroyed.contains(it)));
+        conflicts.extend(users.map(|record| &record.addr));
+
+        // The files of this checkout are then not those from which the answer was recorded.
+        let is_reader = |node| branch.file_readers.contains(node) && !branch.reached.contains(node);
+        let differing = plan.changes.iter().filter(|change| {
+            change.reasons.contains(&Reason::DataDiffers) && !change.extras.unused
+        });
+        conflicts.extend(differing.map(|it| &it.address).filter(|it| is_reader(*it)));
+
+        self.refuse_conflicts(branch, conflicts)
+    }
+
+    /// Returns the nodes of others for which the planned values make a difference.
+    async fn reached_foreign<'a>(
+        &self,
+        branch: &'a Branch,
+        plan: &Plan,
+    ) -> Result<BTreeSet<&'a Address>, RunError> {
+        let graph = &self.context.graph;
+        let reads_change = |index: &usize| {
+            let mut dependencies = graph.nodes[*index].dependencies.iter();
+            dependencies.any(|node| plan.expects.contains_key(node))
+        };
+        let readers = branch.foreign.iter().filter_map(|(node, digest)| {
+            let index = graph.index(node).filter(reads_change)?;
+            Some((index, (node, digest.as_ref()?)))
+        });
+        let (indexes, before): (Vec<_>, Vec<_>) = readers.unzip();
+
+        let now = self.context.evaluator.ask(Describe(indexes)).await?;
+        let changed = before
+            .into_iter()
+            .zip(now)
+            .filter(|((_, was), is)| *was != is);
+        Ok(changed.map(|((node, _), _)| node).collect())
+    }
+
+    fn refuse_conflicts(&self, branch: &Branch, nodes: BTreeSet<&Address>) -> Result<(), RunError> {
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        let nodes = Vec::from_iter(nodes);
+        let records = nodes
+            .iter()
+            .filter_map(|it| Some(&self.findings.records.get(it)?.value));
+        Err(branch.conflict(&nodes, records))
+    }
+}

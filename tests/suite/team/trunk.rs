@@ -1,0 +1,230 @@
+//! Jobs with numbers on one state. What needs git is in `tests/commands/git`.
+
+use super::site::Site;
+use super::{APPLY, CAREFUL, REKEY, assert_unlocked, ended, seal, store};
+use crate::estate::Estate;
+use crate::plans::{edit, standing, wait_until};
+use crate::world::has;
+use serde_json::json;
+use std::process::Child;
+
+fn job(number: u32) -> String {
+    format!("{APPLY} -lock-timeout=5m -sequence={number}")
+}
+
+fn text(a: u32, b: u32) -> String {
+    format!(r#"a: T & {{note: "{a}"}}; b: T & {{note: "{b}"}};"#)
+}
+
+/// Starts a command that stops in a call of the provider until the file `go` exists.
+fn held(estate: &mut Estate, line: &str, call: &str) -> Child {
+    estate.forget();
+    estate.rules = json!([{"call": call, "name": "a", "until": estate.world.dir.join("go")}]);
+    let running = estate.start(line);
+    wait_until(|| {
+        estate
+            .asked(call)
+            .iter()
+            .any(|it| it.to_string().contains(r#""name":"a""#))
+    });
+    estate.rules = json!([]);
+    running
+}
+
+/// Starts a command, and returns it once it has printed a text. All that it prints is in `printed`.
+fn started_until(estate: &Estate, line: &str, wanted: &str) -> Child {
+    let file = std::fs::File::create(estate.world.dir.join("printed")).unwrap();
+    let mut command = estate.command(&Vec::from_iter(line.split(' ')));
+    let running = command
+        .stdout(file.try_clone().unwrap())
+        .stderr(file)
+        .spawn();
+
+    wait_until(|| estate.world.read("printed").contains(wanted));
+    running.unwrap()
+}
+
+#[test]
+fn a_job_applies_what_is_free_and_then_reverts_the_running_one_on_any_store() {
+    let site = Site::any(&[]);
+    let mut estate = site.estate(&text(1, 1));
+    estate.ends(0, &job(1));
+    edit(&estate, &text(2, 1));
+    let first = held(&mut estate, &job(2), "apply");
+
+    edit(&estate, &text(1, 2));
+    has(
+        &estate.ends(0, "plan"),
+        "is at work on a; this plan does not know the result",
+    );
+    has(
+        &estate.ends(4, &format!("{APPLY} -sequence=3")),
+        "has to end first",
+    );
+    let line = format!("{} -replace=b", job(3));
+    let second = started_until(&estate, &line, "Waiting for another apply");
+    assert_eq!(estate.deeds(), ["update a", "delete b", "create b"]);
+
+    estate.world.write("go", "");
+    assert_eq!((ended(first).0, ended(second).0), (0, 0));
+    assert_eq!(estate.deeds(), ["update a"]);
+    has(
+        &estate.world.read("printed"),
+        "1 added, 1 changed, 1 destroyed",
+    );
+    estate.ends(0, "plan -detailed-exitcode");
+    assert_unlocked(&estate);
+}
+
+#[test]
+fn a_job_that_waits_ends_when_a_newer_one_comes() {
+    let mut estate = standing(&text(1, 1));
+    edit(&estate, &text(2, 1));
+    let first = held(&mut estate, &job(1), "apply");
+
+    edit(&estate, &text(2, 2));
+    let second = started_until(&estate, &job(2), "Waiting for");
+    has(
+        &estate.world.read("printed"),
+        "Applying 1 of 2 changes now; the rest waits for",
+    );
+
+    let third = estate.start(&job(3));
+    assert_eq!(ended(second).0, 0);
+    has(
+        &estate.world.read("printed"),
+        "job 2 is superseded by job 3",
+    );
+
+    estate.world.write("go", "");
+    assert_eq!((ended(first).0, ended(third).0), (0, 0));
+    assert_eq!(estate.deeds(), ["update a", "update b"]);
+}
+
+#[test]
+fn a_job_that_is_overtaken_in_its_plan_changes_nothing() {
+    let mut estate = standing(&text(1, 1));
+    edit(&estate, &text(2, 1));
+    let older = held(&mut estate, &format!("{} -json", job(1)), "plan");
+
+    edit(&estate, &text(1, 1));
+    has(&estate.ends(0, &job(2)), "No changes");
+    estate.world.write("go", "");
+
+    let (code, printed) = ended(older);
+    has(
+        &printed,
+        r#"{"type":"superseded","message":"job 1 is superseded by job 2"#,
+    );
+    assert_eq!((code, estate.deeds()), (0, Vec::new()));
+}
+
+#[test]
+fn a_saved_plan_with_a_number_answers_for_the_whole_root() {
+    let estate = standing(&text(1, 1));
+    estate.ends(0, "plan -out=empty");
+    edit(&estate, &text(2, 1));
+    estate.ends(0, "plan -out=edit");
+    estate.ends(0, "plan -only=a -out=part");
+    has(&estate.ends(1, "apply part -sequence=1"), "whole root");
+    estate.ends(0, "apply edit -sequence=1");
+
+    edit(&estate, &text(1, 1));
+    has(
+        &estate.ends(3, "apply empty -sequence=3"),
+        "another job has been at work",
+    );
+    estate.ends(0, "plan -out=late");
+    has(
+        &estate.ends(0, "apply late -sequence=2"),
+        "superseded by job 3",
+    );
+    assert_eq!(estate.deeds(), ["update a"]);
+}
+
+#[test]
+fn a_replacement_that_is_half_done_refuses_only_those_who_need_it() {
+    let with = |user: &str| format!("a: T; user: T & {{note: a.id, {user}}}; other: T");
+    let mut estate = standing(&with(""));
+    let gate = estate.world.dir.join("go");
+    estate.rules = json!([
+        {"call": "apply", "name": "a", "times": 1},
+        {"call": "apply", "name": "a", "until": gate},
+    ]);
+    let renewal = estate.start(&format!("{APPLY} -replace=a"));
+    wait_until(|| estate.count_asked("apply") == 2);
+    estate.rules = json!([]);
+
+    let printed = estate.ends(0, &format!("{APPLY} -replace=other"));
+    has(&printed, "is at work on a, user");
+    has(&estate.ends(0, "plan"), "No changes for now");
+    estate.ends(4, &format!("{APPLY} -replace=user"));
+    edit(&estate, &with("size: 2"));
+    estate.ends(4, APPLY);
+
+    estate.world.write("go", "");
+    assert_eq!(ended(renewal).0, 0);
+}
+
+#[test]
+fn no_flag_passes_a_policy_an_approval_or_a_role() {
+    let base = format!("{CAREFUL} few: pravo.#Policy & {{rule: summary: add: <2}};");
+    let estate = seal(standing(&format!("{base} a: T")));
+    estate.by("dan").ends(0, &job(5));
+
+    // Neither a job that is refused nor a reader takes over the work of others.
+    for (who, text, code) in [
+        ("dan", "a: T; b: T; c: T", 5),
+        ("dan", "", 5),
+        ("rae", "a: T", 1),
+    ] {
+        edit(&estate, &format!("{base} {text}"));
+        estate.by(who).ends(code, &job(9));
+        estate.ends(code, &format!("{} -allow-older", job(1)));
+    }
+    has(&estate.by("dan").ends(0, &job(4)), "superseded by job 5");
+
+    edit(&estate, &base);
+    let id = store(&estate, "");
+    estate.ends(5, "apply -stored -sequence=6 -allow-older");
+    estate.by("eve").ends(0, &format!("plan approve {id}"));
+    has(&estate.ends(3, "apply -stored"), "no stored plan fits");
+    estate.by("dan").ends(0, "apply -stored -sequence=6");
+    assert_eq!(estate.deeds(), ["delete a"]);
+
+    // The number is signed like any other object.
+    estate.by("ada").ends(0, REKEY);
+    has(&estate.ends(0, &job(5)), "superseded by job 6");
+    let forged = r#"{"sequence": {"number": 99}}"#;
+    estate.world.write("pravo.state/newest.json", forged);
+    has(&estate.ends(1, &job(7)), "is not sealed");
+}
+
+#[test]
+fn the_policies_judge_the_whole_plan_before_its_free_part() {
+    let policy = "one: pravo.#Policy & {rule: summary: change: <2};";
+    let mut estate = standing(&(text(1, 1) + policy));
+    edit(&estate, &(text(2, 1) + policy));
+    let first = held(&mut estate, &job(1), "apply");
+
+    edit(&estate, &(text(2, 2) + policy));
+    estate.ends(5, &job(2));
+    estate.world.write("go", "");
+    assert_eq!(
+        (ended(first).0, estate.deeds()),
+        (0, vec!["update a".to_owned()])
+    );
+}
+
+#[test]
+fn a_number_that_was_raised_by_mistake_can_be_lowered() {
+    let estate = standing(&text(1, 1));
+    estate.ends(0, &job(9000));
+    edit(&estate, &text(2, 1));
+    has(&estate.ends(0, &job(2)), "superseded by job 9000");
+
+    estate.ends(0, &format!("{} -allow-older", job(2)));
+    edit(&estate, &text(2, 2));
+    estate.ends(0, &job(3));
+    assert_eq!(estate.deeds(), ["update a", "update b"]);
+}
