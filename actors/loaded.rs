@@ -69,7 +69,7 @@ impl LocksAndOutputs {
     async fn read_locks(locker: &Locker) -> Result<Self, Error> {
         let survey = locker.survey().await?;
         Ok(Self {
-            running: locker.running_applies(&survey),
+            running: locker.running_applies(&survey).await,
             locks: survey.read.into_whole()?,
             ..Self::default()
         })

@@ -1,6 +1,6 @@
-//! Starts the jobs of many commits of a trunk at once, on one state in a bucket. Each commit replaces
-//! another resource of a Terraform folder, which takes a second. Each job has a clone of its own,
-//! and an empty cache.
+//! Starts the jobs of many commits of a trunk at once, on one state in a bucket. Each commit
+//! replaces another resource of a Terraform folder, which takes a second. Each job has a clone of
+//! its own, and an empty cache.
 
 use crate::Result;
 use crate::chart::{Panel, Series};

@@ -71,7 +71,7 @@ impl ApplyRun<'_> {
     fn stand_in(&self) -> Option<Address> {
         let is_needed = self.jobs.is_empty() && self.claim.is_some();
         let text = is_needed.then(|| format!("$outputs.\"{}\"", self.txn))?;
-        Address::parse(&text).ok()
+        Some(Address::parse(&text).expect("an ID needs no escape"))
     }
 
     /// Returns the nodes that the transaction lists while it runs.

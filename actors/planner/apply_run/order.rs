@@ -16,7 +16,8 @@ struct Edges {
 }
 
 impl ApplyRun<'_> {
-    /// Returns the steps with their order. `records` are all of the state if an object is destroyed.
+    /// Returns the steps with their order. `records` are all of the state if an object is
+    /// destroyed.
     pub(super) fn order(&self, records: &Records) -> Result<Order, RunError> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         let edges = Vec::from_iter(subjects.clone().map(|subject| self.edges_of(subject)));

@@ -1,7 +1,8 @@
 //! Decides if it is the turn of an apply, before it takes any lock.
 //!
 //! A job writes the mark of the newest job and then looks at the locks. Every job takes its locks
-//! and then reads that mark. So of two jobs, either the older one gives way or the newer one sees it.
+//! and then reads that mark. So of two jobs, either the older one gives way or the newer one sees
+//! it.
 
 use crate::planner::context::RunContext;
 use crate::planner::others;
@@ -94,8 +95,8 @@ pub(super) async fn take(
     let is_whole = plan.seen.is_whole && later.is_none_or(<[Address]>::is_empty);
     if rank.has_number() && !is_whole {
         return Err(RunError::failed(
-            "-sequence is for a plan of the whole root, because only that can take over the work of \
-             an older job; leave the flag out, or make such a plan",
+            "-sequence is for a plan of the whole root, because only that can take over the work \
+             of an older job; leave the flag out, or make such a plan",
         ));
     }
 
@@ -107,7 +108,8 @@ pub(super) async fn take(
 
     // The locks come first, so that an apply which ends in between shows in the records.
     let survey = context.locker.survey().await?;
-    let (older, awaited) = find_awaited(context, rank, plan, &survey, splits);
+    let running = context.locker.running_applies(&survey).await;
+    let (older, awaited) = find_awaited(context, rank, plan, running, splits);
     let awaited = context.locker.once_begun(awaited).await?;
     let is_overtaken = plan.seen.has_older_applies
         || older > 0
@@ -131,7 +133,8 @@ pub(super) async fn take(
     Ok(Turn::Again { awaited, blocked })
 }
 
-/// Returns the changes that need none of the blocked nodes, if there are any and others are awaited.
+/// Returns the changes that need none of the blocked nodes, if there are any and others are
+/// awaited.
 pub(super) fn free_part(
     context: &RunContext,
     plan: &Plan,
@@ -165,15 +168,15 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
     Ok(rank.has_number() || rank.trunk.is_unattended && follows())
 }
 
-/// Returns the number of older jobs that are at work, and all applies that this one has to wait for.
+/// Returns the number of older jobs that are at work, and all applies that this one has to wait
+/// for.
 fn find_awaited(
     context: &RunContext,
     rank: Rank<'_>,
     plan: &Plan,
-    survey: &Survey,
+    mut running: Vec<RunningApply>,
     splits: bool,
 ) -> (usize, Vec<RunningApply>) {
-    let mut running = context.locker.running_applies(survey);
     running.retain(|it| !plan.seen.harmless.contains(&it.txn));
     let (mut awaited, rest) = rank.split_older(others::concerning(&context.graph, plan, running));
     let older = awaited.len();

@@ -107,8 +107,8 @@ impl PlanRun<'_> {
         })
     }
 
-    /// Fails if an older job has edits left to apply. Within the timeout it waits for them first, so
-    /// that the next plan succeeds.
+    /// Fails if an older job has edits left to apply. Within the timeout it waits for them first,
+    /// so that the next plan succeeds.
     async fn refuse_beside(&self, rank: Rank<'_>, older: &[RunningApply]) -> Result<(), RunError> {
         let fingerprint = &self.context.graph.fingerprint;
         for apply in older {
@@ -133,7 +133,8 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    /// Names the nodes that the applies are at work on. The lock speaks for one that the plan changes.
+    /// Names the nodes that the applies are at work on. The lock speaks for one that the plan
+    /// changes.
     fn warnings_of(&self, applies: &[RunningApply], plan: &Plan) -> Vec<String> {
         let is_passed_over = |node: &&Address| !plan.expects.contains_key(*node);
         let nodes_of = |apply| Vec::from_iter(self.unfinished(apply).filter(is_passed_over));

@@ -23,8 +23,8 @@ pub struct PlanOptions {
     pub replace: Vec<Address>,
     /// The resources to plan, as `-only` and `-except` select them.
     pub selection: Selection,
-    /// A branch or commit, as `-base` takes it. Only what the checkout has edited since it left that
-    /// is planned.
+    /// A branch or commit, as `-base` takes it. Only what the checkout has edited since it left
+    /// that is planned.
     pub base: Option<String>,
     /// Files or directories with policies that are enforced beside the recorded ones.
     pub policies: Vec<PathBuf>,

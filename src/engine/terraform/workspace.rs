@@ -11,7 +11,7 @@ use pravo_spec::Settings;
 use pravo_spec::terraform::{SHELTER, Tfstate};
 use pravo_state::meta::Cloud;
 use pravo_state::{Mode, StateLocation};
-use pravo_store::{META, OUTPUTS, ObjectStore, RECORDS};
+use pravo_store::{META, NEWEST, OUTPUTS, ObjectStore, RECORDS};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -157,7 +157,11 @@ impl Workspaces {
         for directory in DIRECTORIES {
             keys.extend(context.wait(objects.list(directory))?);
         }
-        for key in keys.iter().map(String::as_str).chain([OUTPUTS, META]) {
+        for key in keys
+            .iter()
+            .map(String::as_str)
+            .chain([NEWEST, OUTPUTS, META])
+        {
             if let Some(object) = context.wait(objects.get(key))? {
                 context.wait(objects.delete(key, &object.version))?;
             }

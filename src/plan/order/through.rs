@@ -1,8 +1,8 @@
 //! Carries the order of destroys along the recorded edges, through the objects in between.
 //!
-//! If `app` uses `wait` and that uses `role`, then `role` is destroyed after `app`, whatever happens
-//! to `wait`. Each record in between gets two steps that do nothing, so the number of edges grows
-//! with the recorded ones and not with their closure.
+//! If `app` uses `wait` and that uses `role`, then `role` is destroyed after `app`, whatever
+//! happens to `wait`. Each record in between gets two steps that do nothing, so the number of edges
+//! grows with the recorded ones and not with their closure.
 
 use super::Graph;
 use super::steps::{Edge, StepKind, Task, Tie, end_of, make_of};

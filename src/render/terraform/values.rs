@@ -167,7 +167,8 @@ fn marks(data: &Data, is_marked: &dyn Fn(&Data) -> bool) -> Value {
     }
 }
 
-/// Returns the marks of the unknown parts. A hidden part has one mark, which tells none of its keys.
+/// Returns the marks of the unknown parts. A hidden part has one mark, which tells none of its
+/// keys.
 fn unknown_marks(data: &Data, hidden: &Value) -> Value {
     match data {
         _ if *hidden == true => (!data.is_wholly_known()).into(),

@@ -8,6 +8,7 @@ use pravo_state::transaction::{Renewal, short_hash};
 use pravo_state::{Address, Lock, LockKind, Standing, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -41,7 +42,7 @@ impl fmt::Display for RunningApply {
 
 impl Locker {
     /// Returns the applies that hold the live locks of a survey, the oldest first.
-    pub fn running_applies(&self, survey: &Survey) -> Vec<RunningApply> {
+    pub async fn running_applies(&self, survey: &Survey) -> Vec<RunningApply> {
         let read = survey.read.found.iter().map(|stored| &stored.value);
         let mut by_txn = BTreeMap::new();
         for lock in read.chain(&survey.skipped) {
@@ -59,8 +60,25 @@ impl Locker {
             apply.nodes.insert(lock.addr.clone());
         }
 
-        let applies = by_txn.into_values();
-        Vec::from_iter(applies.filter(|it| self.standing(&it.lock) != Standing::Stale))
+        let mut applies = Vec::from_iter(by_txn.into_values());
+        applies.retain(|it| self.standing(&it.lock) != Standing::Stale);
+        if self.holder.commit.is_some() {
+            self.complete_commits(&mut applies).await;
+        }
+        applies
+    }
+
+    /// Looks for the commits that the locks don't name. Earlier releases have them only in the log.
+    async fn complete_commits(&self, applies: &mut [RunningApply]) {
+        let lacking = applies.iter().filter(|it| it.lock.holder.commit.is_none());
+        let ids = lacking.map(|it| it.txn.clone()).collect();
+        let authors = self.state.authors(ids).await;
+
+        for apply in applies {
+            if let Some(author) = authors.get(&apply.txn) {
+                Arc::make_mut(&mut apply.lock.holder).commit = author.commit.clone();
+            }
+        }
     }
 
     /// Returns what an apply changes only because of `-replace`, once it has begun.
