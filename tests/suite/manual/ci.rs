@@ -32,7 +32,7 @@ git add -A; git commit -qm first
 /// Seals the state, and lets every plan need an approval.
 const SEAL: &str = r#"
 cd repo; mkdir -p infra/.pravo/access
-for key in ann:admin bob:writer eve:writer ci:writer; do
+for key in ann:admin bob:writer eve:writer ci:writer rae:reader; do
   line=$(PRAVO_CONFIG_DIR=../${key%:*} pravo id new --name ${key%:*} | tail -n 1)
   echo "$line role:${key#*:}" >> infra/.pravo/access/readers.txt
 done
@@ -275,6 +275,16 @@ fn apply_branches(workflow: &str, count: usize) {
     project.job(5, "apply", "b0");
     project.by("bob", &format!("plan approve {}", stored_id(&printed)));
     has(&project.job(5, "apply", "b0"), "stored for bob");
+
+    // Nor does the flag help anybody who may not apply by hand.
+    for (who, code, refusal) in [("bob", 5, "approval"), ("rae", 1, "role writer")] {
+        let line =
+            format!("PRAVO_CONFIG_DIR=../../{who} pravo apply -auto-approve -base origin/main");
+        has(
+            &project.shell(code, &format!("cd job-b0/infra; {line}"), &[]),
+            refusal,
+        );
+    }
 
     // Some are planned before any other is applied, and some when they are behind.
     let (early, late) = branches.split_at(count / 2);
