@@ -6,7 +6,7 @@ use crate::run::RunError;
 use pravo_plan::{Change, Plan, Reason};
 use pravo_state::diagnostic::few;
 use pravo_state::transaction::Renewal;
-use pravo_state::{Address, Event, Lock, Mode, Outputs, Record, hash};
+use pravo_state::{Address, Event, Lock, LockKind, Mode, Outputs, Record, hash};
 use pravo_store::{LockError, RunningApply};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -137,6 +137,26 @@ pub(super) fn refusal(apply: &RunningApply) -> RunError {
     RunError::rejected("apply", &held).with_advice(&advice)
 }
 
+/// Says that this apply waits for the holder of a lock or a reservation.
+pub(super) fn announce_wait_for(context: &RunContext, lock: &Lock) {
+    match lock.txn.clone().filter(|_| lock.kind == LockKind::Lock) {
+        Some(txn) => {
+            let nodes = [lock.addr.clone()].into();
+            let lock = lock.clone();
+            announce_wait(context, &RunningApply { txn, lock, nodes });
+        }
+        None => {
+            let message = format!("Waiting, because {}.", lock.refusal());
+            context.progress.emit(Event::Waiting { message });
+        }
+    }
+}
+
+fn announce_wait(context: &RunContext, apply: &RunningApply) {
+    let message = format!("Waiting for {}.", at_work(apply));
+    context.progress.emit(Event::Waiting { message });
+}
+
 /// Waits until one of the applies has ended.
 ///
 /// # Errors
@@ -149,8 +169,7 @@ pub(super) async fn wait_for_any(
     let Some(first) = applies.first() else {
         return Ok(());
     };
-    let message = format!("Waiting for {}.", at_work(first));
-    context.progress.emit(Event::Waiting { message });
+    announce_wait(context, first);
 
     let locker = &context.locker;
     let started = Instant::now();

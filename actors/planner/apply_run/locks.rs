@@ -3,6 +3,7 @@
 use super::{ApplyRun, actor_ended};
 use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
+use crate::planner::others;
 use crate::run::RunError;
 use pravo_plan::{Action, Plan};
 use pravo_state::transaction::Scope;
@@ -51,7 +52,11 @@ impl ApplyRun<'_> {
             intent: Arc::clone(&self.intent),
         };
         let started = Instant::now();
-        let held = context.locker.acquire_all(&addresses, &purpose).await;
+        let on_wait = |lock: &_| others::announce_wait_for(context, lock);
+        let held = context
+            .locker
+            .acquire_all_with(&addresses, &purpose, on_wait)
+            .await;
         if started.elapsed() > LONG_WAIT {
             context.nodes.providers.stop_all().await;
         }

@@ -37,6 +37,20 @@ impl Locker {
         addrs: &BTreeSet<Address>,
         purpose: &Purpose,
     ) -> Result<Vec<HeldLock>, LockError> {
+        self.acquire_all_with(addrs, purpose, |_| {}).await
+    }
+
+    /// Like [`Locker::acquire_all`], and calls `on_wait` with the first lock that it waits for.
+    ///
+    /// # Errors
+    /// See [`Locker::acquire_all`].
+    pub async fn acquire_all_with(
+        &self,
+        addrs: &BTreeSet<Address>,
+        purpose: &Purpose,
+        on_wait: impl FnOnce(&Lock),
+    ) -> Result<Vec<HeldLock>, LockError> {
+        let mut on_wait = Some(on_wait);
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         loop {
@@ -60,7 +74,12 @@ impl Locker {
                 LockError::Held { lock, .. } if !self.has_begun(lock).await => {
                     purpose.timeout.max(LOOK)
                 }
-                LockError::Held { .. } => purpose.timeout,
+                LockError::Held { lock, .. } => {
+                    if let Some(on_wait) = on_wait.take_if(|_| waited < purpose.timeout) {
+                        on_wait(lock);
+                    }
+                    purpose.timeout
+                }
                 _ => return Err(refusal),
             };
             if waited >= limit {

@@ -143,6 +143,22 @@ fn a_saved_plan_with_a_number_answers_for_the_whole_root() {
 }
 
 #[test]
+fn a_saved_plan_says_whom_it_waits_for() {
+    let mut estate = standing(&text(1, 1));
+    edit(&estate, &text(2, 1));
+    estate.ends(0, "plan -out=saved");
+    let first = held(&mut estate, APPLY, "apply");
+
+    let second = started_until(
+        &estate,
+        "apply saved -lock-timeout=5m",
+        "which is at work on a.",
+    );
+    estate.world.write("go", "");
+    assert_eq!((ended(first).0, ended(second).0), (0, 3));
+}
+
+#[test]
 fn a_replacement_that_is_half_done_refuses_only_those_who_need_it() {
     let with = |user: &str| format!("a: T; user: T & {{note: a.id, {user}}}; other: T");
     let mut estate = standing(&with(""));
