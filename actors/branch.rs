@@ -27,12 +27,12 @@ use text::Node;
 /// The most nodes that a message names.
 const MOST_NAMED: usize = 10;
 
-/// What git knows of a branch.
+/// The commits and files in which a branch differs from its base, as git reports them.
 #[derive(Debug)]
 pub struct Origin {
     /// The value of `-base`.
     pub reference: String,
-    /// The commits that it has and its base has not.
+    /// The commits that were made on the branch since it left its base.
     pub commits: BTreeSet<String>,
     /// The files that differ.
     pub files: Files,
@@ -57,9 +57,9 @@ pub struct Branch {
     base_rules: Rules,
 }
 
-/// Whose work a difference between a text and a record is.
+/// Says who changed a node: this branch, other commits, both, or nobody.
 enum Owner {
-    /// There is no difference.
+    /// The branch has not edited the node, and no other commit is known to have changed it.
     Nobody,
     Branch,
     Others,

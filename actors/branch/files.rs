@@ -5,7 +5,7 @@ use pravo_state::Data;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-/// No longer text is taken for a path.
+/// A string with more bytes than this is never treated as a path.
 const LONGEST_PATH: usize = 4096;
 
 /// The files of a checkout that differ from those of its base, apart from those of the

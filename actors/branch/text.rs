@@ -13,7 +13,7 @@ use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// What one commit wants of a state. The default wants nothing.
+/// The evaluated configuration of one commit. The default value is an empty configuration.
 #[derive(Default)]
 pub struct Text {
     pub(super) nodes: BTreeMap<Address, Node>,
@@ -23,7 +23,7 @@ pub struct Text {
     graph: Option<Arc<ResourceGraph>>,
 }
 
-/// What it wants of one node.
+/// Summarises the configuration of one node, and how it compares with the record in the state.
 pub(super) struct Node {
     pub(super) digest: String,
     pub(super) against_record: Match,

@@ -1,4 +1,4 @@
-//! What a plan and its apply both have to know about the other jobs on their state.
+//! Helps both a plan and its apply to deal with other jobs that run on the same state.
 
 use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;

@@ -37,7 +37,7 @@ pub struct InitOptions {
     pub backend_change: BackendChange,
 }
 
-/// What [`Project::init`] does if the backend of a Terraform folder has changed.
+/// Tells [`Project::init`] how to handle a Terraform folder whose backend has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BackendChange {

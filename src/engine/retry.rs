@@ -22,7 +22,7 @@ pub(crate) enum Attempt {
     PlanAndApply,
 }
 
-/// What follows a failed attempt.
+/// Says if and when a failed attempt is repeated.
 enum Retry {
     Now,
     AfterPause,

@@ -143,7 +143,7 @@ impl Modules {
             ..Pin::default()
         });
 
-        // Of a copy without a digest, only another download can tell if it has this source.
+        // A copy without a digest may come from another source, so it is downloaded again.
         let is_masked = request.source.has_masked_parameters();
         pin.source_digest = is_masked.then(|| request.source.digest());
         let is_proven = |copy: &&Installed| !is_masked || copy.source_digest().is_some();

@@ -221,7 +221,7 @@ pub struct Plan {
     pub unused_answers: Vec<Change>,
     /// The stopped applies whose locks the plan found. Its apply takes over no others.
     pub stopped: BTreeSet<TransactionId>,
-    /// What it has seen of other jobs. A plan of an earlier release has seen nothing.
+    /// The other jobs as they were during planning. Plans of earlier releases leave it empty.
     #[serde(default)]
     pub seen: Seen,
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The rules by which the engine runs a root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conventions {
-    /// What the dependents of a node see of it, unless the node has a rule of its own.
+    /// Says how references to a node are resolved, unless the node has a rule of its own.
     pub dependents_see: NodeView,
     /// True if a value may be a secret although no schema and no ephemeral value says so.
     pub may_have_secrets: bool,
@@ -28,7 +28,7 @@ pub struct Conventions {
     pub syntax: Syntax,
 }
 
-/// What a reference to a node stands for.
+/// Says if a reference to a node reads its configuration or its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeView {
     /// Its text, in which the object only fills in what is left open.

@@ -48,7 +48,7 @@ pub struct NodeExtras {
     pub destroy_commands: Option<String>,
     /// True if it is replaced as with `create_before_destroy`, whichever nodes depend on it.
     pub inherits_create_first: bool,
-    /// What its dependents see of it, if that differs from the convention of the root.
+    /// Says how references to it are resolved, if that differs from the convention of the root.
     pub dependents_see: Option<NodeView>,
 }
 

@@ -1,4 +1,4 @@
-//! What a root says about records that it does not declare, as `moved` and `removed` blocks do.
+//! Applies `moved` and `removed` blocks to the records that a root no longer declares.
 
 use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Syntax};

@@ -1,6 +1,6 @@
 //! The places in which Terraform and OpenTofu both accept a text, and give it different meanings.
 //!
-//! What only one of them accepts is accepted in both dialects, and has no rule here.
+//! If only one of the tools accepts a text, both dialects accept it, and it needs no rule here.
 
 use pravo_state::meta::Dialect;
 

@@ -1,4 +1,4 @@
-//! Describes what a text wants of a node, so that two texts can be compared with one record.
+//! Evaluates the configuration of a node, so that two commits can be compared with its record.
 
 use super::EvalState;
 use super::diff::present;
@@ -15,7 +15,7 @@ pub(crate) enum Match {
     Unknown,
 }
 
-/// What a text wants of a node, given the values that are published so far.
+/// The configuration of a node, evaluated with the values that its dependencies have so far.
 pub(crate) struct Description {
     /// A digest of its configuration, with the unknown parts, and of all else that the text says.
     pub(crate) digest: String,

@@ -17,7 +17,7 @@ use pravo_store::{RunningApply, Survey};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// What an apply may do with its plan.
+/// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
 pub(super) enum Turn {
     /// The plan is all that there is to do.
     Whole,
@@ -162,7 +162,8 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
     let state = context.locker.state();
     let old = state.update_newest(|old| claim.next_mark(old)).await?;
 
-    // What somebody has reviewed, or another branch has overtaken, is applied as it is.
+    // Without `-sequence`, a job takes over only if it is unattended and its commit descends from
+    // the marked one. Any other plan is applied unchanged.
     let rank = claim.rank;
     let follows = || rank.relation(old.commit.as_deref()) == Relation::Older;
     Ok(rank.has_number() || rank.trunk.is_unattended && follows())
@@ -181,7 +182,7 @@ fn find_awaited(
     let (mut awaited, rest) = rank.split_older(others::concerning(&context.graph, plan, running));
     let older = awaited.len();
 
-    // Of any other job, only the locks that this one needs count.
+    // For a job that is not older, this apply waits only if it needs one of that job's locks.
     for mut apply in rest.into_iter().filter(|_| splits) {
         apply.nodes.retain(|node| plan.expects.contains_key(node));
         if !apply.nodes.is_empty() {

@@ -10,7 +10,7 @@ use crate::run::RunError;
 use pravo_state::{Address, Mode};
 use std::collections::BTreeSet;
 
-/// Returns those that have a record and that the plan does not change, sorted.
+/// Returns such resources, sorted, if they have a record and the plan does not change them.
 pub(super) async fn find(
     context: &RunContext,
     findings: &Findings,

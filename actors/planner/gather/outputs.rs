@@ -46,7 +46,7 @@ pub(super) async fn changes(
         return Ok((output_changes(&recorded, &wanted), Vec::new()));
     }
 
-    // Those that a branch removes are not declared.
+    // An output that the branch removes has no declaration, so the loop below would not select it.
     wanted.retain(|name, _| branch.is_none_or(|it| !it.outputs.contains(name)));
 
     let mut selected = BTreeSet::new();

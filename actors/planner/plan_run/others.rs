@@ -133,8 +133,8 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    /// Names the nodes that the applies are at work on. The lock speaks for one that the plan
-    /// changes.
+    /// Returns warnings that name the nodes which other applies are changing. A node that this plan
+    /// changes too is left out, because its lock reports the conflict.
     fn warnings_of(&self, applies: &[RunningApply], plan: &Plan) -> Vec<String> {
         let is_passed_over = |node: &&Address| !plan.expects.contains_key(*node);
         let nodes_of = |apply| Vec::from_iter(self.unfinished(apply).filter(is_passed_over));

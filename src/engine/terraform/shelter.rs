@@ -41,7 +41,7 @@ impl Context {
 
 fn move_and_link(usual: &Path, sheltered: &Path) -> io::Result<()> {
     let is_directory = |path: &Path| path.symlink_metadata().is_ok_and(|it| it.is_dir());
-    // Of a workspace that is a link, Terraform deletes only the link.
+    // If the directory of a workspace is a symbolic link, Terraform deletes only the link.
     if !is_directory(usual) || !usual.parent().is_some_and(is_directory) {
         return Ok(());
     }

@@ -1,4 +1,4 @@
-//! What a plan has seen of the other jobs on its state.
+//! Records how far the other jobs on a state had got when a plan was made.
 
 use pravo_state::{Newest, TransactionId};
 use serde::{Deserialize, Serialize};

@@ -17,7 +17,7 @@ pub struct Setting {
     pub variables: &'static [&'static str],
     /// The value that it has if nothing sets it, for a backend that pravo never contacts.
     pub default: Option<&'static str>,
-    /// What pravo does with it.
+    /// Says if pravo uses, ignores or refuses it.
     pub purpose: Purpose,
 }
 
@@ -32,7 +32,7 @@ pub enum SettingKind {
     Secret,
 }
 
-/// What pravo does with a [`Setting`].
+/// Says if pravo uses, ignores or refuses a [`Setting`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     /// It says which state is meant.

@@ -31,7 +31,7 @@ struct Block {
 /// The blocks of a text, or the objects of an environment with the blocks that made them.
 type Blocks = BTreeMap<usize, Block>;
 
-/// What happens around one apply, beside the edits.
+/// Describes the events around one apply, other than edits of the configuration.
 #[derive(Default)]
 struct Events {
     gone: Option<usize>,
