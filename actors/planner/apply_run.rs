@@ -151,13 +151,14 @@ async fn apply_part(
         .of_plan(plan_id, options.approvals)
         .start();
 
+    let renewal = others::renewal(&context.graph, &plan);
     let mut run = ApplyRun {
         context,
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
-        renewal: others::renewal(&context.graph, &plan),
-        claim: Claim::of(context, &plan),
+        claim: Claim::of(context, &plan, renewal.as_ref()),
+        renewal,
         jobs: take_jobs(&mut plan),
         plan,
         unused,

@@ -44,7 +44,6 @@ mod value;
 pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
 pub use evaluation::Evaluation;
-pub use functions::files::clean as clean_path;
 pub use functions::pure;
 pub use host::{
     CallError, FileKind, Host, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,

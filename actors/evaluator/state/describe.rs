@@ -5,6 +5,7 @@ use super::diff::present;
 use pravo_plan::Reason;
 use pravo_plan::reach::{self, Present};
 use pravo_state::{Data, Mode, hash};
+use std::sync::Arc;
 
 /// The result of comparing a text with a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub(crate) struct Description {
 
 impl EvalState {
     pub(crate) fn describe(&mut self, index: usize) -> Description {
-        let graph = std::sync::Arc::clone(&self.graph);
+        let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         let resource_type = &node.decl.resource_type;
 

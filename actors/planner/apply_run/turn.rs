@@ -12,6 +12,7 @@ use pravo_plan::Plan;
 use pravo_plan::saved::Part;
 use pravo_plan::stale::{expected, stale};
 use pravo_state::policy::PolicyChange;
+use pravo_state::transaction::Renewal;
 use pravo_state::{Address, Event, Newest};
 use pravo_store::{RunningApply, Survey};
 use std::collections::BTreeSet;
@@ -40,12 +41,15 @@ pub(super) struct Claim<'a> {
 
 impl<'a> Claim<'a> {
     /// Returns `None` if this job can't be compared with any other.
-    pub(super) fn of(context: &'a RunContext, plan: &Plan) -> Option<Self> {
+    pub(super) fn of(
+        context: &'a RunContext,
+        plan: &Plan,
+        renewal: Option<&Renewal>,
+    ) -> Option<Self> {
         let rank = context.rank().filter(|it| is_ranked(it.holder))?;
-        let renewal = others::renewal(&context.graph, plan);
         Some(Self {
             rank,
-            has_edits: others::has_edits(plan, renewal.as_ref()),
+            has_edits: others::has_edits(plan, renewal),
             accepted: (!rank.trunk.is_unattended).then(|| plan.seen.newest.clone()),
         })
     }
@@ -156,7 +160,8 @@ pub(super) fn free_part(
 
 /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
 async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
-    let Some(claim) = Claim::of(context, plan) else {
+    let renewal = others::renewal(&context.graph, plan);
+    let Some(claim) = Claim::of(context, plan, renewal.as_ref()) else {
         return Ok(false);
     };
     let state = context.locker.state();
@@ -181,9 +186,12 @@ fn find_awaited(
     running.retain(|it| !plan.seen.harmless.contains(&it.txn));
     let (mut awaited, rest) = rank.split_older(others::concerning(&context.graph, plan, running));
     let older = awaited.len();
+    if !splits {
+        return (older, awaited);
+    }
 
     // For a job that is not older, this apply waits only if it needs one of that job's locks.
-    for mut apply in rest.into_iter().filter(|_| splits) {
+    for mut apply in rest {
         apply.nodes.retain(|node| plan.expects.contains_key(node));
         if !apply.nodes.is_empty() {
             awaited.push(apply);

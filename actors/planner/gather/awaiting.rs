@@ -39,14 +39,12 @@ pub(super) async fn find(
             unknown.insert(key.as_str());
         }
     }
+    if unknown.is_empty() {
+        return Ok(Vec::new());
+    }
 
     let mut awaiting = Vec::new();
-    for (index, node) in graph
-        .nodes
-        .iter()
-        .enumerate()
-        .filter(|_| !unknown.is_empty())
-    {
+    for (index, node) in graph.nodes.iter().enumerate() {
         let address = &node.decl.address;
         if node.decl.mode == Mode::Managed
             && unknown.contains(node.decl.resource_type.provider_key.as_str())

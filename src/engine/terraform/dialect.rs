@@ -73,11 +73,10 @@ impl Context {
     /// Returns the tool that an export is for. An earlier release may have applied a folder of
     /// Terraform's in the other dialect, so its file counts here too.
     pub(crate) fn dialect_for_export(&self, link: &TakeOver) -> Dialect {
-        let of_file = || {
-            self.locked()
-                .dialect_of(link.tfstate.as_ref()?.sources.values())
+        let of_terraform = || {
+            self.dialect_of_stamp(link)
+                .filter(|it| *it == Dialect::Terraform)
         };
-        let of_terraform = || of_file().filter(|it| *it == Dialect::Terraform);
         self.given_dialect()
             .or_else(of_terraform)
             .or(link.dialect)
@@ -115,11 +114,15 @@ impl Context {
     pub(super) fn dialect_of_link(&self, link: &TakeOver) -> Option<Dialect> {
         match link.dialect {
             None if link.has_changes => Some(Dialect::OpenTofu),
-            None => self
-                .locked()
-                .dialect_of(link.tfstate.as_ref()?.sources.values()),
+            None => self.dialect_of_stamp(link),
             recorded => recorded,
         }
+    }
+
+    /// Returns the tool that wrote the state file which was taken over, if its providers show that.
+    fn dialect_of_stamp(&self, link: &TakeOver) -> Option<Dialect> {
+        let stamp = link.tfstate.as_ref()?;
+        self.locked().dialect_of(stamp.sources.values())
     }
 
     /// `pravo init` reports the errors of the lock file.

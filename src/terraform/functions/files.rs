@@ -52,7 +52,7 @@ pub(super) fn define(table: &mut Table) {
 }
 
 /// Returns the shortest form of a path, by its text alone.
-pub fn clean(path: &str) -> String {
+pub(crate) fn clean(path: &str) -> String {
     let is_absolute = path.starts_with('/');
     let mut steps = Vec::new();
     for step in path.split('/') {

@@ -4,12 +4,12 @@ use super::place::Names;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
 use crate::settings::parse_duration;
+use pravo_load::path::clean;
 use pravo_state::meta::{
     AssumeRole, Cloud, CloudSettings, Encryption, Purpose, is_account_name, is_bucket_name,
     is_endpoint, is_plain_name, is_prefix,
 };
 use pravo_state::{BucketLocation, StaticKeys, json};
-use pravo_terraform::clean_path;
 use std::path::Path;
 
 /// The name, among those of a place, of a store that is not the usual one of its cloud.
@@ -49,7 +49,7 @@ fn local(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
 
     // Another checkout has another root.
     let from_root = |path: &str| {
-        let path = clean_path(path);
+        let path = clean(path);
         match Path::new(&path).strip_prefix(settings.host.root()) {
             Ok(inner) => Some(inner.display().to_string()),
             Err(_) => Some(path),
@@ -100,7 +100,7 @@ fn s3(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     let names = names([
         ("bucket", Some(bucket.bucket.clone())),
         ("key", Some(key.clone())),
-        ("workspace_key_prefix", Some(clean_path(&before_workspace))),
+        ("workspace_key_prefix", Some(clean(&before_workspace))),
         (ENDPOINT, store.map(store_name)),
     ]);
 
@@ -165,7 +165,7 @@ fn azurerm(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
 fn gcs(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     // Terraform cleans the prefix as a path.
     let written = settings.text("prefix")?.unwrap_or_default();
-    let prefix = match clean_path(written.trim_start_matches('/')).as_str() {
+    let prefix = match clean(written.trim_start_matches('/')).as_str() {
         "." => String::new(),
         cleaned => format!("{cleaned}/"),
     };

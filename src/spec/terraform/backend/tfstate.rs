@@ -1,8 +1,9 @@
 //! The name of a state file, and of what lies beside it: its lock, and pravo's own state.
 
+use pravo_load::path::clean;
 use pravo_state::meta::{Cloud, is_prefix};
 use pravo_state::{BucketLocation, StateLocation};
-use pravo_terraform::{FileKind, Host, clean_path};
+use pravo_terraform::{FileKind, Host};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -49,9 +50,7 @@ impl Tfstate {
         let path = match &workspace {
             None => self.default_path.clone(),
             // Terraform joins the parts of such a key as a path.
-            Some(_) if self.cloud() == Some(Cloud::Aws) => {
-                clean_path(&format!("{before}{name}{after}"))
-            }
+            Some(_) if self.cloud() == Some(Cloud::Aws) => clean(&format!("{before}{name}{after}")),
             Some(_) => format!("{before}{name}{after}"),
         };
         Self {
