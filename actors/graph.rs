@@ -19,15 +19,14 @@ pub use types::Installed;
 pub(crate) use types::{Typed, Types};
 
 use crate::run::RunError;
-use crate::specified::Specified;
 use ephemerals::Ephemerals;
 use open::Open;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue};
 use pravo_spec::saved::UnreadProtection;
 use pravo_spec::{
-    AttributeReads, Conventions, NodeDecl, NodeView, OpenContainer, OutputDecl, ProviderDecl,
-    Undeclared,
+    AttributeReads, Conventions, Declarations, NodeDecl, NodeView, OpenContainer, OutputDecl,
+    ProviderDecl, Specified, Undeclared,
 };
 use pravo_state::diagnostic::{few, with_version};
 use pravo_state::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle};
@@ -99,13 +98,14 @@ impl ResourceGraph {
         installed: BTreeMap<String, Installed>,
         records: &Records,
     ) -> Result<Self, RunError> {
-        let conventions = spec.conventions();
         let types = Types::new(&installed);
         let secrets = spec.open_secrets()?;
-        let default_age = Arc::new(age(&spec.settings().refresh));
+        let declared = spec.declarations();
+        let conventions = declared.conventions;
+        let default_age = Arc::new(age(&declared.settings.refresh));
 
-        let mut nodes = declared_nodes(spec, &installed, &types, &default_age)?;
-        let ephemerals = Ephemerals::new(spec, &installed)?;
+        let mut nodes = declared_nodes(declared, &installed, &types, &default_age)?;
+        let ephemerals = Ephemerals::new(declared, &installed)?;
 
         let edges = nodes
             .iter()
@@ -114,15 +114,15 @@ impl ResourceGraph {
         let sorted = graph.sorted().map_err(|cycle| cycle_error(&cycle))?;
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
-        let undeclared = spec.undeclared();
+        let undeclared = Arc::clone(&declared.undeclared);
         let moved_elsewhere =
             undeclared::add_former_addresses(&undeclared, records, &graph, &mut nodes);
 
         let renewed = graph.needed(created_first(&nodes, records));
-        let instances = provider_instances(spec, &installed)?;
-        let outputs = spec.outputs();
+        let instances = provider_instances(declared, &installed)?;
+        let outputs = declared.outputs.clone();
 
-        let mut warnings = spec.warnings();
+        let mut warnings = declared.warnings.clone();
         if conventions.warns_of_rotation {
             warnings.extend(unwatched_rotations(&nodes));
         }
@@ -130,15 +130,16 @@ impl ResourceGraph {
         let mut open = Open::new(spec, &graph, &outputs, records, &types);
         open.keep_moving_in(moved_elsewhere);
 
+        let declared = spec.declarations();
         Ok(Self {
             with_secrets: (0..nodes.len())
                 .filter(|index| nodes[*index].typed.has_secrets)
                 .collect(),
-            reads: spec.attribute_reads(),
-            rules: spec.rules(),
+            reads: declared.reads.clone(),
+            rules: declared.rules.clone(),
             names: names_with_versions(&installed),
-            fingerprint: spec.fingerprint(),
-            checked: spec.checked(),
+            fingerprint: declared.fingerprint().to_owned(),
+            checked: declared.checked.clone(),
             has_answers: false,
             unread_protection: None,
             nodes,
@@ -167,7 +168,7 @@ impl ResourceGraph {
         records: &Records,
         planned: &BTreeMap<Address, DecidingValue>,
     ) -> Result<Self, RunError> {
-        let has_answers = spec.open_containers().iter().any(OpenContainer::waits);
+        let has_answers = spec.declarations().open.iter().any(OpenContainer::waits);
         if has_answers {
             open::decide_by_records(spec, planned, records, &Types::new(&installed))?;
         }
@@ -355,33 +356,32 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
 }
 
 fn declared_nodes(
-    spec: &mut dyn Specified,
+    declared: &Declarations,
     installed: &BTreeMap<String, Installed>,
     types: &Types,
     default_age: &Arc<Age>,
 ) -> Result<Vec<Declared>, RunError> {
-    let decls = spec.nodes();
-    let mut nodes = Vec::with_capacity(decls.len());
-    let data_age = if spec.conventions().age_covers_data_sources {
+    let mut nodes = Vec::with_capacity(declared.nodes.len());
+    let data_age = if declared.conventions.age_covers_data_sources {
         Arc::clone(default_age)
     } else {
         Arc::new(Age::Always)
     };
 
-    for (decl, dependencies) in decls.into_iter().zip(spec.all_dependencies()) {
-        let typed = find_type(&decl, installed, types)?;
+    for (index, decl) in declared.nodes.iter().enumerate() {
+        let typed = find_type(decl, installed, types)?;
         let own_age = decl.extras.refresh.as_ref().map(age);
         let usual_age = match decl.mode {
             Mode::Managed => default_age,
             Mode::Data => &data_age,
         };
         nodes.push(Declared {
-            dependencies: dependencies.into(),
+            dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
             own_age: own_age.is_some(),
             age: own_age.map_or_else(|| Arc::clone(usual_age), Arc::new),
             typed,
-            decl,
+            decl: Arc::clone(decl),
         });
     }
     Ok(nodes)
@@ -412,19 +412,19 @@ fn find_type(
 }
 
 fn provider_instances(
-    spec: &mut dyn Specified,
+    declared: &Declarations,
     installed: &BTreeMap<String, Installed>,
 ) -> Result<BTreeMap<String, Instance>, RunError> {
     let mut instances = BTreeMap::new();
-    for decl in spec.providers() {
+    for decl in &declared.providers {
         let Some(plugin) = installed.get(&decl.source) else {
             return Err(not_installed(&decl.source));
         };
 
         let instance = Instance {
             config: Typed::new(&plugin.schema.provider),
-            dependencies: spec.provider_dependencies(&decl.address),
-            decl,
+            dependencies: declared.dependencies_of_provider(&decl.address).to_vec(),
+            decl: decl.clone(),
         };
         instances.insert(instance.decl.key.clone(), instance);
     }

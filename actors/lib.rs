@@ -35,7 +35,6 @@ mod provider;
 mod run;
 mod secrets;
 mod session;
-mod specified;
 mod supervision;
 mod transaction;
 mod trunk;
@@ -53,7 +52,6 @@ pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
-pub use specified::Specified;
 pub use trunk::{Ancestry, Relation, Trunk};
 pub use writes::Writes;
 

@@ -175,8 +175,10 @@ impl World {
             version: "1.0.0".into(),
             schema,
         };
+        let mut sketch = sketch.clone();
+        sketch.declare();
         let session = Session::start(Job {
-            specification: Box::new(sketch.clone()),
+            specification: Box::new(sketch),
             locker,
             loaded,
             plugins,

@@ -20,12 +20,11 @@ use crate::graph::is_foreign;
 use crate::known::Known;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
-use crate::specified::Specified;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
-use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors};
+use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Syntax, Time};
 
 pub(crate) use describe::{Description, Match};
@@ -274,13 +273,13 @@ impl EvalState {
         address: &Address,
         path: &AttributePath,
     ) -> Option<Position> {
-        self.spec.position_of(address, path)
+        self.spec.language().ok()?.position_of(address, path)
     }
 
     /// Loads the records, and clears all published values.
     pub(crate) fn load(&mut self, input: PlanInput) {
         self.take_input(input);
-        self.spec.forget_values();
+        self.forget_values();
         self.nodes.fill(NodeEvalState::default());
     }
 
@@ -295,8 +294,16 @@ impl EvalState {
         }
     }
 
+    fn forget_values(&mut self) {
+        if let Some(root) = self.spec.evaluated() {
+            root.forget_values();
+        }
+    }
+
     pub(crate) fn begin_apply(&mut self) {
-        self.spec.begin_apply();
+        if let Some(root) = self.spec.evaluated() {
+            root.begin_apply();
+        }
         self.providers.retain(|_, provider| provider.is_known());
     }
 
@@ -330,7 +337,7 @@ impl EvalState {
     /// Removes all planned values from the specification at once. Some providers apply other values
     /// than they planned, and replacing each of those would cost a whole evaluation.
     fn forget_planned_values(&mut self) {
-        self.spec.forget_values();
+        self.forget_values();
         for node in &mut self.nodes {
             (node.filled, node.above) = (false, false);
         }
@@ -424,7 +431,10 @@ impl EvalState {
             let object = self.for_readers(index, object)?;
             let node = &self.graph.nodes[index];
             let schema = &node.typed.schema;
-            let filled = self.spec.fill(&node.decl.address, schema, &object);
+            let filled = self
+                .spec
+                .language()?
+                .fill(&node.decl.address, schema, &object);
             self.discreet(filled)?;
             self.note_answer(index, &object);
         }
@@ -446,6 +456,7 @@ impl EvalState {
         }
         let config = self
             .spec
+            .language()?
             .evaluate_config(&node.decl.address, &node.typed.schema);
         let seen = pravo_plan::ignored::waiting(&object, &self.discreet(config)?, &node.ignored);
         self.nodes[index].waits = seen != *object;
@@ -493,10 +504,14 @@ impl EvalState {
         let node = &graph.nodes[index];
         let config = self
             .spec
+            .language()?
             .evaluate_config(&node.decl.address, &node.typed.schema);
         let config = self.discreet(config)?;
         self.note_config(index, &config)?;
-        self.nodes[index].has_open_constraints = self.spec.has_open_constraints(&node.decl.address);
+        self.nodes[index].has_open_constraints = self
+            .spec
+            .language()?
+            .has_open_constraints(&node.decl.address);
         Ok(pravo_plan::normal::canonical(
             &node.typed.schema.block,
             config,
@@ -525,7 +540,7 @@ impl EvalState {
             let text = format!("{address}{origin}: {what}");
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
-        let id = self.spec.import(address);
+        let id = self.spec.language()?.import(address);
         let id = self.discreet(id)?;
         let id = match (id.is_wholly_known(), id) {
             (true, Data::String(id)) => ImportKey::Id(id),
@@ -551,7 +566,7 @@ impl EvalState {
         &mut self,
         recorded: &BTreeMap<String, OutputValue>,
     ) -> BTreeMap<String, Result<OutputValue, SpecErrors>> {
-        let omits_null = self.spec.settings().omit_null_outputs;
+        let omits_null = self.spec.declarations().settings.omit_null_outputs;
         let mut values = BTreeMap::new();
         for decl in Arc::clone(&self.graph).outputs.iter() {
             let name = decl.address.to_string();
@@ -574,7 +589,7 @@ impl EvalState {
 
     fn output(&mut self, decl: &OutputDecl, name: &str) -> Result<OutputValue, SpecErrors> {
         self.fill_addresses(&decl.dependencies)?;
-        let output = self.spec.output(name);
+        let output = self.spec.language()?.output(name);
         let output = self.discreet(output)?;
         let output = OutputValue {
             value: output.value,

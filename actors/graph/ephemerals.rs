@@ -2,8 +2,7 @@
 
 use super::{Installed, Typed};
 use crate::run::RunError;
-use crate::specified::Specified;
-use pravo_spec::{Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
+use pravo_spec::{Declarations, Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
 use pravo_state::{Address, Function};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -61,12 +60,11 @@ pub(crate) enum Reader<'a> {
 
 impl Ephemerals {
     pub(super) fn new(
-        spec: &dyn Specified,
+        declared: &Declarations,
         installed: &BTreeMap<String, Installed>,
     ) -> Result<Self, RunError> {
-        let (declared, needs) = spec.ephemerals();
-        let mut list = Vec::with_capacity(declared.len());
-        for decl in declared {
+        let mut list = Vec::with_capacity(declared.ephemerals.len());
+        for decl in declared.ephemerals.iter().cloned() {
             let what = what(&decl, installed)?;
             list.push(EphemeralValue { decl, what });
         }
@@ -81,7 +79,7 @@ impl Ephemerals {
             nodes,
             providers,
             outputs,
-        } = needs;
+        } = declared.needs.clone();
         let is_sensitive =
             |index: &usize| matches!(list[*index].decl.what, Ephemeral::Sensitive(_));
         let sensitive = [&nodes, &outputs].map(|all| {
@@ -90,7 +88,7 @@ impl Ephemerals {
                 .collect()
         });
         let (nodes, outputs) = (without_variables(nodes), without_variables(outputs));
-        let keys = spec.providers().into_iter().map(|provider| provider.key);
+        let keys = declared.providers.iter().map(|it| it.key.clone());
         let reads: Vec<(String, Vec<usize>)> = keys.zip(providers).collect();
         let secretive = reads.iter().filter(|(_, indexes)| !indexes.is_empty());
         let secretive = secretive.map(|(key, _)| key.clone()).collect();

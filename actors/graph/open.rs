@@ -5,10 +5,9 @@ mod imports;
 
 use super::Types;
 use crate::secrets::Secrets;
-use crate::specified::Specified;
 use pravo_plan::DecidingValue;
 use pravo_plan::order::Graph;
-use pravo_spec::{FormerName, OpenContainer, OutputDecl, SpecErrors, Undecided};
+use pravo_spec::{FormerName, OpenContainer, OutputDecl, SpecErrors, Specified, Undecided};
 use pravo_state::{Address, Record};
 use pravo_store::Records;
 use rustc_hash::FxHashMap;
@@ -106,7 +105,7 @@ impl Open {
         records: &Records,
         types: &Types,
     ) -> Self {
-        let containers = spec.open_containers();
+        let containers = spec.declarations().open.clone();
         if containers.is_empty() {
             return Self::default();
         }
@@ -120,6 +119,11 @@ impl Open {
         let readers = Vec::from_iter(readers.chain(recorded_readers(&containers, graph, records)));
         let reading_open = containers.iter().flat_map(|container| &container.outputs);
 
+        let (former, import_ids) = spec
+            .evaluated()
+            .map(|root| (root.former_names(), root.import_ids()))
+            .unwrap_or_default();
+
         let mut open = Self {
             outputs: reading_open.map(Address::to_string).collect(),
             containers,
@@ -127,8 +131,8 @@ impl Open {
             stuck,
             stuck_paths,
             held: Vec::new(),
-            former: spec.former_names(),
-            claimed: imports::named_records(&spec.import_ids(), records, types),
+            former,
+            claimed: imports::named_records(&import_ids, records, types),
         };
         open.hold(readers, graph, outputs);
         open

@@ -2,12 +2,11 @@
 //! of other nodes.
 
 use super::SOURCE;
-use crate::Specified;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
-    Age, Answer, AttributeReads, Lifecycle, LoadOptions, NodeDecl, NodeExtras, OpenContainer,
-    OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded, ResourceType, Settings,
-    SpecErrors,
+    Age, Answer, AttributeReads, Declarations, Language, Lifecycle, LoadOptions, NodeDecl,
+    NodeExtras, OpenContainer, OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded,
+    ResourceType, SpecErrors, Specified,
 };
 use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -67,6 +66,8 @@ pub(crate) struct Sketch {
     key: &'static str,
     /// The endpoint of the second provider instance, if there is one.
     pub(crate) west: Option<Vec<Piece>>,
+    /// The result of the last [`Sketch::declare`].
+    declared: Declarations,
     filled: HashMap<Address, Data>,
     memory: Option<Arc<Mutex<Memory>>>,
 }
@@ -179,6 +180,7 @@ impl Sketch {
             endpoint: text("here"),
             key: "cloud",
             west: None,
+            declared: Declarations::default(),
             filled: HashMap::new(),
             memory: None,
         }
@@ -264,6 +266,18 @@ fn nodes_of<'a>(pieces: impl IntoIterator<Item = &'a Piece>) -> BTreeSet<Address
 }
 
 impl Specified for Sketch {
+    fn declarations(&self) -> &Declarations {
+        &self.declared
+    }
+
+    fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
+        Ok(self)
+    }
+
+    fn evaluated(&mut self) -> Option<&mut dyn Language> {
+        Some(self)
+    }
+
     fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         for index in 0..self.maybe.len() {
             let on = address(self.maybe[index].on.0);
@@ -282,6 +296,7 @@ impl Specified for Sketch {
                 self.nodes.extend(nodes.map(|node| node.after(maybe.on.0)));
             }
         }
+        self.declare();
         Ok(())
     }
 
@@ -291,6 +306,7 @@ impl Specified for Sketch {
             .retain(|node| members().all(|member| member.name != node.name));
         self.decided.clear();
         self.filled.clear();
+        self.declare();
         Ok(())
     }
 
@@ -308,133 +324,6 @@ impl Specified for Sketch {
                 .map(|it| Box::new(it) as _)
         };
         self.text.clone().map(load).transpose()
-    }
-
-    fn open_containers(&self) -> Vec<OpenContainer> {
-        let all = self.maybe.iter().enumerate();
-        let open = all.filter(|(index, _)| !self.decided.contains(index));
-        let open = open.map(|(_, maybe)| {
-            let inside: Vec<Address> = maybe.nodes.iter().map(|n| address(&n.name)).collect();
-            let reads = |node: &&Sketched| {
-                let read = nodes_of(node.attributes.values().flatten());
-                inside.iter().any(|inside| read.contains(inside))
-            };
-            OpenContainer {
-                undecided: pravo_spec::Undecided::Resources,
-                path: maybe.path.map(address),
-                waits_for: vec![address(maybe.on.0)],
-                position: None,
-                outputs: Vec::new(),
-                readers: self
-                    .nodes
-                    .iter()
-                    .filter(reads)
-                    .map(|n| address(&n.name))
-                    .collect(),
-            }
-        });
-        open.collect()
-    }
-
-    fn settings(&self) -> Settings {
-        Settings {
-            refresh: self.refresh.clone(),
-            ..Settings::default()
-        }
-    }
-
-    fn providers(&self) -> Vec<ProviderDecl> {
-        let keys = [self.key]
-            .into_iter()
-            .chain(self.west.as_ref().map(|_| "west"));
-        let decl = |key: &str| ProviderDecl {
-            key: key.into(),
-            address: address(&format!("${key}")),
-            source: SOURCE.into(),
-            version: None,
-            position: None,
-        };
-        keys.map(decl).collect()
-    }
-
-    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
-        let nodes = self.nodes.iter();
-        nodes
-            .map(|node| NodeDecl {
-                address: address(&node.name),
-                mode: node.mode,
-                resource_type: Arc::new(ResourceType {
-                    type_name: node.kind.into(),
-                    source: SOURCE.into(),
-                    provider_key: node.instance.into(),
-                }),
-                imports: node.import.is_some(),
-                position: None,
-                extras: NodeExtras {
-                    has_provisioners: false,
-                    destroy_commands: None,
-                    inherits_create_first: false,
-                    dependents_see: None,
-                    awaited: None,
-                    may_fail: false,
-                    refresh: node.refresh.clone(),
-                    lifecycle: node.lifecycle.clone(),
-                    from: node.from.clone(),
-                }
-                .into(),
-            })
-            .map(Arc::new)
-            .collect()
-    }
-
-    fn outputs(&self) -> Vec<OutputDecl> {
-        let outputs = self.outputs.iter();
-        outputs
-            .map(|(name, pieces)| OutputDecl {
-                address: address(name),
-                sensitive: false,
-                dependencies: nodes_of(pieces).into_iter().collect(),
-                position: None,
-            })
-            .collect()
-    }
-
-    fn fingerprint(&self) -> String {
-        "f".repeat(64)
-    }
-
-    fn provider_dependencies(&self, address: &Address) -> Vec<Address> {
-        self.dependencies(address)
-    }
-
-    fn all_dependencies(&self) -> Vec<Vec<Address>> {
-        self.nodes()
-            .iter()
-            .map(|node| self.dependencies(&node.address))
-            .collect()
-    }
-
-    fn attribute_reads(&self) -> AttributeReads {
-        let mut reads = AttributeReads::default();
-        let places: HashMap<&String, usize> =
-            self.nodes.iter().map(|node| &node.name).zip(0..).collect();
-        for (reader, node) in self.nodes.iter().enumerate() {
-            let pieces = node
-                .attributes
-                .values()
-                .chain(&node.triggers)
-                .chain(&node.import)
-                .flatten();
-            for piece in pieces.chain(self.endpoint_of(node.instance)) {
-                if let Piece::Of(name, attribute) = piece
-                    && let Some(read) = places.get(name)
-                    && !node.depends_on.contains(name)
-                {
-                    reads.add(reader, *read, attribute);
-                }
-            }
-        }
-        reads
     }
 
     fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
@@ -459,6 +348,17 @@ impl Specified for Sketch {
             let mut memory = memory.lock().unwrap();
             memory.providers.insert(key.to_owned(), configured);
         }
+    }
+}
+
+impl Language for Sketch {
+    fn declarations(&self) -> Declarations {
+        self.declared.clone()
+    }
+
+    fn declare_again(mut self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
+        self.discover_again()?;
+        Ok(self)
     }
 
     fn evaluate_config(&mut self, of: &Address, schema: &Schema) -> Result<Data, SpecErrors> {
@@ -521,6 +421,139 @@ pub(crate) fn attribute(name: &str, flags: &str) -> pravo_state::Attribute {
 }
 
 impl Sketch {
+    /// Brings the declarations up to date with the nodes.
+    pub(crate) fn declare(&mut self) {
+        let nodes = self.nodes();
+        let providers = self.providers();
+        let indexes: HashMap<&Address, u32> = nodes.iter().map(|it| &it.address).zip(0..).collect();
+        let dependencies = nodes.iter().map(|node| {
+            let addresses = self.dependencies(&node.address);
+            addresses
+                .iter()
+                .filter_map(|it| indexes.get(it).copied())
+                .collect()
+        });
+
+        let mut declared = Declarations::default();
+        declared.settings.refresh = self.refresh.clone();
+        declared.dependencies = dependencies.collect();
+        declared.provider_dependencies = providers
+            .iter()
+            .map(|it| self.dependencies(&it.address))
+            .collect();
+        declared.nodes = nodes;
+        declared.providers = providers;
+        declared.outputs = self.outputs();
+        declared.open = self.open_containers();
+        declared.reads = self.attribute_reads();
+        self.declared = declared;
+    }
+
+    fn open_containers(&self) -> Vec<OpenContainer> {
+        let all = self.maybe.iter().enumerate();
+        let open = all.filter(|(index, _)| !self.decided.contains(index));
+        let open = open.map(|(_, maybe)| {
+            let inside: Vec<Address> = maybe.nodes.iter().map(|n| address(&n.name)).collect();
+            let reads = |node: &&Sketched| {
+                let read = nodes_of(node.attributes.values().flatten());
+                inside.iter().any(|inside| read.contains(inside))
+            };
+            OpenContainer {
+                undecided: pravo_spec::Undecided::Resources,
+                path: maybe.path.map(address),
+                waits_for: vec![address(maybe.on.0)],
+                position: None,
+                outputs: Vec::new(),
+                readers: self
+                    .nodes
+                    .iter()
+                    .filter(reads)
+                    .map(|n| address(&n.name))
+                    .collect(),
+            }
+        });
+        open.collect()
+    }
+
+    fn providers(&self) -> Vec<ProviderDecl> {
+        let keys = [self.key]
+            .into_iter()
+            .chain(self.west.as_ref().map(|_| "west"));
+        let decl = |key: &str| ProviderDecl {
+            key: key.into(),
+            address: address(&format!("${key}")),
+            source: SOURCE.into(),
+            version: None,
+            position: None,
+        };
+        keys.map(decl).collect()
+    }
+
+    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
+        let nodes = self.nodes.iter();
+        nodes
+            .map(|node| NodeDecl {
+                address: address(&node.name),
+                mode: node.mode,
+                resource_type: Arc::new(ResourceType {
+                    type_name: node.kind.into(),
+                    source: SOURCE.into(),
+                    provider_key: node.instance.into(),
+                }),
+                imports: node.import.is_some(),
+                position: None,
+                extras: NodeExtras {
+                    has_provisioners: false,
+                    destroy_commands: None,
+                    inherits_create_first: false,
+                    dependents_see: None,
+                    awaited: None,
+                    may_fail: false,
+                    refresh: node.refresh.clone(),
+                    lifecycle: node.lifecycle.clone(),
+                    from: node.from.clone(),
+                }
+                .into(),
+            })
+            .map(Arc::new)
+            .collect()
+    }
+
+    fn outputs(&self) -> Vec<OutputDecl> {
+        let outputs = self.outputs.iter();
+        outputs
+            .map(|(name, pieces)| OutputDecl {
+                address: address(name),
+                sensitive: false,
+                dependencies: nodes_of(pieces).into_iter().collect(),
+                position: None,
+            })
+            .collect()
+    }
+
+    fn attribute_reads(&self) -> AttributeReads {
+        let mut reads = AttributeReads::default();
+        let places: HashMap<&String, usize> =
+            self.nodes.iter().map(|node| &node.name).zip(0..).collect();
+        for (reader, node) in self.nodes.iter().enumerate() {
+            let pieces = node
+                .attributes
+                .values()
+                .chain(&node.triggers)
+                .chain(&node.import)
+                .flatten();
+            for piece in pieces.chain(self.endpoint_of(node.instance)) {
+                if let Piece::Of(name, attribute) = piece
+                    && let Some(read) = places.get(name)
+                    && !node.depends_on.contains(name)
+                {
+                    reads.add(reader, *read, attribute);
+                }
+            }
+        }
+        reads
+    }
+
     fn dependencies(&self, of: &Address) -> Vec<Address> {
         let node = self.nodes.iter().find(|node| node.name == of.as_str());
         let key = node.map_or(&of.as_str()[1..], |node| node.instance);

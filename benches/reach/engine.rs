@@ -102,6 +102,7 @@ fn one_message(estate: &Estate) -> Duration {
     while let Some((place, _)) = propagation.next_visit() {
         propagation.finish(place, &changed, |reader, names| {
             estate
+                .declared
                 .reads
                 .any(reader, place, |name| names.iter().any(|one| one == name))
         });

@@ -11,7 +11,7 @@ use crate::run::{Run, StartMode};
 use pravo_actors::Options;
 use pravo_plan::Action;
 use pravo_render::plan::PlanKind;
-use pravo_spec::{CachedConfig, Specification};
+use pravo_spec::{CachedConfig, Specification, Specified};
 use pravo_state::{Address, Step, TransactionId};
 use std::path::{Path, PathBuf};
 
@@ -78,7 +78,7 @@ impl Project {
                 let mut options = context.load_options();
                 options.unfinished = true;
                 let mut specification = CachedConfig::load(options, None)?;
-                if let Some(cue) = specification.evaluated_cue() {
+                if let Some(cue) = specification.language()?.as_cue() {
                     check_unwritten(cue, address)?;
                 }
                 Run::with(

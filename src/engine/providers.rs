@@ -3,7 +3,7 @@
 use crate::context::Context;
 use pravo_actors::Installer;
 use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
-use pravo_spec::{CachedConfig, ProviderDecl};
+use pravo_spec::{CachedConfig, ProviderDecl, Specified};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;

@@ -31,7 +31,7 @@ use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::terraform::Backend;
-use pravo_spec::{CachedConfig, Settings};
+use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_state::policy::{Policies, Role};
 use pravo_state::{Address, Data, Event, Severity, StateLocation};
 use pravo_store::plans::Baseline;

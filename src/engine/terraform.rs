@@ -23,7 +23,7 @@ use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::saved::TerraformInputs;
 use pravo_spec::modules::Loader;
 use pravo_spec::terraform::{Options, SETTINGS_FILE};
-use pravo_spec::{CachedConfig, LoadOptions};
+use pravo_spec::{CachedConfig, LoadOptions, Specified};
 use pravo_state::meta::Dialect;
 use pravo_state::{Diagnostic, Severity};
 use pravo_terraform::{Configuration, Inputs};

@@ -7,8 +7,8 @@ use crate::providers::{constraints, installer_for, warn_of_missing_configuration
 use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
 use crate::terraform::version_warnings;
-use pravo_spec::{CachedConfig, Counts, Language, SpecErrors};
-use pravo_state::{Address, Data, Diagnostic, Event, Severity};
+use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
+use pravo_state::{Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
 pub use pravo_spec::Counts as Declared;
@@ -172,7 +172,7 @@ pub(crate) fn check(
         };
         match specification.evaluate_config(&node.address, schema) {
             Ok(config) => {
-                warnings.extend(foreign_references(specification, &node.address, &config));
+                warnings.extend(specification.foreign_references(&node.address, &config));
             }
             Err(wrong) => errors.append(wrong),
         }
@@ -189,21 +189,11 @@ pub(crate) fn check(
             Ok(output) if output.sensitive => {}
             Ok(output) => {
                 let fields = Data::Map([("value", output.value)].into_iter().collect());
-                warnings.extend(foreign_references(specification, &address, &fields));
+                warnings.extend(specification.foreign_references(&address, &fields));
             }
             Err(wrong) => errors.append(wrong),
         }
     }
     errors.into_result()?;
     Ok(warnings)
-}
-
-/// Warns of Terraform's syntax in the strings of CUE.
-fn foreign_references(
-    root: &mut dyn Language,
-    address: &Address,
-    config: &Data,
-) -> Vec<Diagnostic> {
-    root.as_cue()
-        .map_or_else(Vec::new, |cue| cue.foreign_references(address, config))
 }

@@ -22,12 +22,12 @@ pub struct Declarations {
     /// The provider instances.
     pub providers: Vec<ProviderDecl>,
     /// For each provider instance, the nodes that its configuration reads, sorted.
-    pub(crate) provider_dependencies: Vec<Vec<Address>>,
+    pub provider_dependencies: Vec<Vec<Address>>,
     /// The resources and data sources.
     #[serde(serialize_with = "write_nodes", deserialize_with = "read_nodes")]
     pub nodes: Vec<Arc<NodeDecl>>,
     /// For each node, the indexes of its dependencies, sorted by their addresses.
-    pub(crate) dependencies: Vec<Vec<u32>>,
+    pub dependencies: Vec<Vec<u32>>,
     /// The ephemeral values.
     pub ephemerals: Vec<EphemeralDecl>,
     /// The readers of the ephemeral values.
@@ -56,9 +56,6 @@ pub struct Declarations {
     pub checked: Option<Vec<Address>>,
     /// The types of all blocks, also of those that have no instances yet, if the text tells them.
     pub types: Option<BTreeSet<String>>,
-    /// The IDs of the imports into open containers, if they are known without searching the text.
-    /// One that is computed is `None`.
-    pub waiting_imports: Vec<Option<String>>,
     /// The sources of the providers of the Terraform modules that CUE imports, also of those whose
     /// calls are not decided yet. It is `None` if it imports none.
     pub module_providers: Option<BTreeSet<String>>,

@@ -1,12 +1,12 @@
 //! The questions that a run asks about a root, whatever its language.
 //!
-//! [`CachedConfig`](crate::CachedConfig) and `rounds` are written once, above this trait. Methods
-//! that only one language needs stay on [`Specification`] and [`Folder`].
+//! A new question is one method here. Its default is the answer of a language that lacks the
+//! feature.
 
 use crate::terraform::{Command, Folder, Provisioned};
 use crate::{
-    Declarations, LoadOptions, OutputValue, Position, Reference, SensitiveInputs, SpecErrors,
-    Specification,
+    Declarations, FormerName, LoadOptions, OutputValue, Position, Reference, SensitiveInputs,
+    SpecErrors, Specification,
 };
 use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Schema, SecretOrigins};
 
@@ -26,14 +26,16 @@ pub trait Language: Send {
     /// Returns the nodes, edges and open containers that were found last.
     fn declarations(&self) -> Declarations;
 
-    /// Finds them again.
+    /// Finds the nodes, edges and open containers again.
     ///
     /// # Errors
     /// Fails if the root is wrong with the values that are filled in.
     fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors>;
 
     /// Returns warnings about text that is valid, but probably not meant.
-    fn warnings(&self) -> Vec<Diagnostic>;
+    fn warnings(&self) -> Vec<Diagnostic> {
+        Vec::new()
+    }
 
     /// Returns the configuration of a node or an ephemeral value.
     ///
@@ -67,13 +69,15 @@ pub trait Language: Send {
     -> Result<(), SpecErrors>;
 
     /// Removes the object of a node.
-    fn forget(&mut self, address: &Address);
+    fn forget(&mut self, _address: &Address) {}
 
     /// Removes the objects of the nodes. The set of nodes stays as it is.
-    fn forget_values(&mut self);
+    fn forget_values(&mut self) {}
 
     /// Returns true if the root constrains values of a node that its provider picks.
-    fn has_open_constraints(&self, address: &Address) -> bool;
+    fn has_open_constraints(&self, _address: &Address) -> bool {
+        false
+    }
 
     /// Fills in the object of a node, and checks those constraints.
     ///
@@ -84,57 +88,119 @@ pub trait Language: Send {
         address: &Address,
         schema: &Schema,
         object: &Data,
-    ) -> Result<(), SpecErrors>;
+    ) -> Result<(), SpecErrors> {
+        self.fill(address, schema, object)
+    }
 
     /// Sets the parts of a node's object that are sensitive although its schema does not say so.
-    fn mark(&mut self, address: &Address, paths: Vec<AttributePath>);
+    fn mark(&mut self, _address: &Address, _paths: Vec<AttributePath>) {}
 
     /// Returns the parts of a node's configuration that are made from secrets.
-    fn sensitive_inputs(&mut self, address: &Address) -> SensitiveInputs;
+    fn sensitive_inputs(&mut self, _address: &Address) -> SensitiveInputs {
+        SensitiveInputs::default()
+    }
 
     /// Returns the parts of a provider's configuration that are made from secrets.
-    fn sensitive_provider_inputs(&mut self, key: &str) -> SensitiveInputs;
+    fn sensitive_provider_inputs(&mut self, _key: &str) -> SensitiveInputs {
+        SensitiveInputs::default()
+    }
 
     /// Returns the paths in a provider's configuration whose values must never be recorded.
-    fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath>;
+    fn provider_secrets(&mut self, _key: &str) -> Vec<AttributePath> {
+        Vec::new()
+    }
 
     /// Returns where the values at these paths in a provider's configuration come from.
-    fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins;
+    fn secret_origins(&mut self, _key: &str, _secrets: &[AttributePath]) -> SecretOrigins {
+        SecretOrigins::default()
+    }
 
     /// Fills in the secrets from outside of the root, and returns them for masking.
     ///
     /// # Errors
     /// Fails if a variable is not set.
-    fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors>;
+    fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
+        Ok(Vec::new())
+    }
 
     /// Finds the file and line that set an attribute of a node.
-    fn position_of(&mut self, address: &Address, path: &AttributePath) -> Option<Position>;
+    fn position_of(&mut self, _address: &Address, _path: &AttributePath) -> Option<Position> {
+        None
+    }
 
     /// Returns the references in a node's configuration to other nodes.
-    fn references(&mut self, address: &Address) -> Vec<Reference>;
+    fn references(&mut self, _address: &Address) -> Vec<Reference> {
+        Vec::new()
+    }
+
+    /// Returns a warning for each string in a configuration or an output that refers to a node in
+    /// the syntax of another language.
+    fn foreign_references(&mut self, _address: &Address, _config: &Data) -> Vec<Diagnostic> {
+        Vec::new()
+    }
+
+    /// Returns the values of a node's `replace_triggered_by`, in the order of
+    /// [`Lifecycle::triggers`](crate::Lifecycle::triggers). An entry that is or contains nodes
+    /// gives `None`.
+    ///
+    /// # Errors
+    /// See [`Language::evaluate_config`].
+    fn triggers(&mut self, _address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
+        Ok(Vec::new())
+    }
+
+    /// Returns the former addresses that the nodes of open containers may have.
+    fn former_names(&self) -> Vec<FormerName> {
+        Vec::new()
+    }
+
+    /// Returns the IDs that the nodes of open containers may import. One that is computed is
+    /// `None`.
+    fn import_ids(&self) -> Vec<Option<String>> {
+        Vec::new()
+    }
+
+    /// Sets the schema of a node, which says what is sensitive.
+    fn know(&mut self, _address: &Address, _schema: &Schema) {}
+
+    /// Checks that no label is made from a secret, in the addresses of these nodes and in the open
+    /// containers.
+    ///
+    /// # Errors
+    /// Returns the position of such a label.
+    fn check_labels(&mut self, _nodes: &[Address]) -> Result<(), SpecErrors> {
+        Ok(())
+    }
+
+    /// Removes the addresses that may be made from secrets from a list of undiscovered nodes.
+    fn keep_plain_addresses(&mut self, _addresses: &mut Vec<Address>) {}
 
     /// Evaluates the provisioners of an object.
     ///
     /// # Errors
     /// Fails if one is wrong, or is of a type that pravo does not run.
-    fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors>;
+    fn commands(&mut self, _subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {
+        Ok(Vec::new())
+    }
 
     /// Gives the functions that are unknown in a plan their values.
-    fn begin_apply(&mut self);
+    fn begin_apply(&mut self) {}
 
     /// Checks the conditions in Terraform's language that no changed node reads. Returns those that
     /// only warn.
     ///
     /// # Errors
     /// Returns the others that are false.
-    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors>;
+    fn check(&mut self) -> Result<Vec<Diagnostic>, SpecErrors> {
+        Ok(Vec::new())
+    }
 
-    /// Returns the root as a Terraform folder, if it is one.
+    /// Returns the root as a Terraform folder, if it is one. The actors never call this.
     fn as_terraform(&mut self) -> Option<&mut Folder> {
         None
     }
 
-    /// Returns the root as CUE, if that is its language.
+    /// Returns the root as CUE, if that is its language. The actors never call this.
     fn as_cue(&mut self) -> Option<&mut Specification> {
         None
     }

@@ -37,6 +37,7 @@ mod rounds;
 pub mod saved;
 pub mod settings;
 pub mod specification;
+mod specified;
 pub mod terraform;
 #[cfg(test)]
 mod testing;
@@ -67,4 +68,5 @@ pub use specification::{
     SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,
     function_schema, load_rules, rule_mistakes,
 };
+pub use specified::Specified;
 pub use undeclared::Undeclared;

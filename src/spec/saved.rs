@@ -16,7 +16,7 @@ use crate::specification::{LoadOptions, Recorded, Specification, secrets};
 use crate::terraform::Folder;
 use crate::{
     Answer, Declarations, Ephemeral, Language, NodeDecl, OpenContainer, PlainEvaluation,
-    ProviderDecl, SecondOpinion, Settings, SpecErrors,
+    ProviderDecl, SecondOpinion, Settings, SpecErrors, Specified,
 };
 use pravo_load::{Disk, Seen, Snapshot};
 use pravo_state::{Address, ProviderConfig};
@@ -176,42 +176,9 @@ impl CachedConfig {
         self.digests.nodes.resize(self.nodes().len(), None);
     }
 
-    /// Returns the evaluated root, and evaluates it if that has not happened yet.
-    ///
-    /// # Errors
-    /// Fails like [`crate::load`], or if variables or remote outputs have changed since the cache
-    /// was checked.
-    pub fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
-        let language = self.take_language()?;
-        Ok(self.language.insert(language).as_mut())
-    }
-
-    /// Returns the root if it has been evaluated, as one with any part in Terraform's language
-    /// always is.
-    pub fn evaluated(&mut self) -> Option<&mut dyn Language> {
-        Some(self.language.as_mut()?.as_mut())
-    }
-
-    /// Returns the root if it is in CUE and has been evaluated.
-    pub fn evaluated_cue(&mut self) -> Option<&mut Specification> {
-        self.language.as_mut()?.as_cue()
-    }
-
     /// Returns the root if it is a Terraform folder.
     pub fn folder(&mut self) -> Option<&mut Folder> {
         self.language.as_mut()?.as_terraform()
-    }
-
-    /// Like [`Language::forget_values`]. It evaluates nothing.
-    pub fn forget_values(&mut self) {
-        if let Some(language) = &mut self.language {
-            language.forget_values();
-        }
-    }
-
-    /// Returns all that the root declares.
-    pub fn declarations(&self) -> &Declarations {
-        &self.declared
     }
 
     /// Returns the settings.
@@ -262,26 +229,23 @@ impl CachedConfig {
             .cloned()
             .collect()
     }
+}
 
-    /// Like [`Language::open_secrets`]. It evaluates nothing.
-    ///
-    /// # Errors
-    /// Fails if a variable is not set.
-    pub fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
-        self.has_secrets = true;
-        if let Some(language) = &mut self.language {
-            return language.open_secrets();
-        }
-
-        let secrets = secrets(&self.options.environment, &self.declared.ephemerals)?;
-        Ok(secrets.into_iter().map(|(_, value)| value).collect())
+impl Specified for CachedConfig {
+    fn declarations(&self) -> &Declarations {
+        &self.declared
     }
 
-    /// Like [`crate::resolve_containers`].
-    ///
-    /// # Errors
-    /// Fails if the root is wrong with these values in place.
-    pub fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
+    fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
+        let language = self.take_language()?;
+        Ok(self.language.insert(language).as_mut())
+    }
+
+    fn evaluated(&mut self) -> Option<&mut dyn Language> {
+        Some(self.language.as_mut()?.as_mut())
+    }
+
+    fn resolve_containers(&mut self, recorded: &mut Recorded<'_>) -> Result<(), SpecErrors> {
         if self.waits() {
             let resolved = crate::resolve_containers(self.take_language()?, recorded)?;
             self.replace(resolved);
@@ -289,21 +253,13 @@ impl CachedConfig {
         Ok(())
     }
 
-    /// Like [`Language::declare_again`].
-    ///
-    /// # Errors
-    /// Fails if the root is wrong with the values that are filled in.
-    pub fn discover_again(&mut self) -> Result<(), SpecErrors> {
+    fn discover_again(&mut self) -> Result<(), SpecErrors> {
         let discovered = self.take_language()?.declare_again()?;
         self.replace(discovered);
         Ok(())
     }
 
-    /// Evaluates the same files again, without any values of nodes.
-    ///
-    /// # Errors
-    /// See [`crate::load`].
-    pub fn reload(&mut self) -> Result<(), SpecErrors> {
+    fn reload(&mut self) -> Result<(), SpecErrors> {
         if let Some(folder) = self.folder() {
             folder.forget_values();
             return self.discover_again();
@@ -315,12 +271,7 @@ impl CachedConfig {
         Ok(())
     }
 
-    /// Starts a plain evaluation of the same files. Returns `None` for a specification that was
-    /// passed to [`CachedConfig::of`].
-    ///
-    /// # Errors
-    /// See [`PlainEvaluation::load`].
-    pub fn plain_evaluation(
+    fn plain_evaluation(
         &mut self,
         answers: Vec<Answer>,
         focus: Option<&[Address]>,
@@ -339,16 +290,28 @@ impl CachedConfig {
         )?)))
     }
 
-    /// Returns the cached input digest of a subject.
-    pub fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
+    fn unread_protection(&self) -> Option<UnreadProtection> {
+        protection::find(self)
+    }
+
+    fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {
+        self.has_secrets = true;
+        if let Some(language) = &mut self.language {
+            return language.open_secrets();
+        }
+
+        let secrets = secrets(&self.options.environment, &self.declared.ephemerals)?;
+        Ok(secrets.into_iter().map(|(_, value)| value).collect())
+    }
+
+    fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
         match subject {
             Subject::Node(index) => *self.digests.nodes.get(index)?,
             Subject::Output(name) => self.digests.outputs.get(name).copied(),
         }
     }
 
-    /// Caches an input digest.
-    pub fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
+    fn cache_digest(&mut self, subject: Subject<'_>, digest: InputDigest) {
         let old = match subject {
             Subject::Node(index) => match self.digests.nodes.get_mut(index) {
                 Some(kept) => kept.replace(digest),
@@ -359,13 +322,11 @@ impl CachedConfig {
         self.news |= old != Some(digest);
     }
 
-    /// Returns the cached configuration of a provider instance.
-    pub fn configured(&self, key: &str) -> Option<&Configured> {
-        self.digests.providers.get(key)
+    fn configured(&self, key: &str) -> Option<Configured> {
+        self.digests.providers.get(key).cloned()
     }
 
-    /// Caches the configuration of a provider instance.
-    pub fn configure(&mut self, key: &str, configured: Configured) {
+    fn configure(&mut self, key: &str, configured: Configured) {
         let old = self
             .digests
             .providers
@@ -373,11 +334,7 @@ impl CachedConfig {
         self.news |= old != Some(configured);
     }
 
-    /// Saves the new digests.
-    ///
-    /// # Errors
-    /// Fails if the cache can't be written. Earlier entries are not lost.
-    pub fn save(&mut self) -> std::io::Result<()> {
+    fn save(&mut self) -> std::io::Result<()> {
         let (Some(cache), Some(seen), true) = (&self.cache, &self.seen, self.news) else {
             return Ok(());
         };

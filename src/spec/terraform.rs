@@ -58,6 +58,8 @@ pub struct Folder {
     indexes: FxHashMap<Address, usize>,
     /// The label of each output and its sensitivity, by the name that it is recorded under.
     outputs: BTreeMap<String, (String, bool)>,
+    /// The IDs of the imports into open containers.
+    waiting_imports: Vec<Option<String>>,
     secrets: ConfigSecrets,
 }
 
@@ -107,6 +109,7 @@ impl Folder {
             declared,
             indexes: FxHashMap::default(),
             outputs: BTreeMap::new(),
+            waiting_imports: Vec::new(),
             secrets: ConfigSecrets::default(),
         };
 
@@ -271,6 +274,10 @@ impl Language for Folder {
         let dependencies = self.declared.dependencies_at(*index);
 
         flow::references(self.evaluation.references(node), &dependencies)
+    }
+
+    fn import_ids(&self) -> Vec<Option<String>> {
+        self.waiting_imports.clone()
     }
 
     fn commands(&mut self, subject: Provisioned<'_>) -> Result<Vec<Command>, SpecErrors> {

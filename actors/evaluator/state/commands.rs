@@ -21,15 +21,17 @@ impl EvalState {
             self.fill(graph.graph.upstream(index))?;
 
             self.learn(index, object);
-            let filled = self
-                .spec
-                .fill(&change.address, &graph.nodes[index].typed.schema, object);
+            let filled = self.spec.language()?.fill(
+                &change.address,
+                &graph.nodes[index].typed.schema,
+                object,
+            );
             self.discreet(filled)?;
             self.note_answer(index, object);
         }
 
         let record = self.input.records.get(&change.address);
-        let commands = self.spec.commands(Provisioned {
+        let commands = self.spec.language()?.commands(Provisioned {
             module: record.and_then(|it| it.extras.destroy_commands.as_deref()),
             when,
             address: &change.address,

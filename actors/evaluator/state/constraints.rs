@@ -25,7 +25,10 @@ impl EvalState {
         let object = self.for_readers(index, object)?;
         let node = &self.graph.nodes[index];
         let address = &node.decl.address;
-        let checked = self.spec.check_answer(address, &node.typed.schema, &object);
+        let checked = self
+            .spec
+            .language()?
+            .check_answer(address, &node.typed.schema, &object);
         self.discreet(checked)
     }
 
@@ -36,7 +39,10 @@ impl EvalState {
         nodes: &[usize],
     ) -> Result<Vec<Diagnostic>, SpecErrors> {
         self.fill(nodes)?;
-        let checked = self.spec.check();
+        let checked = self
+            .spec
+            .evaluated()
+            .map_or(Ok(Vec::new()), |root| root.check());
 
         let mut warnings = self.discreet(checked)?;
         for warning in &mut warnings {

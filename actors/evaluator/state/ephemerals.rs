@@ -81,6 +81,7 @@ impl EvalState {
         self.fill_addresses(&ephemeral.decl.dependencies)?;
         let config = self
             .spec
+            .language()?
             .evaluate_config(ephemeral.address(), &typed.schema);
         let config = self.discreet(config)?;
         self.note_ephemeral_config(ephemeral.address(), &typed.block, &config)?;
@@ -154,7 +155,10 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
         if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &ephemeral.what {
-            let filled = self.spec.fill(ephemeral.address(), &typed.schema, value);
+            let filled = self
+                .spec
+                .language()?
+                .fill(ephemeral.address(), &typed.schema, value);
             self.discreet(filled)?;
             // A provider instance that reads it now has another configuration.
             self.providers

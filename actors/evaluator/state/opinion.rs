@@ -104,8 +104,11 @@ impl EvalState {
             let objection = |node: &Address| (node.clone(), Objection::MayBeDeclared);
             opinion.objections = declared.map(objection).collect();
         }
-        self.spec
-            .keep_plain_addresses(&mut opinion.in_open_containers);
+        if !opinion.in_open_containers.is_empty() {
+            self.spec
+                .language()?
+                .keep_plain_addresses(&mut opinion.in_open_containers);
+        }
         Ok(opinion)
     }
 

@@ -86,7 +86,10 @@ impl EvalState {
             if let Some(object) = self.recorded(*index)? {
                 let node = &graph.nodes[*index];
                 let schema = &node.typed.schema;
-                let filled = self.spec.fill(&node.decl.address, schema, &object);
+                let filled = self
+                    .spec
+                    .language()?
+                    .fill(&node.decl.address, schema, &object);
                 self.discreet(filled)?;
                 self.nodes[*index].filled = false;
             }
@@ -100,7 +103,7 @@ impl EvalState {
     pub(super) fn configured(&mut self, instance: &Instance) -> Result<ProviderNow, SpecErrors> {
         let key = &instance.decl.key;
         let schema = &instance.config.schema;
-        let config = self.spec.provider_config(key, schema);
+        let config = self.spec.language()?.provider_config(key, schema);
         let config = self.discreet(config)?;
         self.note_provider_config(key, &schema.block, &config)?;
 
@@ -124,8 +127,7 @@ impl EvalState {
     ) -> Result<Option<ProviderConfig>, SpecErrors> {
         let mut secrets = Vec::new();
         if self.graph.conventions.may_have_secrets || self.graph.ephemerals.configure(key) {
-            let paths = self.spec.provider_secrets(key);
-            secrets = self.discreet(paths)?;
+            secrets = self.spec.language()?.provider_secrets(key);
         }
 
         let mut rest = config.clone();
@@ -144,7 +146,7 @@ impl EvalState {
         }
 
         secrets.extend(sensitive(block, &rest));
-        let origins = self.spec.secret_origins(key, &secrets)?;
+        let origins = self.spec.language()?.secret_origins(key, &secrets);
         Ok(Some(ProviderConfig {
             digest,
             secrets: Some(Arc::new(origins)),

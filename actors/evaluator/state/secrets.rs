@@ -99,9 +99,11 @@ impl EvalState {
             return Ok(());
         }
         for node in &self.graph.nodes {
-            self.spec.know(&node.decl.address, &node.typed.schema);
+            self.spec
+                .language()?
+                .know(&node.decl.address, &node.typed.schema);
         }
-        let checked = self.spec.check_labels(nodes);
+        let checked = self.spec.language()?.check_labels(nodes);
         self.discreet(checked)
     }
 
@@ -159,8 +161,7 @@ impl EvalState {
         if !self.has_secrets() {
             return Ok(());
         }
-        let inputs = self.spec.sensitive_provider_inputs(key);
-        let inputs = self.discreet(inputs)?;
+        let inputs = self.spec.language()?.sensitive_provider_inputs(key);
         let mut secrets = self.hide_inputs(block, config, inputs);
         if let Some(earlier) = self.flow.providers.get(key) {
             secrets.add_secrets(earlier);
@@ -187,7 +188,11 @@ impl EvalState {
         if let Some(secrets) = secrets {
             secrets.mark(&given.provider, block, object, &mut paths);
         }
-        self.spec.mark(address, paths);
+
+        // If the root can't be evaluated, the error is reported when a value is needed.
+        if let Ok(root) = self.spec.language() {
+            root.mark(address, paths);
+        }
     }
 
     /// Masks the sensitive attributes of an object from now on.
@@ -245,8 +250,7 @@ impl EvalState {
     }
 
     fn sensitive_inputs(&mut self, address: &Address) -> Result<SensitiveInputs, SpecErrors> {
-        let inputs = self.spec.sensitive_inputs(address);
-        self.discreet(inputs)
+        Ok(self.spec.language()?.sensitive_inputs(address))
     }
 
     /// Returns the record of a node with its object, if that may hold a secret.

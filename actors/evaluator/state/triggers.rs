@@ -27,7 +27,7 @@ impl EvalState {
 
         self.fill(graph.graph.upstream(index))?;
         let mut values = Vec::new();
-        let triggers = self.spec.triggers(graph.graph.address(index));
+        let triggers = self.spec.language()?.triggers(graph.graph.address(index));
         for (name, value) in names.iter().zip(self.discreet(triggers)?) {
             let trigger = match value {
                 Some(value) => Trigger::Value(value),

@@ -212,6 +212,8 @@ impl EvalState {
                 self.fill_addresses(&call.decl.dependencies).ok()?;
                 known(
                     self.spec
+                        .language()
+                        .ok()?
                         .evaluate_config(call.address(), &typed.schema)
                         .ok()?,
                 )
@@ -219,7 +221,14 @@ impl EvalState {
             Reader::Output(at) => {
                 let output = &graph.outputs[*at];
                 self.fill_addresses(&output.dependencies).ok()?;
-                known(self.spec.output(output.address.as_str()).ok()?.value)
+                known(
+                    self.spec
+                        .language()
+                        .ok()?
+                        .output(output.address.as_str())
+                        .ok()?
+                        .value,
+                )
             }
         }
     }
@@ -231,6 +240,8 @@ impl EvalState {
 
         let config = self
             .spec
+            .language()
+            .ok()?
             .evaluate_config(&node.decl.address, &node.typed.schema)
             .ok()?;
         Some(Outcome::Node {

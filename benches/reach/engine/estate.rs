@@ -1,12 +1,11 @@
 //! A specification without text: the `input` of each node reads the `id` of those above it.
 
 use super::provider::{KIND, object, schema};
-use pravo_actors::Specified;
 use pravo_plan::order::Graph;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
-    Age, AttributeReads, NodeDecl, OpenContainer, OutputDecl, OutputValue, ProviderDecl, Recorded,
-    ResourceType, Settings, SpecErrors,
+    Age, Declarations, Language, NodeDecl, OutputValue, ProviderDecl, ResourceType, SpecErrors,
+    Specified,
 };
 use pravo_state::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
 use pravo_store::{Records, Version, Versioned};
@@ -42,7 +41,7 @@ pub const SHAPES: [(&str, Shape); 4] = [
 #[derive(Clone)]
 pub struct Estate {
     pub graph: Arc<Graph>,
-    pub reads: Arc<AttributeReads>,
+    pub declared: Arc<Declarations>,
     unknown: Vec<bool>,
     digests: Arc<[OnceLock<InputDigest>]>,
     configured: Arc<OnceLock<Configured>>,
@@ -61,16 +60,9 @@ impl Estate {
         let names: Vec<Address> = names.collect();
         let edges = |at| shape(at).into_iter().map(|up| &names[up]);
         let graph = Graph::new((0..size).map(|at| (names[at].clone(), edges(at))));
-        let mut reads = AttributeReads::default();
-        for at in 0..size {
-            graph
-                .upstream(at)
-                .iter()
-                .for_each(|up| reads.add(at, *up, "id"));
-        }
         Self {
+            declared: Arc::new(declare(&graph)),
             graph: Arc::new(graph),
-            reads: Arc::new(reads),
             unknown: vec![false; size],
             digests: vec![OnceLock::new(); size].into(),
             configured: Arc::default(),
@@ -125,53 +117,50 @@ fn index_of(address: &Address) -> Option<usize> {
     address.as_str().strip_prefix('n')?.parse().ok()
 }
 
-impl Specified for Estate {
-    fn settings(&self) -> Settings {
-        Settings {
-            refresh: Age::Never,
-            ..Settings::default()
-        }
-    }
+fn declare(graph: &Graph) -> Declarations {
+    let mut declared = Declarations::default();
+    declared.settings.refresh = Age::Never;
+    declared.provider_dependencies.push(Vec::new());
+    declared.providers.push(ProviderDecl {
+        key: KEY.to_owned(),
+        address: Address::parse("$instant").unwrap(),
+        source: SOURCE.into(),
+        version: None,
+        position: None,
+    });
 
-    fn providers(&self) -> Vec<ProviderDecl> {
-        vec![ProviderDecl {
-            key: KEY.to_owned(),
-            address: Address::parse("$instant").unwrap(),
-            source: SOURCE.into(),
-            version: None,
-            position: None,
-        }]
-    }
-
-    fn nodes(&self) -> Vec<Arc<NodeDecl>> {
-        let resource_type = Arc::new(ResourceType {
-            type_name: KIND.into(),
-            source: SOURCE.into(),
-            provider_key: KEY.into(),
-        });
-        let node = |address: &Address| NodeDecl {
-            address: address.clone(),
+    let resource_type = Arc::new(ResourceType {
+        type_name: KIND.into(),
+        source: SOURCE.into(),
+        provider_key: KEY.into(),
+    });
+    for at in 0..graph.len() {
+        declared.nodes.push(Arc::new(NodeDecl {
+            address: graph.address(at).clone(),
             mode: Mode::Managed,
             resource_type: Arc::clone(&resource_type),
             imports: false,
             position: None,
             extras: Default::default(),
-        };
-        self.addresses().map(node).map(Arc::new).collect()
+        }));
+        let upstream = graph.upstream(at);
+        declared
+            .dependencies
+            .push(upstream.iter().map(|up| *up as u32).collect());
+        for up in upstream {
+            declared.reads.add(at, *up, "id");
+        }
+    }
+    declared
+}
+
+impl Language for Estate {
+    fn declarations(&self) -> Declarations {
+        Declarations::clone(&self.declared)
     }
 
-    fn provider_dependencies(&self, _: &Address) -> Vec<Address> {
-        Vec::new()
-    }
-
-    fn all_dependencies(&self) -> Vec<Vec<Address>> {
-        let address = |up: &usize| self.graph.address(*up).clone();
-        let above = |at| self.graph.upstream(at).iter().map(address).collect();
-        (0..self.graph.len()).map(above).collect()
-    }
-
-    fn attribute_reads(&self) -> AttributeReads {
-        AttributeReads::clone(&self.reads)
+    fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {
+        Ok(self)
     }
 
     fn evaluate_config(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {
@@ -189,6 +178,28 @@ impl Specified for Estate {
 
     fn provider_config(&mut self, _: &str, _: &Schema) -> Result<Data, SpecErrors> {
         Ok(Data::Map([].into()))
+    }
+
+    fn output(&mut self, _: &str) -> Result<OutputValue, SpecErrors> {
+        unreachable!("no output is declared")
+    }
+
+    fn import(&mut self, _: &Address) -> Result<Data, SpecErrors> {
+        unreachable!("no import is declared")
+    }
+}
+
+impl Specified for Estate {
+    fn declarations(&self) -> &Declarations {
+        &self.declared
+    }
+
+    fn language(&mut self) -> Result<&mut dyn Language, SpecErrors> {
+        Ok(self)
+    }
+
+    fn evaluated(&mut self) -> Option<&mut dyn Language> {
+        Some(self)
     }
 
     fn cached_digest(&self, subject: Subject<'_>) -> Option<InputDigest> {
@@ -210,33 +221,5 @@ impl Specified for Estate {
 
     fn configure(&mut self, _: &str, configured: Configured) {
         self.configured.get_or_init(|| configured);
-    }
-
-    fn resolve_containers(&mut self, _: &mut Recorded<'_>) -> Result<(), SpecErrors> {
-        Ok(())
-    }
-
-    fn open_containers(&self) -> Vec<OpenContainer> {
-        Vec::new()
-    }
-
-    fn fingerprint(&self) -> String {
-        String::new()
-    }
-
-    fn outputs(&self) -> Vec<OutputDecl> {
-        Vec::new()
-    }
-
-    fn output(&mut self, _: &str) -> Result<OutputValue, SpecErrors> {
-        unreachable!("no output is declared")
-    }
-
-    fn triggers(&mut self, _: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
-        unreachable!("no trigger is declared")
-    }
-
-    fn import(&mut self, _: &Address) -> Result<Data, SpecErrors> {
-        unreachable!("no import is declared")
     }
 }

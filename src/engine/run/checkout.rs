@@ -8,7 +8,7 @@ use pravo_actors::Installed;
 use pravo_plan::Plan;
 use pravo_plan::saved::Root;
 use pravo_plan::stale::{expected, new_dependents};
-use pravo_spec::CachedConfig;
+use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
 use std::collections::BTreeMap;
 

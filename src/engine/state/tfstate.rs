@@ -10,7 +10,7 @@ use super::StateEditor;
 use super::edit::require_admin;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_spec::{CachedConfig, NodeDecl};
+use pravo_spec::{CachedConfig, NodeDecl, Specified};
 use pravo_state::record::tfstate::{self, LeftOut, Tfstate};
 use pravo_state::{Address, Mode, OutputChanges, Record};
 use pravo_store::Records;

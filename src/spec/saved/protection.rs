@@ -15,31 +15,27 @@ pub struct UnreadProtection {
     pub is_broken: bool,
 }
 
-impl CachedConfig {
-    /// Returns the first protection in the text if not all nodes are known: the specification has
-    /// errors, or open containers.
-    pub fn unread_protection(&self) -> Option<UnreadProtection> {
-        // The `lifecycle` of a Terraform block is known even if its instances are not.
-        if self.options.terraform.is_some() || !self.is_part && self.open_containers().is_empty() {
-            return None;
-        }
-        // Both run only for the files that they read. A load ends at the first error of syntax.
-        let (disk, root) = (Disk::watching(), &self.options.root);
-        let root = std::path::absolute(root).unwrap_or_else(|_| root.clone());
-        self.options.imports(&disk);
-        drop(Specification::load_from(&disk, &self.options));
-        let place = match disk.seen() {
-            Some(seen) => seen.keys().find_map(|question| match question {
-                Question::Bytes(path) => path_in(&disk, &root, path.as_ref()),
-                _ => None,
-            })?,
-            None => "a file that is being edited".to_owned(),
-        };
-        Some(UnreadProtection {
-            place,
-            is_broken: self.is_part,
-        })
+pub(super) fn find(root: &CachedConfig) -> Option<UnreadProtection> {
+    // The `lifecycle` of a Terraform block is known even if its instances are not.
+    if root.options.terraform.is_some() || !root.is_part && root.open_containers().is_empty() {
+        return None;
     }
+    // These two calls only show which files are read. A load ends at the first syntax error.
+    let (disk, directory) = (Disk::watching(), &root.options.root);
+    let directory = std::path::absolute(directory).unwrap_or_else(|_| directory.clone());
+    root.options.imports(&disk);
+    drop(Specification::load_from(&disk, &root.options));
+    let place = match disk.seen() {
+        Some(seen) => seen.keys().find_map(|question| match question {
+            Question::Bytes(path) => path_in(&disk, &directory, path.as_ref()),
+            _ => None,
+        })?,
+        None => "a file that is being edited".to_owned(),
+    };
+    Some(UnreadProtection {
+        place,
+        is_broken: root.is_part,
+    })
 }
 
 fn path_in(disk: &Disk, root: &Path, path: &Path) -> Option<String> {

@@ -1,6 +1,7 @@
 //! Tests that a cached evaluation is used exactly while it is valid.
 
 use super::{Cache, CachedConfig, Subject};
+use crate::Specified;
 use crate::specification::{Environment, LoadOptions};
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! Makes CUE a [`Language`].
 
-use super::{Reference, SensitiveInputs, Specification};
+use super::{FormerName, Reference, SensitiveInputs, Specification};
 use crate::terraform::{Command, Provisioned};
 use crate::{Declarations, Language, OutputValue, Position, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
@@ -105,6 +105,34 @@ impl Language for Specification {
 
     fn references(&mut self, address: &Address) -> Vec<Reference> {
         Self::references(self, address)
+    }
+
+    fn foreign_references(&mut self, address: &Address, config: &Data) -> Vec<Diagnostic> {
+        Self::foreign_references(self, address, config)
+    }
+
+    fn triggers(&mut self, address: &Address) -> Result<Vec<Option<Data>>, SpecErrors> {
+        Self::triggers(self, address)
+    }
+
+    fn former_names(&self) -> Vec<FormerName> {
+        Self::former_names(self)
+    }
+
+    fn import_ids(&self) -> Vec<Option<String>> {
+        Self::import_ids(self)
+    }
+
+    fn know(&mut self, address: &Address, schema: &Schema) {
+        Self::know(self, address, schema);
+    }
+
+    fn check_labels(&mut self, nodes: &[Address]) -> Result<(), SpecErrors> {
+        Self::check_labels(self, nodes)
+    }
+
+    fn keep_plain_addresses(&mut self, addresses: &mut Vec<Address>) {
+        Self::keep_plain_addresses(self, addresses);
     }
 
     fn declare_again(self: Box<Self>) -> Result<Box<dyn Language>, SpecErrors> {

@@ -79,9 +79,9 @@ impl Folder {
                 .as_ref()
                 .map(|it| found.addresses(&it.nodes)),
             types: Some(types.collect()),
-            waiting_imports: outline.waiting_imports.clone(),
             ..std::mem::take(&mut self.declared)
         };
+        self.waiting_imports = outline.waiting_imports.clone();
         self.indexes = found
             .recorded()
             .map(|it| it.address.clone())
