@@ -12,7 +12,7 @@ use pravo_provider::{LaunchOptions, Located, Options, find};
 use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
 use pravo_state::Diagnostic;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Finds the plugins of a root.
@@ -22,6 +22,8 @@ pub struct Installer {
     pub options: Options,
     /// The options for starting them.
     pub launch: LaunchOptions,
+    /// The directory of the schemas that `init` wrote.
+    pub schemas: PathBuf,
     /// Constraints on versions, by source with host.
     pub constraints: BTreeMap<String, String>,
     /// The types of resources and data sources whose schemas are needed, or `None` for all.
@@ -71,13 +73,12 @@ impl Installer {
     /// Fails like [`Installer::ask_schema`] for a required source.
     pub fn installed(
         &self,
-        root: &Path,
         sources: impl IntoIterator<Item = (String, bool)>,
     ) -> Result<(BTreeMap<String, Installed>, Processes), RunError> {
         let mut all = BTreeMap::new();
         let mut indexes = BTreeMap::new();
         for (source, needed) in sources {
-            match self.one(root, &source) {
+            match self.one(&source) {
                 Ok(Found { located, installed }) => {
                     indexes.insert(source.clone(), located);
                     all.insert(source, installed);
@@ -93,9 +94,9 @@ impl Installer {
     ///
     /// # Errors
     /// See [`Installer::ask_schema`].
-    pub fn one(&self, root: &Path, source: &str) -> Result<Found, RunError> {
+    pub fn one(&self, source: &str) -> Result<Found, RunError> {
         let mut located = self.locate(source)?;
-        let kept = schema_path(root, source)
+        let kept = schema_path(&self.schemas, source)
             .ok()
             .and_then(|path| std::fs::read(path).ok());
         let read = |bytes: Vec<u8>| match &self.types {

@@ -12,7 +12,6 @@ use pravo_state::{
     Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 /// The owner of a configuration.
 #[derive(Clone, Copy)]
@@ -39,18 +38,14 @@ impl Installer {
     ///
     /// # Errors
     /// Fails if a configuration can't be evaluated, or a plugin is missing or does not respond.
-    pub fn validate(
-        &self,
-        root: &Path,
-        specification: &mut dyn Language,
-    ) -> Result<Vec<Diagnostic>, RunError> {
+    pub fn validate(&self, specification: &mut dyn Language) -> Result<Vec<Diagnostic>, RunError> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
         let mut diagnostics = Vec::new();
         for (source, users) in users_by_source(&specification.declarations()) {
-            let found = self.one(root, &source)?;
+            let found = self.one(&source)?;
             let checks = checks(specification, &found.installed.schema, users)?;
             let answers = runtime.block_on(self.ask(&found, &checks))?;
             for (check, answer) in checks.iter().zip(answers) {

@@ -80,7 +80,7 @@ impl Project {
             own.workspace = options.workspace.clone().or(own.workspace.take());
         });
         let context = &Context::begin(&project);
-        let workspace = &crate::terraform::workspace::of(context)?;
+        let workspace = &crate::root::folder::workspace::of(context)?;
 
         let only_looks = options.dry_run || options.out.is_some();
         let wrong = |ReadError(error)| Error::Specification(vec![error]);
@@ -156,14 +156,16 @@ impl Project {
 /// has them.
 fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(), Error> {
     // A folder in which pravo has never been initialised needs no access to its backend.
-    if !context.is_terraform || pravo_spec::generate::generated_sources(&context.root).is_empty() {
+    if !context.is_folder()
+        || pravo_spec::generate::generated_sources(&context.schema_directory()).is_empty()
+    {
         return Ok(());
     }
     let Ok(state) = context.read_state() else {
         return Ok(());
     };
 
-    match crate::terraform::take_over::link(&state) {
+    match crate::root::folder::take_over::link(&state) {
         Some(link) if link.has_changes && (link.exported.is_none() || options.state.is_none()) => {
             Err(Error::failed(
                 "pravo has applied in this folder; run \"pravo state export-tfstate FILE\", and \

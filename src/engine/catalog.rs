@@ -99,7 +99,7 @@ impl SchemaLookup {
 
 fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
     let context = &Context::begin(project);
-    let providers = read_schemas(project)?;
+    let providers = read_schemas(context)?;
     let modules = pravo_spec::modules::sources(&context.load_options())?;
     if providers.is_empty() && modules.is_empty() {
         return Err(Error::failed(
@@ -178,13 +178,14 @@ fn entry(name: &str, category: Category, source: &str, types: &StoredTypes) -> S
     }
 }
 
-fn read_schemas(project: &Project) -> Result<Vec<(String, StoredTypes)>, Error> {
+fn read_schemas(context: &Context) -> Result<Vec<(String, StoredTypes)>, Error> {
     let mut providers = Vec::new();
-    for source in generated_sources(project.root()) {
-        let path = schema_path(project.root(), &source)?;
+    let schemas = context.schema_directory();
+    for source in generated_sources(&schemas) {
+        let path = schema_path(&schemas, &source)?;
         let bytes = std::fs::read(&path).map_err(|error| error.to_string());
         let types = bytes.and_then(|bytes| StoredTypes::read(&bytes));
-        let path = path.strip_prefix(project.root()).unwrap_or(&path).display();
+        let path = path.strip_prefix(&context.root).unwrap_or(&path).display();
         providers.push((source, types.map_err(|error| format!("{path}: {error}"))?));
     }
 

@@ -4,8 +4,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::eval::EvalOptions;
 use crate::project::Project;
-use crate::terraform::recorded;
-use crate::terraform::take_over::Access;
+use crate::root::Access;
+use crate::root::folder::recorded;
 use pravo_spec::Language;
 
 /// Evaluates expressions with the recorded values, as `pravo console` does.
@@ -31,7 +31,7 @@ impl Project {
         }
 
         let context = &Context::begin(self);
-        let mut folder = if context.is_terraform {
+        let mut folder = if context.is_folder() {
             let opened = context.open_root(&context.settings()?, Access::Look, None)?;
             recorded::evaluate(context, &opened.state)?
         } else {

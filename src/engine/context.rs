@@ -21,6 +21,7 @@ use crate::error::Error;
 use crate::platform::git::{Base, Git, History};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
+use crate::root::{self, RootKind};
 use pravo_actors::Ancestry;
 use pravo_plan::saved::{Saved, TerraformInputs};
 use pravo_spec::Settings;
@@ -46,8 +47,7 @@ pub(crate) struct Context {
     /// The tags of the project, or of the saved plan that is applied.
     pub(crate) tags: Vec<String>,
     pub(crate) inject_vars: bool,
-    /// True if the root is a Terraform folder.
-    pub(crate) is_terraform: bool,
+    pub(crate) kind: &'static dyn RootKind,
     /// The inputs of a Terraform folder in the saved plan that is applied.
     pub(crate) planned: Option<TerraformInputs>,
 
@@ -104,7 +104,7 @@ impl Context {
 
             tags: options.tags.clone(),
             inject_vars: options.inject_vars,
-            is_terraform: project.is_terraform(),
+            kind: root::kind(project.is_terraform()),
             planned: None,
             base: None,
             known_dialect: Arc::default(),
@@ -195,9 +195,9 @@ impl Context {
     pub(crate) fn holder(&self) -> Holder {
         let option_or_variable =
             |option: &Option<String>, name| option.clone().or_else(|| self.platform.variable(name));
-        let commit = self
-            .commit
-            .get_or_init(|| platform::git::commit(&self.root, &self.platform));
+        let commit = self.commit.get_or_init(|| {
+            platform::git::commit(&self.root, self.kind.tracked_files(), &self.platform)
+        });
 
         Holder {
             user: self.platform.user(),

@@ -32,7 +32,7 @@ impl Project {
         options: &EvalOptions,
     ) -> Result<Vec<String>, Error> {
         let context = &Context::begin(self);
-        if context.is_terraform {
+        if context.is_folder() {
             return Err(Error::failed(
                 "eval is for CUE; in a Terraform folder, use \"pravo console\"",
             ));
@@ -66,7 +66,7 @@ pub(crate) fn fill(
     state: &State,
 ) -> Result<(Specification, Secrets), Error> {
     let records = context.wait(state.records())?;
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     let declared = specification.nodes().iter();
     let declared: HashMap<Address, Arc<NodeDecl>> = declared
         .map(|node| (node.address.clone(), node.clone()))

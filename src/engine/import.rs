@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::document::Change;
 use crate::error::Error;
 use crate::project::Project;
-use crate::run::{Run, StartMode};
+use crate::run::{Run, StartMode, open_state};
 use pravo_actors::Options;
 use pravo_plan::Action;
 use pravo_render::plan::PlanKind;
@@ -69,7 +69,7 @@ impl Project {
         let run = match file {
             None => Run::start(context, Options::default(), cancel)?,
             Some(file) => {
-                if context.is_terraform {
+                if context.is_folder() {
                     return Err(Error::failed(
                         "-generate writes CUE, so it is not for a Terraform folder",
                     ));
@@ -81,10 +81,13 @@ impl Project {
                 if let Some(cue) = specification.language()?.as_cue() {
                     check_unwritten(cue, address)?;
                 }
+                let options = Options::default();
+                let opened = open_state(context, &specification, &options)?;
                 Run::with(
                     context,
                     specification,
-                    Options::default(),
+                    opened,
+                    options,
                     StartMode::Unfinished,
                     cancel,
                 )?
@@ -106,7 +109,7 @@ impl Project {
             next: imported.next.map_err(Error::from),
             kind: PlanKind {
                 is_destroy: false,
-                is_terraform: context.is_terraform,
+                is_terraform: context.is_folder(),
             },
         })
     }

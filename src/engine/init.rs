@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
-use crate::terraform::init::install_called;
+use crate::root::folder::init::install_called;
 use packages::Module;
 use pravo_actors::Found;
 use pravo_actors::plugins::LOCK_FILE;
@@ -111,79 +111,80 @@ impl Project {
     /// Fails if a provider can't be installed or a file can't be written.
     pub fn init_with_report(&self, arguments: &InitOptions) -> Result<InitReport, Error> {
         let context = &Context::begin(self);
-        if context.is_terraform {
-            return crate::terraform::init::init(context, arguments);
-        }
+        context.kind.init(context, arguments)
+    }
+}
 
-        look(context)?;
-        warn_of_missing_configuration(context);
+/// Installs the providers and modules of a root in CUE, and generates their packages.
+pub(crate) fn init_cue(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
+    look(context)?;
+    warn_of_missing_configuration(context);
 
-        let listener = |event: pravo_install::Event<'_>| emit(context, event);
-        let module = Module::of(&context.root);
-        let made = module.make()?;
-        for file in built_in_files() {
-            module.write(&file)?;
-        }
-        if made {
-            module.ignore_generated()?;
-        }
-        if context.root.join(TERRAFORM_LOCK).exists() && !context.root.join(LOCK_FILE).exists() {
-            context.warn(&format!(
+    let listener = |event: pravo_install::Event<'_>| emit(context, event);
+    let module = Module::of(&context.root);
+    let made = module.make()?;
+    for file in built_in_files() {
+        module.write(&file)?;
+    }
+    if made {
+        module.ignore_generated()?;
+    }
+    if context.root.join(TERRAFORM_LOCK).exists() && !context.root.join(LOCK_FILE).exists() {
+        context.warn(&format!(
             "{TERRAFORM_LOCK} is not read; to keep its versions, copy it to {LOCK_FILE} and run \
              \"pravo init\" again"
         ));
-        }
-        let mut work = Work {
-            context,
-            installer: Installer::new(options(context, arguments), &listener)?,
-            done: BTreeMap::new(),
-            module,
-            wrote: Vec::new(),
-        };
+    }
+    let mut work = Work {
+        context,
+        installer: Installer::new(options(context, arguments), &listener)?,
+        done: BTreeMap::new(),
+        module,
+        wrote: Vec::new(),
+    };
 
-        dependencies::install(context, &work.installer)?;
+    dependencies::install(context, &work.installer)?;
 
-        let imports = provider_imports(&context.load_options());
-        let early = context.load().is_err() && !imports.is_empty();
-        let versions = provider_versions(&context.load_options())?;
-        for instance in &versions.undecided {
-            context.warn(&format!(
+    let imports = provider_imports(&context.load_options());
+    let early = context.load().is_err() && !imports.is_empty();
+    let versions = provider_versions(&context.load_options())?;
+    for instance in &versions.undecided {
+        context.warn(&format!(
             "{instance}.$version has no value, so it does not limit the version; if it comes from \
              a tag, give that to \"pravo init\" too"
         ));
-        }
-        work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;
-        if made {
-            work.module.lower_language(|| {
-                context
-                    .load()
-                    .err()
-                    .map(|broken| broken.diagnostics().to_vec())
-            })?;
-        }
-        let loads = match context.load() {
-            Ok(specification) => {
-                work.meet(&specification)?;
-                true
-            }
-            Err(broken) => {
-                context.warn_of_errors("the specification has errors", broken.diagnostics());
-                false
-            }
-        };
-        Ok(InitReport {
-            dialect: None,
-            providers: work
-                .done
-                .into_values()
-                .map(InstalledProvider::new)
-                .collect(),
-            created_module: made,
-            wrote: work.wrote,
-            was_incomplete: early,
-            loads,
-        })
     }
+    work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;
+    if made {
+        work.module.lower_language(|| {
+            context
+                .load()
+                .err()
+                .map(|broken| broken.diagnostics().to_vec())
+        })?;
+    }
+    let loads = match context.load() {
+        Ok(specification) => {
+            work.meet(&specification)?;
+            true
+        }
+        Err(broken) => {
+            context.warn_of_errors("the specification has errors", broken.diagnostics());
+            false
+        }
+    };
+    Ok(InitReport {
+        dialect: None,
+        providers: work
+            .done
+            .into_values()
+            .map(InstalledProvider::new)
+            .collect(),
+        created_module: made,
+        wrote: work.wrote,
+        was_incomplete: early,
+        loads,
+    })
 }
 
 pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {

@@ -202,7 +202,7 @@ fn log(context: &Context, state: &State, summary: &str) -> Result<(), Error> {
 /// Returns the records and outputs that hold a sensitive value, or whose schema is not there to
 /// tell.
 fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Error> {
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     let mut is_plain = |record: &Record| {
         let block = &schemas
             .of(

@@ -23,13 +23,13 @@ mod platform;
 mod project;
 mod providers;
 mod retry;
+mod root;
 mod run;
 mod saved;
 mod schemas;
 pub mod state;
 pub mod stored;
 mod surroundings;
-mod terraform;
 mod validate;
 mod why;
 
@@ -62,8 +62,8 @@ pub use pravo_state::{
 pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
 pub use providers::serve_bundled_provider;
+pub use root::folder::workspace::Workspaces;
 pub use saved::{ApplyOptions, PlanRef, SavedPlan};
 pub use state::{Resource, State};
-pub use terraform::workspace::Workspaces;
 pub use validate::{Declared, ValidateOptions, Validation};
 pub use why::Explanation;

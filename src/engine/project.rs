@@ -68,23 +68,16 @@ impl Project {
 
     /// Returns true if the root is a Terraform folder, and not CUE.
     pub fn is_terraform(&self) -> bool {
-        pravo_spec::terraform::is_folder(&self.root)
+        self.options
+            .is_terraform
+            .unwrap_or_else(|| pravo_spec::terraform::is_folder(&self.root))
     }
 
     /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
     /// folder that sets no refresh age, that reads every resource.
     pub fn default_refresh(&self) -> Refresh {
         let context = Context::begin(self);
-        let has_age = || {
-            context
-                .written_settings()
-                .is_some_and(|it| it.is_refresh_set)
-        };
-        if context.is_terraform && !has_age() {
-            Refresh::Expired
-        } else {
-            Refresh::default()
-        }
+        context.kind.default_refresh(&context)
     }
 
     /// Returns the files in the root that look like CUE but are not read, such as `main.cue.txt`.

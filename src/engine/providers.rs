@@ -130,6 +130,7 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
     Installer {
         options,
         launch,
+        schemas: context.schema_directory(),
         constraints,
         types: None,
     }

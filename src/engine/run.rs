@@ -19,7 +19,7 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::providers::{installer, sources, used_types};
-use crate::terraform::take_over::{Access, Opened};
+use crate::root::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
@@ -111,16 +111,18 @@ impl Run {
             None => StartMode::Whole,
         };
         let specification = load(context, options.destroy)?;
-        Self::with(context, specification, options, mode, cancel)
+        let opened = open_state(context, &specification, &options)?;
+        Self::with(context, specification, opened, options, mode, cancel)
     }
 
-    /// Like [`Run::start`], with a specification that is already loaded.
+    /// Like [`Run::start`], with a loaded specification and an opened state.
     ///
     /// # Errors
-    /// Fails if the state can't be opened, a provider is missing, or a saved plan is stale.
+    /// Fails if the state can't be read, a provider is missing, or a saved plan is stale.
     pub(crate) fn with(
         context: &Context,
         mut specification: CachedConfig,
+        opened: Opened,
         mut options: Options,
         mode: StartMode<'_>,
         cancel: &CancelToken,
@@ -130,7 +132,6 @@ impl Run {
         }
 
         let will_plan = !matches!(mode, StartMode::Saved(_));
-        let opened = open_state(context, &specification, &options)?;
         let reading = if will_plan {
             Reading::for_plan(&options, &context.holder())
         } else {
@@ -153,14 +154,16 @@ impl Run {
         // A wrong specification must not create a state.
         let is_new_state = opened.state.meta().is_none();
         if is_new_state && is_whole {
-            validate_in_advance(context, &mut specification)?;
+            context
+                .kind
+                .check_in_advance(context, specification.language()?)?;
         }
 
         // Records that are no longer declared need their providers too, to be destroyed.
         let mut installer = installer(context, &specification);
         installer.types = used_types(&specification, &loaded.records);
         let sources = sources(context, &specification, &loaded.records);
-        let (installed, plugins) = installer.installed(&context.root, sources)?;
+        let (installed, plugins) = installer.installed(sources)?;
 
         let mut plan_with_moved_records = None;
         let mut baseline = Baseline::default();
@@ -380,7 +383,7 @@ impl Drop for Run {
 }
 
 /// Opens the state. That of a Terraform folder is taken over if the run's results have to last.
-fn open_state(
+pub(crate) fn open_state(
     context: &Context,
     specification: &CachedConfig,
     options: &Options,
@@ -436,15 +439,6 @@ fn read_state(
         context.wait(loaded.finish_moves(&locker, reading, writes))?;
     }
     Ok(loaded)
-}
-
-/// Checks every configuration in CUE now, which the plan would do only as it goes.
-fn validate_in_advance(context: &Context, specification: &mut CachedConfig) -> Result<(), Error> {
-    if let Some(cue) = specification.language()?.as_cue() {
-        cue.expect_second_pass();
-        validate::check(context, cue)?;
-    }
-    Ok(())
 }
 
 /// Returns the locker of a run, and creates the state if the run writes. A run that need not write

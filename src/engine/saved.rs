@@ -86,7 +86,7 @@ fn apply_selection(
     }
 
     let context = &context.as_planned(saved);
-    crate::terraform::workspace::warn_of_other_selection(context)?;
+    crate::root::folder::workspace::warn_of_other_selection(context)?;
 
     let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)?;
@@ -239,9 +239,11 @@ fn start_unless_stale(
         }),
         ..Options::default()
     };
+    let opened = run::open_state(context, &specification, &options)?;
     Run::with(
         context,
         specification,
+        opened,
         options,
         StartMode::Saved(current),
         &request.options.cancel,

@@ -1,5 +1,6 @@
 //! The schemas that `pravo init` wrote beside the generated packages.
 
+use crate::context::Context;
 use pravo_spec::Ephemeral;
 use pravo_spec::generate::{StoredTypes, schema_path};
 use pravo_state::{Mode, Schema};
@@ -9,15 +10,15 @@ use std::path::{Path, PathBuf};
 
 /// The schemas of a root, each read when it is first asked for.
 pub(crate) struct Schemas {
-    root: PathBuf,
+    directory: PathBuf,
     files: HashMap<String, Option<StoredTypes>>,
     types: HashMap<(String, Mode, String), Option<Schema>>,
 }
 
 impl Schemas {
-    pub(crate) fn new(root: &Path) -> Self {
+    pub(crate) fn new(context: &Context) -> Self {
         Self {
-            root: root.to_owned(),
+            directory: context.schema_directory(),
             files: HashMap::new(),
             types: HashMap::new(),
         }
@@ -30,7 +31,9 @@ impl Schemas {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => {
                 let file = self.files.entry(source.to_owned());
-                let file = file.or_insert_with(|| read(&self.root, source)).as_ref();
+                let file = file
+                    .or_insert_with(|| read(&self.directory, source))
+                    .as_ref();
                 new.insert(file.and_then(|types| types.get(mode, kind).ok()?))
             }
         };
@@ -45,13 +48,13 @@ impl Schemas {
         };
         let file = self.files.entry(resource_type.source.to_string());
         let file = file
-            .or_insert_with(|| read(&self.root, &resource_type.source))
+            .or_insert_with(|| read(&self.directory, &resource_type.source))
             .as_ref();
         file.and_then(|types| types.ephemeral(what).ok()?)
     }
 }
 
-pub(crate) fn read(root: &Path, source: &str) -> Option<StoredTypes> {
-    let bytes = std::fs::read(schema_path(root, source).ok()?).ok()?;
+pub(crate) fn read(directory: &Path, source: &str) -> Option<StoredTypes> {
+    let bytes = std::fs::read(schema_path(directory, source).ok()?).ok()?;
     StoredTypes::read(&bytes).ok()
 }

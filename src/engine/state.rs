@@ -12,7 +12,7 @@ mod resources;
 pub(crate) mod tfstate;
 mod verify;
 
-pub use crate::terraform::take_over::Prefer;
+pub use crate::root::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
 pub(crate) use edit::require_admin;
@@ -28,10 +28,10 @@ pub use verify::{Problem, Verification};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
+use crate::root::folder::recorded;
+use crate::root::{Access, Opened};
 use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
-use crate::terraform::recorded;
-use crate::terraform::take_over::{Access, Opened};
 use pravo_seal::{Overview, Sealed};
 use pravo_state::json::canonical;
 use pravo_state::{Address, Outputs, Time, TransactionId};
@@ -53,7 +53,7 @@ impl Project {
     /// Fails if `$settings` is wrong or the state can't be opened.
     pub fn state(&self) -> Result<State, Error> {
         let context = Context::begin(self);
-        let (settings, specification_error) = context.settings_and_error()?;
+        let (settings, specification_error) = context.kind.settings(&context)?;
         let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
 
         Ok(State {
@@ -61,7 +61,7 @@ impl Project {
             seal,
             recent: TransactionId::bound(context.now(), RECENT),
             locker: OnceLock::new(),
-            schemas: Mutex::new(Schemas::new(&context.root)),
+            schemas: Mutex::new(Schemas::new(&context)),
             specification_error,
             context: Arc::new(context),
         })

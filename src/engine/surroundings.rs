@@ -5,9 +5,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::eval::fill;
 use crate::project::Project;
+use crate::root::{Access, Opened};
 use crate::schemas::Schemas;
-use crate::terraform::recorded;
-use crate::terraform::take_over::{Access, Opened};
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;
 use pravo_plan::saved::Saved;
@@ -15,7 +14,7 @@ use pravo_render::terraform::{DeclaredProvider, Root, Surroundings, Unchanged, W
 use pravo_spec::generate::Category;
 use pravo_spec::{Language, NodeDecl, ProviderDecl, Specification};
 use pravo_state::diagnostic::few;
-use pravo_state::{Address, AttributePath, Output, Outputs, Record, json, sensitive};
+use pravo_state::{Address, AttributePath, Record, json, sensitive};
 use pravo_store::State;
 use std::collections::{HashMap, HashSet};
 
@@ -32,11 +31,9 @@ pub(crate) fn surroundings(project: &Project, saved: &Saved, redact: bool) -> Su
     let mut found = Surroundings::default();
     match read_state(context, plan, &mut found) {
         Ok(state) => {
-            let described = if context.is_terraform {
-                read_folder(context, plan, &state, &mut found, redact)
-            } else {
-                read_specification(context, plan, &state, &mut found, redact)
-            };
+            let described = context
+                .kind
+                .describe(context, plan, &state, &mut found, redact);
             if let Err(error) = described {
                 warn("the references between attributes", error);
             }
@@ -64,7 +61,7 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
         changes.flat_map(|change| change.moved_from().into_iter().chain([&change.address]));
     let (changed, mut schemas) = (
         HashSet::<&Address>::from_iter(changed),
-        Schemas::new(&context.root),
+        Schemas::new(context),
     );
     for stored in context.wait(state.records())?.values() {
         if !stored.gone && !changed.contains(&stored.addr) {
@@ -107,37 +104,8 @@ fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String
     })
 }
 
-fn read_folder(
-    context: &Context,
-    plan: &Plan,
-    state: &State,
-    found: &mut Surroundings,
-    redact: bool,
-) -> Result<(), Error> {
-    let mut root = recorded::evaluate(context, state)?;
-    require_same_text(root.as_ref(), plan)?;
-
-    let planned = plan.outputs.iter().filter_map(|(name, change)| {
-        let value = json::to_plain(change.after.as_ref()?).ok()?;
-        Some((
-            name.clone(),
-            Output {
-                value,
-                sensitive: change.sensitive,
-            },
-        ))
-    });
-    found.recorded_types = recorded::output_types(root.as_mut(), &found.outputs);
-    found.planned_types = recorded::output_types(root.as_mut(), &Outputs(planned.collect()));
-
-    if let Some(folder) = root.as_terraform() {
-        found.variables = folder.evaluation().configuration().known_values();
-        found.root = Root::Folder(folder.evaluation().describe_blocks(redact));
-    }
-    Ok(())
-}
-
-fn read_specification(
+/// Adds what Terraform's JSON of a plan says about the text of a root in CUE.
+pub(crate) fn describe_cue(
     context: &Context,
     plan: &Plan,
     state: &State,
@@ -162,7 +130,7 @@ fn read_specification(
         })
     };
 
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     let mut resources = HashMap::new();
     for node in &declared.nodes {
         let mut written = or_note(
@@ -219,7 +187,7 @@ fn provider_values(
     provider: &ProviderDecl,
     redact: bool,
 ) -> Option<Written> {
-    let types = crate::schemas::read(&context.root, &provider.source)?;
+    let types = crate::schemas::read(&context.schema_directory(), &provider.source)?;
     let schema = types.find(Category::Provider, "").ok()?.unwrap_or_default();
     let config = root.provider_config(&provider.key, &schema).ok()?;
 
@@ -228,7 +196,8 @@ fn provider_values(
     Some(Written::new(&config, &schema.block, &secrets, redact))
 }
 
-fn require_same_text(root: &dyn Language, plan: &Plan) -> Result<(), Error> {
+/// Fails if the files of a root have changed since a plan was made.
+pub(crate) fn require_same_text(root: &dyn Language, plan: &Plan) -> Result<(), Error> {
     if root.declarations().fingerprint() != plan.header.fingerprint {
         return Err(Error::stale(
             "the specification has changed since the plan was made",

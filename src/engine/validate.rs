@@ -6,7 +6,6 @@ use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
-use crate::terraform::version_warnings;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
 use pravo_state::{Data, Diagnostic, Event, Severity};
 use std::time::Instant;
@@ -65,15 +64,13 @@ impl Project {
             );
         }
         warnings.extend(specification.check()?);
-        if let Some(folder) = specification.as_terraform() {
-            warnings.extend(version_warnings(folder.evaluation().configuration()));
-        }
+        warnings.extend(context.kind.version_warnings(specification));
 
         let mut errors = Vec::new();
         if options.ask_providers {
             warn_of_missing_configuration(context);
             let installer = installer_for(context, constraints(&declared.providers));
-            for diagnostic in installer.validate(&context.root, specification)? {
+            for diagnostic in installer.validate(specification)? {
                 match diagnostic.severity {
                     Severity::Error => errors.push(diagnostic),
                     Severity::Warning => warnings.push(diagnostic),
@@ -139,8 +136,8 @@ fn loaded(counts: &Counts, start: Instant) -> Event {
 pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     let start = Instant::now();
     let mut specification = context.cached_config()?;
-    if let Some(folder) = specification.folder() {
-        for warning in version_warnings(folder.evaluation().configuration()) {
+    if let Some(root) = specification.evaluated() {
+        for warning in context.kind.version_warnings(root) {
             context.report(warning);
         }
     }
@@ -157,7 +154,7 @@ pub(crate) fn check(
     context: &Context,
     specification: &mut dyn Language,
 ) -> Result<Vec<Diagnostic>, Error> {
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     let mut errors = SpecErrors::default();
     let mut warnings = Vec::new();
     let declared = specification.declarations();

@@ -148,14 +148,12 @@ pub fn stored_schema(
     Ok(json)
 }
 
-/// Returns the path of a provider's stored schema for a root.
+/// Returns the path of a provider's stored schema, in the directory of a root's schemas.
 ///
 /// # Errors
 /// Fails if `source` is not a valid source address.
-pub fn schema_path(root: &Path, source: &str) -> Result<PathBuf, String> {
-    Ok(schema_in(
-        &generated_directory(root).join(import_path(source)?),
-    ))
+pub fn schema_path(schemas: &Path, source: &str) -> Result<PathBuf, String> {
+    Ok(schema_in(&schemas.join(import_path(source)?)))
 }
 
 fn schema_in(package: &Path) -> PathBuf {
@@ -167,20 +165,16 @@ fn schema_in(package: &Path) -> PathBuf {
     }
 }
 
-fn generated_directory(root: &Path) -> PathBuf {
-    if crate::terraform::is_folder(root) {
-        root.join(".pravo/schemas")
-    } else {
-        crate::module_directory(root).join(DIRECTORY)
-    }
+/// Returns the directory of the packages that are generated for a root in CUE.
+pub fn generated_directory(root: &Path) -> PathBuf {
+    crate::module_directory(root).join(DIRECTORY)
 }
 
-/// Returns the source addresses of the providers whose schemas a root has, sorted.
-pub fn generated_sources(root: &Path) -> Vec<String> {
-    let generated = generated_directory(root);
+/// Returns the source addresses of the providers whose schemas are in a directory, sorted.
+pub fn generated_sources(schemas: &Path) -> Vec<String> {
     let (mut sources, mut open) = (Vec::new(), vec![names::PREFIX.to_owned()]);
     while let Some(path) = open.pop() {
-        let directory = generated.join(&path);
+        let directory = schemas.join(&path);
         if schema_in(&directory).is_file() {
             sources.extend(source_of_import(path.trim_end_matches('/')));
         } else if path.matches('/').count() < 5 {

@@ -45,7 +45,7 @@ impl Draft {
         let dir = dir.map_err(cannot(folder))?;
         let project = Project {
             root: dir.path().to_owned(),
-            ..project.clone()
+            ..project.with_options(|options| options.is_terraform = Some(false))
         };
         let mut draft = Self {
             project,

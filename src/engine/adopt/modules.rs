@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use crate::terraform::installation::Installed;
+use crate::root::folder::installation::Installed;
 use pravo_adopt::{Called, Folder, ReadError};
 use pravo_terraform::{Callable, Installation};
 use std::collections::BTreeMap;

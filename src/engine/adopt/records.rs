@@ -28,7 +28,7 @@ pub(super) fn evaluate(
     let records = HashMap::<Address, &Record>::from_iter(
         instances.iter().map(|(name, it)| (name.address(), it)),
     );
-    let (mut schemas, mut secrets) = (Schemas::new(&context.root), Secrets::default());
+    let (mut schemas, mut secrets) = (Schemas::new(context), Secrets::default());
     // The instances in a module may depend on a remote state.
     let mut specification = if plan_follows {
         Specification::load(&context.load_options())?

@@ -6,7 +6,7 @@
 use super::Context;
 use crate::error::Error;
 use crate::platform;
-use crate::terraform::Variables;
+use crate::root::Variables;
 use pravo_plan::saved::Inputs;
 use pravo_spec::settings::Part;
 use pravo_spec::{
@@ -19,28 +19,24 @@ use std::sync::Arc;
 const EVALUATING: &str = "evaluating the specification";
 
 impl Context {
-    /// Loads the specification through the evaluation cache.
+    /// Loads the whole specification for a plan.
     ///
     /// # Errors
     /// Fails if it is wrong.
     pub(crate) fn cached_config(&self) -> Result<CachedConfig, Error> {
+        self.kind.load(self)
+    }
+
+    /// Loads the specification through the evaluation cache.
+    pub(crate) fn load_cached(&self, options: LoadOptions) -> Result<CachedConfig, Error> {
         let cache = self.platform.cache_dir().zip(platform::stamp());
         let cache = cache.map(|(dir, stamp)| {
             let directory = dir.join("evaluations");
             Cache::new(directory, stamp)
         });
 
-        if self.is_terraform {
-            self.find_dialect()?;
-        }
-
-        let options = self.options_for_root(Variables::Required)?;
         let specification = self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?;
         self.check_place(specification.settings())?;
-        if !self.is_terraform && specification.settings().dialect.is_some() {
-            let error = Diagnostic::error("$settings.dialect is for a Terraform folder; remove it");
-            return Err(Error::Specification(vec![error]));
-        }
         Ok(specification)
     }
 
@@ -57,7 +53,7 @@ impl Context {
 
     /// Like [`Context::load`], for a root in any language.
     pub(crate) fn load_any(&self) -> Result<Box<dyn Language>, Error> {
-        let mut options = self.options_for_root(Variables::MayBeUnknown)?;
+        let mut options = self.kind.load_options(self, Variables::MayBeUnknown)?;
         options.environment = options.environment.without_outputs();
         Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
     }
@@ -67,25 +63,7 @@ impl Context {
     /// # Errors
     /// Fails if `$settings` or something that it reads is wrong.
     pub(crate) fn settings(&self) -> Result<Settings, Error> {
-        Ok(self.settings_and_error()?.0)
-    }
-
-    /// Like [`Context::settings`], and also returns the error of the rest of the specification.
-    pub(crate) fn settings_and_error(&self) -> Result<(Settings, Option<Error>), Error> {
-        if self.is_terraform {
-            let own = self.folder_options(Variables::MayBeUnknown)?;
-            let settings = pravo_spec::terraform::settings(&self.load_options(), &own)?;
-            self.check_place(&settings)?;
-            return Ok((settings, None));
-        }
-
-        match self.cached_config() {
-            Ok(specification) => Ok((specification.settings().clone(), None)),
-            Err(broken) => {
-                let part = self.load_part(Part::Settings, broken.clone())?;
-                Ok((part.settings().clone(), Some(broken)))
-            }
-        }
+        Ok(self.kind.settings(self)?.0)
     }
 
     /// Loads what a destroy needs, `$settings` and the providers, even if the rest of the
@@ -110,7 +88,7 @@ impl Context {
     }
 
     /// Loads a part of a specification that does not load as a whole.
-    fn load_part(&self, part: Part, broken: Error) -> Result<Specification, Error> {
+    pub(crate) fn load_part(&self, part: Part, broken: Error) -> Result<Specification, Error> {
         if root_package(&self.root).is_none() {
             return Err(broken);
         }

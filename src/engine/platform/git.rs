@@ -15,16 +15,6 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-const TERRAFORM_FILES: &[&str] = &[
-    "*.tf",
-    "*.tf.json",
-    "*.tofu",
-    "*.tofu.json",
-    "*.tfvars",
-    "*.tfvars.json",
-    ":(exclude).terraform",
-];
-
 /// The program git, in a directory.
 #[derive(Clone)]
 pub(crate) struct Git {
@@ -84,26 +74,27 @@ fn is_hash(text: &str) -> bool {
 }
 
 /// Returns the commit that is checked out, or `None` outside of a repository and before its first
-/// commit.
-pub(crate) fn commit(root: &Path, platform: &Platform) -> Option<Commit> {
+/// commit. Only an edit of the `tracked` files makes it dirty, so a state or a saved plan does not.
+pub(crate) fn commit(root: &Path, tracked: &[&str], platform: &Platform) -> Option<Commit> {
     let mut directories = root.ancestors().map(|directory| directory.join(".git"));
     let repository = directories.find(|directory| directory.exists())?;
-    let commit = ask_git(root, &repository, platform).or_else(|| read_head(&repository))?;
+    let commit =
+        ask_git(root, &repository, tracked, platform).or_else(|| read_head(&repository))?;
     is_hash(&commit.hash).then_some(commit)
 }
 
-/// Only source files count as changes: a state or a saved plan beside them is none.
-fn ask_git(root: &Path, repository: &Path, platform: &Platform) -> Option<Commit> {
+fn ask_git(
+    root: &Path,
+    repository: &Path,
+    tracked: &[&str],
+    platform: &Platform,
+) -> Option<Commit> {
     let output = Git::new(root, platform)
         .command()
         .args(["status", "--porcelain=v2"])
         .args(["--branch", "--no-ahead-behind", "--untracked-files=all"])
-        .args(["--", "*.cue", ":(exclude)cue.mod"])
-        .args(if pravo_spec::terraform::is_folder(root) {
-            TERRAFORM_FILES
-        } else {
-            &[]
-        })
+        .arg("--")
+        .args(tracked)
         .output()
         .ok()?;
     if !output.status.success() {

@@ -20,6 +20,9 @@ pub struct ProjectOptions {
     /// The environment variables for pravo, the specification and the providers. There are none by
     /// default; pass `std::env::vars_os().collect()` to behave like the command line.
     pub environment: Vec<(OsString, OsString)>,
+    /// The answer of [`Project::is_terraform`](crate::Project::is_terraform), if the caller has it
+    /// already and the project is open for one command. By default each operation looks.
+    pub is_terraform: Option<bool>,
     /// The tags, each as `NAME=VALUE`, as `-t` takes them.
     pub tags: Vec<String>,
     /// If true, fields with `@tag(NAME,var=os)` and the like are set, as with `-T`.
@@ -59,6 +62,7 @@ impl Default for ProjectOptions {
     fn default() -> Self {
         Self {
             environment: Vec::new(),
+            is_terraform: None,
             tags: Vec::new(),
             inject_vars: false,
             variables: Vec::new(),

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
 use crate::providers::{installer, sources, used_types};
-use crate::terraform::Variables;
+use crate::root::Variables;
 use pravo_actors::branch::{Branch, Text};
 use pravo_spec::CachedConfig;
 use pravo_state::Diagnostic;
@@ -35,7 +35,7 @@ pub(super) fn compare(
         let mut installer = installer(context, root);
         installer.types = used_types(&specification, records);
         let sources = sources(context, &specification, records);
-        let (installed, _) = installer.installed(&context.root, sources)?;
+        let (installed, _) = installer.installed(sources)?;
 
         let (files, now) = (&base.origin.files, context.now());
         Ok(Text::read(
@@ -66,6 +66,8 @@ pub(super) fn compare(
 
 fn load(of_base: &Context) -> Result<CachedConfig, Error> {
     // The branch may have taken away a variable, together with its value.
-    let options = of_base.options_for_root(Variables::MayBeUnknown)?;
+    let options = of_base
+        .kind
+        .load_options(of_base, Variables::MayBeUnknown)?;
     Ok(CachedConfig::load(options, None)?)
 }

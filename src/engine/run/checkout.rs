@@ -23,8 +23,11 @@ impl Checkout {
     /// Fails if the specification or a provider can't be read.
     pub(crate) fn load(context: &Context, records: &Records, destroy: bool) -> Result<Self, Error> {
         let specification = load(context, destroy)?;
-        let (installed, _) = installer(context, &specification)
-            .installed(&context.root, sources(context, &specification, records))?;
+        let (installed, _) = installer(context, &specification).installed(sources(
+            context,
+            &specification,
+            records,
+        ))?;
         Ok(Self {
             specification,
             installed,

@@ -4,11 +4,10 @@ use super::{RecordedResource, no_record};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
-use crate::terraform::take_over::Access;
+use crate::root::Access;
 use pravo_actors::plugins::Source;
 use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::policy::{Demand, Role};
-use pravo_state::record::tfstate::InstanceName;
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Locker, State, Versioned, moves};
@@ -95,23 +94,9 @@ impl StateEditor {
         prepare(&context, "state rm")?;
         let state = context.read_state()?;
 
-        // In Terraform, the address of a block or a module stands for all its instances.
-        let instances = if context.is_terraform {
-            context.wait(state.records()).unwrap_or_default()
-        } else {
-            Default::default()
-        };
-        let mut wanted = BTreeSet::new();
-        for address in addresses {
-            let inside = Vec::from_iter(instances.keys().filter(|it| it.is_in(address.as_str())));
-            if inside.is_empty() {
-                wanted.insert(address);
-            }
-            wanted.extend(inside);
-        }
-
+        let wanted = BTreeSet::from_iter(context.kind.records_in(&context, &state, addresses));
         let records = wanted
-            .into_iter()
+            .iter()
             .map(|address| record(&context, &state, address))
             .collect::<Result<_, _>>()?;
         Ok(Removal { records, context })
@@ -135,10 +120,10 @@ impl StateEditor {
         for stored in records.values() {
             if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
                 let steps = [&new[..], below].concat();
-                let mut address = Address::from_steps(&steps);
-                if context.is_terraform {
-                    address = in_folder(stored, from, &address)?;
-                }
+                let address =
+                    context
+                        .kind
+                        .moved_address(stored, from, Address::from_steps(&steps))?;
                 moves.push((stored.as_ref().clone(), address));
             }
         }
@@ -285,39 +270,11 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Version
     )))
 }
 
-/// Returns the new address of a record in a Terraform folder. A resource that is moved to a module
-/// keeps its name there.
-fn in_folder(record: &Record, from: &Address, to: &Address) -> Result<Address, Error> {
-    let kind = &record.origin.type_name;
-    let parse = |address: &Address| InstanceName::parse(address, record.mode, kind);
-    let into_module = || {
-        let mut own = parse(from)?;
-        own.modules.clear();
-
-        let mut steps = to.steps();
-        let at = steps.len() + from.steps().len() - record.addr.steps().len();
-        steps.splice(at..at, own.record_address().steps());
-        parse(&Address::from_steps(&steps))
-    };
-
-    match parse(to).or_else(into_module) {
-        Some(name) => Ok(name.record_address()),
-        None => Err(Error::failed(format!(
-            "{to} is not the address of a {kind}; to change a type, use a moved block"
-        ))),
-    }
-}
-
 /// Checks that the specification declares the same types at the new addresses, as far as it loads.
 /// Otherwise the next plan would destroy the objects.
 fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> Result<(), Error> {
     let addresses = moves.iter().map(|(_, to)| to);
-    let declared = if context.is_terraform {
-        context.load_any().map(|it| it.declarations().nodes)
-    } else {
-        context.cached_config().map(|it| it.nodes().to_vec())
-    };
-    let Ok(declared) = declared else {
+    let Ok(declared) = context.kind.declared_nodes(context) else {
         context.warn(&format!(
             "the specification has errors, so it is unknown whether it declares {}",
             few(addresses, MAX_NAMED)
@@ -378,13 +335,14 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
 /// Checks that the caller may edit records, and finishes the moves of a command that was killed.
 fn prepare(context: &Context, command: &str) -> Result<(), Error> {
     require_admin(context, command)?;
-    if context.is_terraform {
-        context.open_root(&context.settings()?, Access::Write, None)?;
+    let settings = context.settings()?;
+    if settings.backend.is_some() {
+        context.open_root(&settings, Access::Write, None)?;
     }
 
     // An edit may be meant to mend a state that can't be read as a whole.
     let records = context
-        .wait(context.read_state()?.records())
+        .wait(context.open(&settings.state)?.records())
         .unwrap_or_default();
     if let Some((record, _)) = moves::unfinished(&records).next() {
         context.warn(&format!(
@@ -398,10 +356,9 @@ fn prepare(context: &Context, command: &str) -> Result<(), Error> {
 
 /// Returns the locker for an edit that is about to be made.
 fn editor(context: &Context) -> Result<Locker, Error> {
-    let locker = context.writing_locker()?;
-    if context.is_terraform {
-        context.begin_changes(context.settings()?.backend.as_ref(), locker.state())?;
-    }
+    let settings = context.settings()?;
+    let locker = context.writer(Context::existing(context.open(&settings.state)?)?)?;
+    context.begin_changes(settings.backend.as_ref(), locker.state())?;
     Ok(locker)
 }
 

@@ -20,7 +20,7 @@ impl State {
         let (context, state) = (&self.context, &self.state);
         let records = context.wait(state.records())?;
         let outputs = context.wait(state.outputs())?.unwrap_or_default();
-        let mut schemas = Schemas::new(&context.root);
+        let mut schemas = Schemas::new(context);
         let mut resources = Map::new();
         for stored in records.values() {
             let record = &stored.value;

@@ -7,7 +7,7 @@
     reason = "an example reads its environment"
 )]
 
-use pravo_spec::generate::{read_schema, schema_path};
+use pravo_spec::generate::{generated_directory, read_schema, schema_path};
 use pravo_spec::{LoadOptions, Mode, Specification};
 use pravo_state::{Address, Data, Schema};
 use std::collections::{HashMap, HashSet};
@@ -53,7 +53,7 @@ fn show(spec: &Specification) {
 fn walk(spec: &mut Specification, root: &Path) {
     let mut schemas: HashMap<(String, Mode), Schema> = HashMap::new();
     for provider in spec.providers() {
-        let path = schema_path(root, &provider.source).expect("a source");
+        let path = schema_path(&generated_directory(root), &provider.source).expect("a source");
         let bytes = std::fs::read(path).expect("a generated schema");
         let stored = read_schema(&bytes).expect("a schema");
         let managed = stored.schema.resources.into_iter();

@@ -2,10 +2,10 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::root::Access;
+use crate::root::folder::recorded;
+use crate::root::folder::take_over::link;
 use crate::state::StateEditor;
-use crate::terraform::recorded;
-use crate::terraform::take_over::{Access, link};
-use pravo_spec::terraform::Folder;
 
 use pravo_state::record::tfstate::{self, Restored, Stamp};
 use pravo_state::{Address, AttributePath, LockKind, Mode, Outputs, PathStep, Record, json};
@@ -93,7 +93,7 @@ impl StateEditor {
             .iter()
             .filter(|record| record.prevent_destroy || record.forget);
         let protected = Vec::from_iter(protected.map(|record| record.addr.as_str()));
-        if !protected.is_empty() && !context.is_terraform {
+        if !protected.is_empty() && !context.is_folder() {
             context.warn(&format!(
                 "a state file can't protect {} from being destroyed; check the lifecycle blocks",
                 pravo_plan::some_of(&protected)
@@ -196,22 +196,7 @@ fn restore(
         }
     }
 
-    for record in records
-        .iter_mut()
-        .filter(|it| !it.extras.sensitive.is_empty())
-    {
-        if let Some(evaluation) = folder.as_terraform().map(Folder::evaluation)
-            && let Some(node) = evaluation.find_node(&record.addr)
-            && let Ok(config) = evaluation.config(node)
-        {
-            record.extras.sensitive.retain(|text| {
-                let marked = AttributePath::parse(text).unwrap_or_default();
-                config
-                    .sensitive_paths()
-                    .any(|it| it.0.starts_with(&marked.0) || marked.0.starts_with(&it.0))
-            });
-        }
-    }
+    recorded::keep_configured_marks(folder.as_mut(), records);
 }
 
 fn write_new(path: &Path, text: &str) -> io::Result<()> {

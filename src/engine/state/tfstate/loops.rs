@@ -18,7 +18,7 @@ pub(super) fn decide(
     map: &BTreeMap<String, Address>,
     recorded: &Records,
 ) -> Result<(), Error> {
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     while specification.waits() {
         let nodes = specification.nodes().to_vec();
         let mut sources = resources(specification, file, map)?;

@@ -1,5 +1,4 @@
-//! Opens the state of a root, and for a Terraform folder takes over Terraform's state when that is
-//! due.
+//! Takes over Terraform's state of a folder when that is due.
 //!
 //! Trying pravo costs nothing: until a command has to write, the state file is imported into
 //! memory. From then on each command compares the file with the version that was imported. If it
@@ -9,8 +8,8 @@ use super::initialised::Initialised;
 use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
+use crate::root::{Access, Opened};
 use crate::state::{StateEditor, require_admin};
-use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::{Dialect, TakeOver};
@@ -21,19 +20,6 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-/// The use that an operation makes of the state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Access {
-    /// The operation shows the state, and only warns of a conflict with the state file.
-    Look,
-    /// The operation hands the state to Terraform, which would lose its own changes by a conflict.
-    Export,
-    /// The operation makes a plan that is not kept.
-    Plan,
-    /// The operation needs a state that lasts.
-    Write,
-}
-
 /// The side that wins when both pravo's state and the state file have changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prefer {
@@ -43,31 +29,17 @@ pub enum Prefer {
     Pravo,
 }
 
-/// The opened state of a root.
-pub(crate) struct Opened {
-    pub(crate) state: State,
-    pub(crate) seal: Option<Arc<Sealed>>,
-    /// True if it is only in memory, so that nothing may be applied to it.
-    pub(crate) is_temporary: bool,
-}
-
 impl Context {
-    /// Opens the state of the root. `declared` spares an import most edges between large blocks.
-    pub(crate) fn open_root(
+    /// Returns the state that an operation uses in place of the `stored` one. `declared` spares an
+    /// import most edges between large blocks.
+    pub(crate) fn take_over_if_due(
         &self,
+        stored: Opened,
+        backend: &Backend,
         settings: &Settings,
         access: Access,
         declared: Option<&Declarations>,
     ) -> Result<Opened, Error> {
-        let (state, seal) = self.open_with_seal(&settings.state)?;
-        let stored = Opened {
-            state,
-            seal,
-            is_temporary: false,
-        };
-        let Some(backend) = &settings.backend else {
-            return self.refuse_other_language(stored, access);
-        };
         if let Some(link) = link(&stored.state).filter(|_| access == Access::Write) {
             self.settle_in(backend, &settings.state, self.dialect_of_link(link));
         }
@@ -271,31 +243,6 @@ impl Context {
             }))?;
         }
         Ok(())
-    }
-
-    /// Keeps a stray `.cue` file from planning to delete all that a folder manages.
-    fn refuse_other_language(&self, opened: Opened, access: Access) -> Result<Opened, Error> {
-        if matches!(access, Access::Look | Access::Export) {
-            if opened.state.meta().is_none()
-                && let Some(warning) = self.hidden_folder(Severity::Warning)
-            {
-                self.report(warning);
-            }
-            return Ok(opened);
-        }
-        if link(&opened.state).is_none() {
-            return Ok(opened);
-        }
-
-        let error = Diagnostic::error(format!(
-            "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
-            opened.state.location()
-        ));
-        let help = format!(
-            "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
-             state and run \"pravo adopt\""
-        );
-        Err(Error::Failed(vec![error.with_help(help)]))
     }
 
     /// Has to be called before pravo changes the objects or records of a folder. It checks that

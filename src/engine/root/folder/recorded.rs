@@ -1,12 +1,15 @@
 //! Evaluates a folder with the values of its records, for the commands that make no plan.
 
-use super::Variables;
 use crate::context::Context;
 use crate::error::Error;
+use crate::root::Variables;
 use crate::schemas::Schemas;
+use crate::surroundings::require_same_text;
+use pravo_plan::Plan;
+use pravo_render::terraform::{Root, Surroundings};
 use pravo_spec::terraform::Folder;
 use pravo_spec::{Language, fill_nodes, resolve_containers};
-use pravo_state::{Address, AttributePath, Outputs, Type};
+use pravo_state::{Address, AttributePath, Output, Outputs, Record, Type, json};
 use pravo_store::{Records, State};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -29,7 +32,7 @@ pub(crate) fn with_records(
     own.is_lenient = true;
     let folder = Folder::load(&options, &own)?;
 
-    let mut schemas = Schemas::new(&context.root);
+    let mut schemas = Schemas::new(context);
     let mut recorded = |address: &Address| {
         let record = records.get(address)?;
         let schema = schemas.of(
@@ -56,6 +59,37 @@ pub(crate) fn with_records(
     Ok(folder)
 }
 
+/// Adds what Terraform's JSON of a plan says about the text of a folder.
+pub(super) fn describe(
+    context: &Context,
+    plan: &Plan,
+    state: &State,
+    found: &mut Surroundings,
+    redact: bool,
+) -> Result<(), Error> {
+    let mut root = evaluate(context, state)?;
+    require_same_text(root.as_ref(), plan)?;
+
+    let planned = plan.outputs.iter().filter_map(|(name, change)| {
+        let value = json::to_plain(change.after.as_ref()?).ok()?;
+        Some((
+            name.clone(),
+            Output {
+                value,
+                sensitive: change.sensitive,
+            },
+        ))
+    });
+    found.recorded_types = output_types(root.as_mut(), &found.outputs);
+    found.planned_types = output_types(root.as_mut(), &Outputs(planned.collect()));
+
+    if let Some(folder) = root.as_terraform() {
+        found.variables = folder.evaluation().configuration().known_values();
+        found.root = Root::Folder(folder.evaluation().describe_blocks(redact));
+    }
+    Ok(())
+}
+
 /// Returns the types that the folder gives its recorded outputs, as far as their values still fit
 /// them.
 pub(crate) fn output_types(root: &mut dyn Language, outputs: &Outputs) -> BTreeMap<String, Type> {
@@ -68,6 +102,28 @@ pub(crate) fn output_types(root: &mut dyn Language, outputs: &Outputs) -> BTreeM
         conforms(&output.value, &kind).then(|| (name.clone(), kind))
     });
     typed.collect()
+}
+
+/// Drops the sensitive marks that the configuration of a record's block does not explain.
+pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Record]) {
+    let Some(evaluation) = root.as_terraform().map(Folder::evaluation) else {
+        return;
+    };
+    for record in records
+        .iter_mut()
+        .filter(|it| !it.extras.sensitive.is_empty())
+    {
+        if let Some(node) = evaluation.find_node(&record.addr)
+            && let Ok(config) = evaluation.config(node)
+        {
+            record.extras.sensitive.retain(|text| {
+                let marked = AttributePath::parse(text).unwrap_or_default();
+                config
+                    .sensitive_paths()
+                    .any(|it| it.0.starts_with(&marked.0) || marked.0.starts_with(&it.0))
+            });
+        }
+    }
 }
 
 fn conforms(value: &Value, kind: &Type) -> bool {

@@ -94,7 +94,7 @@ impl Installation for Installed {
             ..installer_for(&self.context, constraints)
         };
         let found = installer
-            .one(&self.context.root, source)
+            .one(source)
             .map_err(|error| crate::Error::from(error).to_string())?;
 
         let schema = Arc::clone(&found.installed.schema);

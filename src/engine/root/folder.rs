@@ -14,51 +14,135 @@ pub(crate) mod take_over;
 mod tfstate;
 pub(crate) mod workspace;
 
+use super::{RootKind, Variables};
 use crate::context::Context;
 use crate::error::Error;
+use crate::init::{InitOptions, InitReport};
 use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::LocalExec;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::saved::TerraformInputs;
+use pravo_plan::{Plan, Refresh};
+use pravo_render::terraform::Surroundings;
 use pravo_spec::modules::Loader;
-use pravo_spec::terraform::{Options, SETTINGS_FILE};
-use pravo_spec::{CachedConfig, LoadOptions, Specified};
+use pravo_spec::terraform::Options;
+use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, Settings, Specified};
 use pravo_state::meta::Dialect;
-use pravo_state::{Diagnostic, Severity};
+use pravo_state::record::tfstate::InstanceName;
+use pravo_state::{Address, Diagnostic, Record, Syntax};
+use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The release of OpenTofu whose language pravo evaluates.
 const LANGUAGE: &str = "1.11.5";
 
-/// Says if an operation needs a value for each variable.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Variables {
-    Required,
-    MayBeUnknown,
-}
+/// A plain Terraform folder.
+pub(super) struct TerraformFolder;
 
-impl Context {
-    /// Returns the options for loading the root, in whichever language it is.
-    pub(crate) fn options_for_root(&self, variables: Variables) -> Result<LoadOptions, Error> {
-        if !self.is_terraform
-            && (!self.options.variables.is_empty() || self.options.workspace.is_some())
-        {
-            return Err(Error::failed(
-                "variables and workspaces are for a Terraform folder; CUE takes tags",
-            ));
+impl RootKind for TerraformFolder {
+    fn syntax(&self) -> Syntax {
+        Syntax::Terraform
+    }
+
+    fn tracked_files(&self) -> &'static [&'static str] {
+        &[
+            "*.cue",
+            ":(exclude)cue.mod",
+            "*.tf",
+            "*.tf.json",
+            "*.tofu",
+            "*.tofu.json",
+            "*.tfvars",
+            "*.tfvars.json",
+            ":(exclude).terraform",
+        ]
+    }
+
+    fn schema_directory(&self, root: &Path) -> PathBuf {
+        root.join(".pravo/schemas")
+    }
+
+    fn default_refresh(&self, context: &Context) -> Refresh {
+        match context.written_settings() {
+            Some(settings) if settings.is_refresh_set => Refresh::default(),
+            _ => Refresh::Expired,
         }
+    }
 
-        let terraform = self.is_terraform.then(|| self.folder_options(variables));
+    fn init(&self, context: &Context, options: &InitOptions) -> Result<InitReport, Error> {
+        init::init(context, options)
+    }
+
+    fn load_options(&self, context: &Context, variables: Variables) -> Result<LoadOptions, Error> {
         Ok(LoadOptions {
-            terraform: terraform.transpose()?,
-            ..self.load_options()
+            terraform: Some(context.folder_options(variables)?),
+            ..context.load_options()
         })
     }
 
+    fn load(&self, context: &Context) -> Result<CachedConfig, Error> {
+        context.find_dialect()?;
+        context.load_cached(self.load_options(context, Variables::Required)?)
+    }
+
+    fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error> {
+        let own = context.folder_options(Variables::MayBeUnknown)?;
+        let settings = pravo_spec::terraform::settings(&context.load_options(), &own)?;
+        context.check_place(&settings)?;
+        Ok((settings, None))
+    }
+
+    fn version_warnings(&self, root: &mut dyn Language) -> Vec<Diagnostic> {
+        root.as_terraform()
+            .map(|folder| version_warnings(folder.evaluation().configuration()))
+            .unwrap_or_default()
+    }
+
+    fn declared_nodes(&self, context: &Context) -> Result<Vec<Arc<NodeDecl>>, Error> {
+        Ok(context.load_any()?.declarations().nodes)
+    }
+
+    fn records_in(&self, context: &Context, state: &State, paths: &[Address]) -> Vec<Address> {
+        // The address of a block or a module stands for all its instances.
+        let records = context.wait(state.records()).unwrap_or_default();
+        let mut found = Vec::new();
+        for path in paths {
+            let before = found.len();
+            found.extend(records.keys().filter(|it| it.is_in(path.as_str())).cloned());
+            if found.len() == before {
+                found.push(path.clone());
+            }
+        }
+        found
+    }
+
+    fn moved_address(
+        &self,
+        record: &Record,
+        from: &Address,
+        to: Address,
+    ) -> Result<Address, Error> {
+        moved_address(record, from, &to)
+    }
+
+    fn describe(
+        &self,
+        context: &Context,
+        plan: &Plan,
+        state: &State,
+        found: &mut Surroundings,
+        redact: bool,
+    ) -> Result<(), Error> {
+        recorded::describe(context, plan, state, found, redact)
+    }
+}
+
+impl Context {
     pub(crate) fn folder_options(&self, variables: Variables) -> Result<Options, Error> {
         self.folder_options_with(&Initialised::read(self)?, variables)
     }
@@ -146,16 +230,6 @@ impl Context {
         }))
     }
 
-    /// Returns a diagnostic if the root has `.tf` files, which a `.cue` file keeps from being read.
-    pub(crate) fn hidden_folder(&self, severity: Severity) -> Option<Diagnostic> {
-        let file = pravo_spec::terraform::hiding_file(&self.root)?;
-        let summary = format!("{file} makes this a root in CUE, so its .tf files are not read");
-        Some(Diagnostic::new(severity, summary).with_help(format!(
-            "remove the .cue files, and put settings into {SETTINGS_FILE}; if CUE is meant, remove \
-             the .tf files"
-        )))
-    }
-
     /// Returns the directory in which Terraform keeps its own files, from the root.
     fn data_directory(&self) -> String {
         self.platform
@@ -174,7 +248,7 @@ impl Context {
 }
 
 /// Returns a warning for each `required_version` that the language of pravo does not meet.
-pub(crate) fn version_warnings(configuration: &Configuration) -> Vec<Diagnostic> {
+fn version_warnings(configuration: &Configuration) -> Vec<Diagnostic> {
     let mut unmet = configuration.required_versions();
     unmet.retain(|text, _| {
         Constraint::parse(text)
@@ -190,4 +264,27 @@ pub(crate) fn version_warnings(configuration: &Configuration) -> Vec<Diagnostic>
         .at(Some(&position))
     };
     unmet.into_iter().map(warning).collect()
+}
+
+/// Returns the new address of a record in a folder. A resource that is moved to a module
+/// keeps its name there.
+fn moved_address(record: &Record, from: &Address, to: &Address) -> Result<Address, Error> {
+    let kind = &record.origin.type_name;
+    let parse = |address: &Address| InstanceName::parse(address, record.mode, kind);
+    let into_module = || {
+        let mut own = parse(from)?;
+        own.modules.clear();
+
+        let mut steps = to.steps();
+        let at = steps.len() + from.steps().len() - record.addr.steps().len();
+        steps.splice(at..at, own.record_address().steps());
+        parse(&Address::from_steps(&steps))
+    };
+
+    match parse(to).or_else(into_module) {
+        Some(name) => Ok(name.record_address()),
+        None => Err(Error::failed(format!(
+            "{to} is not the address of a {kind}; to change a type, use a moved block"
+        ))),
+    }
 }

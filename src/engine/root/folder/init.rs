@@ -3,13 +3,13 @@
 //! A backend is contacted only if it has changed, and Terraform's lock file is never written.
 
 use super::installation::wanted;
-use super::take_over::Access;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{
     InitOptions, InitReport, InstalledProvider, TERRAFORM_LOCK, emit, options, origin,
 };
 use crate::providers::{installer_for, warn_of_missing_configuration};
+use crate::root::Access;
 use pravo_actors::Found;
 use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
 use pravo_install::Installer;
@@ -151,7 +151,7 @@ fn install(
 
     let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
     write(
-        &schema_path(&context.root, source)?,
+        &schema_path(&context.schema_directory(), source)?,
         &stored_schema(source, version, &found.installed.schema)?,
         0o644,
     )?;

@@ -3,7 +3,6 @@
 //! Another place is taken only with `-reconfigure` or `-migrate-state`. pravo's file is written
 //! last, so the folder keeps its old place until every state has been copied.
 
-use super::Variables;
 use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
@@ -14,6 +13,7 @@ use super::workspace::in_backend;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
+use crate::root::Variables;
 use crate::state::tfstate::refuse_during_apply;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};

@@ -2,11 +2,11 @@
 //! shared with Terraform.
 
 use super::init::write;
-use super::take_over::Access;
 use super::tfstate::read_beside;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
+use crate::root::Access;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{SHELTER, Tfstate};
 use pravo_state::meta::Cloud;
@@ -189,7 +189,7 @@ pub(crate) fn of(context: &Context) -> Result<String, Error> {
 
 /// Warns if a saved plan is about to be applied to another workspace than the current one.
 pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
-    if let Some(planned) = context.planned.as_ref().filter(|_| context.is_terraform) {
+    if let Some(planned) = context.planned.as_ref().filter(|_| context.is_folder()) {
         let current = selected(context)?;
         if current != planned.workspace {
             context.warn_once(format!(

@@ -1,0 +1,129 @@
+//! Runs a root in CUE.
+
+use super::folder::take_over::link;
+use super::{Access, Opened, RootKind, Variables};
+use crate::context::Context;
+use crate::error::Error;
+use crate::init::{self, InitOptions, InitReport};
+use crate::{surroundings, validate};
+use pravo_plan::Plan;
+use pravo_render::terraform::Surroundings;
+use pravo_spec::settings::Part;
+use pravo_spec::terraform::SETTINGS_FILE;
+use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, Settings};
+use pravo_state::{Diagnostic, Severity, Syntax};
+use pravo_store::State;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// A root whose specification is a CUE package.
+pub(super) struct Cue;
+
+impl RootKind for Cue {
+    fn syntax(&self) -> Syntax {
+        Syntax::Cue
+    }
+
+    fn tracked_files(&self) -> &'static [&'static str] {
+        &["*.cue", ":(exclude)cue.mod"]
+    }
+
+    fn schema_directory(&self, root: &Path) -> PathBuf {
+        pravo_spec::generate::generated_directory(root)
+    }
+
+    fn init(&self, context: &Context, options: &InitOptions) -> Result<InitReport, Error> {
+        init::init_cue(context, options)
+    }
+
+    fn load_options(&self, context: &Context, _: Variables) -> Result<LoadOptions, Error> {
+        if !context.options.variables.is_empty() || context.options.workspace.is_some() {
+            return Err(Error::failed(
+                "variables and workspaces are for a Terraform folder; CUE takes tags",
+            ));
+        }
+        Ok(context.load_options())
+    }
+
+    fn load(&self, context: &Context) -> Result<CachedConfig, Error> {
+        let root = context.load_cached(self.load_options(context, Variables::Required)?)?;
+        if root.settings().dialect.is_some() {
+            let error = Diagnostic::error("$settings.dialect is for a Terraform folder; remove it");
+            return Err(Error::Specification(vec![error]));
+        }
+        Ok(root)
+    }
+
+    fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error> {
+        match self.load(context) {
+            Ok(root) => Ok((root.settings().clone(), None)),
+            Err(broken) => {
+                let part = context.load_part(Part::Settings, broken.clone())?;
+                Ok((part.settings().clone(), Some(broken)))
+            }
+        }
+    }
+
+    fn check_in_advance(&self, context: &Context, root: &mut dyn Language) -> Result<(), Error> {
+        if let Some(cue) = root.as_cue() {
+            cue.expect_second_pass();
+        }
+        validate::check(context, root).map(drop)
+    }
+
+    fn declared_nodes(&self, context: &Context) -> Result<Vec<Arc<NodeDecl>>, Error> {
+        Ok(self.load(context)?.nodes().to_vec())
+    }
+
+    fn describe(
+        &self,
+        context: &Context,
+        plan: &Plan,
+        state: &State,
+        found: &mut Surroundings,
+        redact: bool,
+    ) -> Result<(), Error> {
+        surroundings::describe_cue(context, plan, state, found, redact)
+    }
+}
+
+impl Context {
+    /// Returns a diagnostic if the root has `.tf` files, which a `.cue` file keeps from being read.
+    pub(crate) fn hidden_folder(&self, severity: Severity) -> Option<Diagnostic> {
+        let file = pravo_spec::terraform::hiding_file(&self.root)?;
+        let summary = format!("{file} makes this a root in CUE, so its .tf files are not read");
+        Some(Diagnostic::new(severity, summary).with_help(format!(
+            "remove the .cue files, and put settings into {SETTINGS_FILE}; if CUE is meant, remove \
+             the .tf files"
+        )))
+    }
+}
+
+/// Keeps a stray `.cue` file from planning to delete all that a folder manages.
+pub(super) fn refuse_other_language(
+    context: &Context,
+    opened: Opened,
+    access: Access,
+) -> Result<Opened, Error> {
+    if matches!(access, Access::Look | Access::Export) {
+        if opened.state.meta().is_none()
+            && let Some(warning) = context.hidden_folder(Severity::Warning)
+        {
+            context.report(warning);
+        }
+        return Ok(opened);
+    }
+    if link(&opened.state).is_none() {
+        return Ok(opened);
+    }
+
+    let error = Diagnostic::error(format!(
+        "{} belongs to a Terraform folder, and a .cue file makes this a root in CUE",
+        opened.state.location()
+    ));
+    let help = format!(
+        "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
+             state and run \"pravo adopt\""
+    );
+    Err(Error::Failed(vec![error.with_help(help)]))
+}
