@@ -4,6 +4,8 @@ use crate::ReadError;
 use crate::calls::Called;
 use crate::code::identifier;
 use pravo_hcl::{Attribute, Block, Body, Expr, Item};
+use pravo_state::meta::Dialect;
+use pravo_terraform::{Moves, configuration_files, is_override};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,6 +21,8 @@ pub struct Folder {
     pub(crate) files: Vec<(String, Body)>,
     /// The module that each `module` block calls. One that is missing has no entry.
     pub(crate) called: BTreeMap<String, Called>,
+    /// The `moved` and `removed` blocks of the root itself, once the caller has read them.
+    pub moves: Moves,
     /// The file and the position of each block, by its type and labels, such as `variable.region`.
     blocks: HashMap<String, (usize, usize)>,
     /// The same for each local value, with its position in its block.
@@ -72,22 +76,16 @@ impl Folder {
         let names = entries
             .flatten()
             .map(|entry| entry.file_name().to_string_lossy().into_owned());
-        let names = BTreeSet::from_iter(names.filter(|name| !name.starts_with('.')));
+        let names = BTreeSet::from_iter(names);
 
-        for name in &names {
-            let stem = match name.rsplit_once('.') {
-                Some((stem, "json")) if stem.ends_with(".tf") || stem.ends_with(".tofu") => {
-                    return Err(format!(
-                        "{name}: Terraform's JSON syntax is not translated; write this file in HCL"
-                    )
-                    .into());
-                }
-                // OpenTofu prefers `a.tofu` to `a.tf`.
-                Some((stem, "tf")) if !names.contains(&format!("{stem}.tofu")) => stem,
-                Some((stem, "tofu")) => stem,
-                _ => continue,
-            };
-            if stem == "override" || stem.ends_with("_override") {
+        for name in configuration_files(&names, Dialect::OpenTofu) {
+            if name.ends_with(".json") {
+                return Err(format!(
+                    "{name}: Terraform's JSON syntax is not translated; write this file in HCL"
+                )
+                .into());
+            }
+            if is_override(name) {
                 return Err(format!(
                     "{name}: override files are not translated; merge it into the other files"
                 )

@@ -25,7 +25,7 @@ pub use providers::full_source;
 
 use pravo_spec::generate::Category;
 use pravo_state::Block;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use serde::Serialize;
 use std::fmt;
 use std::rc::Rc;

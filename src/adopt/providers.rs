@@ -1,6 +1,6 @@
 //! Finds the providers of a root: their sources, their versions and their instances.
 
-pub use pravo_state::record::tfstate::full_source;
+pub use pravo_state::terraform::full_source;
 
 use crate::Job;
 use crate::code::{identifier, import};

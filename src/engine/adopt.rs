@@ -15,10 +15,11 @@ use crate::error::Error;
 use crate::init::InitOptions;
 use crate::project::Project;
 use crate::state::tfstate::read;
+use crate::tfstate::Tfstate;
 use draft::Draft;
 use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
 use pravo_spec::generate::Category;
-use pravo_state::record::tfstate::{InstanceName, Tfstate};
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Block, Diagnostic, Mode, Outputs};
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -98,7 +99,11 @@ impl Project {
         }
         let mut recorded = match state_path(&context.root, &folder, options, workspace) {
             Err(_) if only_looks && options.state.is_none() => Recorded::default(),
-            path => Recorded::read(context, &folder, path?)?,
+            path => {
+                let path = path?;
+                folder.moves = modules::moves_of_root(context)?;
+                Recorded::read(context, &folder, path)?
+            }
         };
         recorded.expected = options
             .plan

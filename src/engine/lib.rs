@@ -30,6 +30,7 @@ mod schemas;
 pub mod state;
 pub mod stored;
 mod surroundings;
+mod tfstate;
 mod validate;
 mod why;
 

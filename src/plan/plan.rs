@@ -269,7 +269,7 @@ impl Plan {
     /// Like [`Plan::address_of`], for any resource or data source.
     pub fn spelling(&self, address: &Address, mode: pravo_state::Mode, type_name: &str) -> String {
         if self.header.is_terraform {
-            pravo_state::record::tfstate::spelling(address, mode, type_name)
+            pravo_state::terraform::spelling(address, mode, type_name)
         } else {
             address.to_string()
         }

@@ -17,7 +17,7 @@ use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
 use pravo_state::command::{PlannedCommand, When};
 use pravo_state::policy::{PolicyChange, Rule};
-use pravo_state::record::tfstate;
+use pravo_state::terraform;
 use pravo_state::{Address, Data, Step};
 use std::collections::BTreeSet;
 
@@ -167,7 +167,7 @@ struct Wording {
 impl Wording {
     fn of(change: &Change, kind: PlanKind) -> Self {
         if kind.is_terraform {
-            let address = tfstate::spelling(&change.address, change.mode, &change.type_name);
+            let address = terraform::spelling(&change.address, change.mode, &change.type_name);
             return Self {
                 labels: format!("{address}:"),
                 subject: address,

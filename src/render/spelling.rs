@@ -1,6 +1,6 @@
 //! Spells the addresses of events in the language of the root.
 
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Mode, Step};
 use std::collections::BTreeSet;
 

@@ -15,8 +15,8 @@ pub use configuration::{DeclaredProvider, Root, Written};
 
 use changes::ResourceChange;
 use pravo_plan::saved::Saved;
-use pravo_state::record::tfstate::Names;
-use pravo_state::record::tfstate::configuration::Configuration;
+use pravo_state::terraform::Names;
+use pravo_state::terraform::configuration::Configuration;
 use pravo_state::{AttributePath, Data, Outputs, Record, Type};
 use resource::Resource;
 use serde::Serialize;

@@ -1,6 +1,6 @@
 //! Applies `moved` and `removed` blocks to the records that a root no longer declares.
 
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Mode, Syntax};
 use pravo_terraform::{Fate, Moves};
 use serde::{Deserialize, Serialize};

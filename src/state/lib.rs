@@ -30,8 +30,8 @@ pub mod path;
 pub mod policy;
 pub mod record;
 pub mod schema;
-
 mod syntax;
+pub mod terraform;
 pub mod time;
 pub mod transaction;
 

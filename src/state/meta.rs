@@ -14,7 +14,7 @@ pub use location::{
 };
 
 use crate::json::{Fields, Writer};
-use crate::record::tfstate::Stamp;
+use crate::terraform::Stamp;
 use crate::{ClockAndRng, Time, holder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

@@ -5,7 +5,6 @@ mod moves;
 mod packed;
 mod provider;
 mod rare;
-pub mod tfstate;
 
 pub use attributes::{Attributes, Opaque};
 pub use moves::{Departure, Moves, Trail};
@@ -422,12 +421,12 @@ impl Record {
     /// Returns true if a Terraform folder has taken it over, and no apply has written it since.
     /// Unlike an import, that needs no confirmation: the same files have managed the object before.
     pub fn is_taken_over(&self) -> bool {
-        self.config_hash == tfstate::TAKEN_OVER
+        self.config_hash == crate::terraform::TAKEN_OVER
     }
 
     /// Returns its address in Terraform's spelling, if it has that form.
     pub fn terraform_address(&self) -> String {
-        tfstate::spelling(&self.addr, self.mode, &self.origin.type_name)
+        crate::terraform::spelling(&self.addr, self.mode, &self.origin.type_name)
     }
 
     /// Returns the canonical text of the record.

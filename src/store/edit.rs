@@ -3,7 +3,7 @@
 
 pub mod moves;
 mod rewrite;
-mod take_over;
+pub(crate) mod take_over;
 
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};

@@ -32,6 +32,7 @@ mod testing;
 pub use copy::{Copied, Overwrite};
 pub use dir::{DirStore, IndexOptions};
 pub use edit::moves;
+pub use edit::take_over::TakenOver;
 pub use error::Error;
 pub use locks::{
     CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,

@@ -12,7 +12,7 @@ use crate::host::Installation;
 use crate::module::provider::LocalName;
 use crate::program::Program;
 use crate::value::{Marks, Value};
-use pravo_state::record::tfstate::ProviderName;
+use pravo_state::terraform::ProviderName;
 use pravo_state::{AttributePath, Data, Diagnostic, Type};
 use std::sync::Arc;
 

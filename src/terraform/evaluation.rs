@@ -32,9 +32,9 @@ pub use tree::Undecided;
 use crate::configuration::{Configuration, ROOT};
 use crate::data::{from_data, mark_at, to_plain};
 use crate::error::{Error, Result};
-use crate::eval::references::{self, Step};
-use crate::eval::trace::Trace;
-use crate::eval::{Evaluator, Site, evaluate};
+use crate::expression::references::{self, Step};
+use crate::expression::trace::Trace;
+use crate::expression::{Evaluator, Site, evaluate};
 use crate::host::Installation;
 use crate::module::names::{Item, Target};
 use crate::module::resource::{Category, Resource};
@@ -148,7 +148,7 @@ impl Evaluation {
     pub fn describe_blocks(
         &self,
         redact: bool,
-    ) -> pravo_state::record::tfstate::configuration::Configuration {
+    ) -> pravo_state::terraform::configuration::Configuration {
         crate::program::describe::describe(&self.program, redact)
     }
 

@@ -29,7 +29,7 @@ mod yaml;
 use crate::codes;
 use crate::convert::{convert, require};
 use crate::error::{Error, Result};
-use crate::eval::{Scope, Site};
+use crate::expression::{Scope, Site};
 use crate::types;
 use crate::value::{Marks, Value};
 use call::Call;

@@ -8,7 +8,7 @@
 //!
 //! 1. `number` and `value`: typed values, any part of which may be null, unknown or marked.
 //! 2. `types`, `convert` and `data`: conversions between types, and to the data of providers.
-//! 3. `eval`: expressions, which call the table in `functions`.
+//! 3. `expression`: expressions, which call the table in `functions`.
 //! 4. `syntax` and `module`: the blocks of one directory.
 //! 5. `configuration`: the tree of modules, and the values of the root's variables.
 //! 6. `program` and `moves`: references, providers, and the edges between blocks.
@@ -25,8 +25,8 @@ mod convert;
 mod data;
 mod dialect;
 mod error;
-mod eval;
 pub mod evaluation;
+mod expression;
 mod functions;
 mod host;
 mod limits;
@@ -49,6 +49,6 @@ pub use host::{
     CallError, FileKind, Host, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
 pub use limits::MAX_BYTES;
-pub use module::files::is_configuration_file;
+pub use module::files::{configuration_files, is_configuration_file, is_override};
 pub use module::resource::Category;
 pub use moves::{Fate, Moves, parse_address};

@@ -7,7 +7,7 @@ use crate::module::resource::{Category, Repeat};
 use crate::module::statement::{Segment, constant_address};
 use crate::source::Source;
 use crate::syntax::Expression;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Mode, RecordedLifecycle, Step};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
@@ -270,7 +270,10 @@ pub(crate) fn segments(name: &InstanceName) -> Vec<Segment> {
     });
     calls
         .chain([Segment {
-            kind: name.kind.clone(),
+            kind: match name.mode {
+                Mode::Managed => name.kind.clone(),
+                Mode::Data => format!("data.{}", name.kind),
+            },
             name: name.name.clone(),
             key: name.key.clone(),
         }])

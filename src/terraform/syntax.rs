@@ -8,7 +8,7 @@ mod json;
 
 use crate::convert::require;
 use crate::error::{Error, Result};
-use crate::eval::constant;
+use crate::expression::constant;
 use crate::source::{Source, Span};
 use crate::value::Value;
 use pravo_hcl::{Expr, Item, Kind};

@@ -8,7 +8,7 @@ use crate::project::Project;
 use crate::state::tfstate::read;
 use pravo_plan::{Action, Change, Reason, Refresh};
 use pravo_state::Address;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use serde_json::Value;
 use std::collections::HashSet;
 use std::path::Path;

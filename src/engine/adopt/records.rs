@@ -12,7 +12,7 @@ use pravo_adopt::{Instances, Job, full_source, has_block, has_import, is_forgott
 use pravo_plan::decide::value_at;
 use pravo_spec::generate::Category;
 use pravo_spec::{NodeDecl, Specification};
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, AttributePath, Mode, OutputChanges, Record, Step};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;

@@ -29,7 +29,7 @@ use pravo_spec::modules::Loader;
 use pravo_spec::terraform::Options;
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, Settings, Specified};
 use pravo_state::meta::Dialect;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Diagnostic, Record, Syntax};
 use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
@@ -193,7 +193,8 @@ impl Context {
         })
     }
 
-    fn module_inputs(&self) -> Inputs {
+    /// Returns the inputs of a module that is called from CUE.
+    pub(crate) fn module_inputs(&self) -> Inputs {
         Inputs {
             assignments: Vec::new(),
             planned_values: None,

@@ -4,7 +4,7 @@ use super::attributes::{Public, plain_attributes};
 use super::{Listing, State, hidden, no_record};
 use crate::error::Error;
 use crate::schemas::Schemas;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Mode, Record, Time, TransactionId};
 use pravo_store::Versioned;
 use serde_json::Value;

@@ -7,10 +7,10 @@
 use super::resource::Resource;
 use super::values::is_in;
 use pravo_state::path::Reference;
-use pravo_state::record::tfstate::configuration::{
+use pravo_state::terraform::configuration::{
     self as json, Configuration, Expression, Field, Fields, Module, may_show,
 };
-use pravo_state::record::tfstate::{InstanceName, Names, ProviderNames};
+use pravo_state::terraform::{InstanceName, Names, ProviderNames};
 use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -4,7 +4,7 @@ use super::Surroundings;
 use super::values::{Change, Side};
 use pravo_plan::Plan;
 use pravo_state::json::{from_plain, type_to_json};
-use pravo_state::record::tfstate::type_of;
+use pravo_state::terraform::type_of;
 use pravo_state::{Address, AttributePath, Data, Type};
 use serde::Serialize;
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use super::Unchanged;
 use super::values::Side;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::record::tfstate::{InstanceName, Names};
+use pravo_state::terraform::{InstanceName, Names};
 use pravo_state::{Address, Data, Mode, Step};
 use serde::Serialize;
 use serde_json::Value;

@@ -4,11 +4,13 @@
 use super::Edit;
 use crate::{Error, LockError, Locker, META, State, Written};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_state::meta::TakeOver;
-use pravo_state::record::tfstate::{Stamp, Whole};
+use pravo_state::meta::{Dialect, TakeOver};
+use pravo_state::terraform::Stamp;
 use pravo_state::{
-    Action, Address, Meta, OutputChanges, Record, Step, Transaction, TransactionId, TransactionKind,
+    Action, Address, Meta, OutputChanges, Outputs, Record, Step, Transaction, TransactionId,
+    TransactionKind,
 };
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The number of records that are written at once.
@@ -17,6 +19,19 @@ const AT_ONCE: usize = 32;
 const PATIENCE: Duration = Duration::from_secs(600);
 /// The maximum number of retries after losing a race for `meta.json`.
 const ROUNDS: usize = 100;
+
+/// The contents of a state file, which replace those of a state.
+#[derive(Clone, Copy)]
+pub struct TakenOver<'a> {
+    /// The version of the file.
+    pub stamp: &'a Stamp,
+    /// Its resources and data sources.
+    pub records: &'a BTreeMap<Address, Record>,
+    /// Its outputs.
+    pub outputs: &'a Outputs,
+    /// The tool that has written it, if that is known.
+    pub dialect: Option<Dialect>,
+}
 
 impl State {
     /// Changes the link to Terraform's state. `change` gets the stored link, and returns false to
@@ -69,7 +84,7 @@ impl Locker {
     /// Fails if the state can't be written.
     pub async fn import_tfstate(
         &self,
-        file: &Whole,
+        file: TakenOver<'_>,
         is_due: impl Fn(&TakeOver) -> bool,
     ) -> Result<bool, LockError> {
         let lock = Address::from_steps(&[Step::Field("$tfstate".to_owned())]);
@@ -112,7 +127,7 @@ impl Locker {
 }
 
 impl Edit {
-    async fn replace_all(&mut self, file: &Whole) -> Result<usize, Error> {
+    async fn replace_all(&mut self, file: TakenOver<'_>) -> Result<usize, Error> {
         let state = self.locker.state().clone();
         let old = state.records().await?;
 

@@ -3,7 +3,7 @@
 use super::{Configuration, ROOT};
 use crate::data::{from_data, to_data, to_plain};
 use crate::error::{Error, Errors, Result};
-use crate::eval::{constant, unknown_name};
+use crate::expression::{constant, unknown_name};
 use crate::module::files;
 use crate::module::variable::Variable;
 use crate::source::Source;

@@ -1,7 +1,7 @@
 //! Remembers computed values, and forgets exactly those that have read a changed one.
 
 use crate::error::{Error, Result};
-use crate::eval::shared::PartId;
+use crate::expression::shared::PartId;
 use crate::module::names::Item;
 use crate::value::Value;
 use rustc_hash::{FxHashMap, FxHashSet};

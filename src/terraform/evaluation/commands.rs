@@ -7,9 +7,9 @@ use crate::convert::{convert, require};
 use crate::data::mark_at;
 use crate::dialect::Rules;
 use crate::error::{Error, Result};
-use crate::eval::references::Key;
-use crate::eval::trace::Trace;
-use crate::eval::{Scope, Site, evaluate, unknown_name};
+use crate::expression::references::Key;
+use crate::expression::trace::Trace;
+use crate::expression::{Scope, Site, evaluate, unknown_name};
 use crate::host::Host;
 use crate::module::names::Item;
 use crate::module::provisioner::Provisioner;
@@ -19,7 +19,7 @@ use crate::syntax::Expression;
 use crate::types;
 use crate::value::{Marks, Value};
 use pravo_state::command::{PlannedCommand, When};
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{
     Address, AttributePath, Block, Data, Diagnostic, Mode, Position, Step, Time, Type,
 };

@@ -3,7 +3,7 @@
 use crate::convert::{convert, require};
 use crate::data::{marked_parts, to_data, to_plain};
 use crate::error::{Error, Result};
-use crate::eval::{Evaluator, pairs};
+use crate::expression::{Evaluator, pairs};
 use crate::limits::Size;
 use crate::program::content::{Content, Nested, nested_schema};
 use crate::syntax::Argument;

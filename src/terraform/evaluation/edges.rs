@@ -8,7 +8,7 @@ use super::Evaluation;
 use super::frame::Frame;
 use super::tree::Expansion;
 use crate::error::{Result, catch};
-use crate::eval::Evaluator;
+use crate::expression::Evaluator;
 use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::program::graph::Reached;

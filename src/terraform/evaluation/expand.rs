@@ -14,7 +14,7 @@ use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};
 use crate::source::Span;
 use crate::value::Value;
-use pravo_state::record::tfstate::ProviderName;
+use pravo_state::terraform::ProviderName;
 use pravo_state::{Address, Step, Type};
 use std::ops::Range;
 use std::sync::Arc;

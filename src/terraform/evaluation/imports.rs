@@ -6,7 +6,7 @@ use crate::configuration::ROOT;
 use crate::convert::require;
 use crate::data::to_plain;
 use crate::error::Result;
-use crate::eval::{Evaluator, pairs};
+use crate::expression::{Evaluator, pairs};
 use crate::module::names::Item;
 use crate::module::statement::{Import, Segment, instance_key};
 use crate::moves::record_address;

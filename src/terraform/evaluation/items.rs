@@ -5,7 +5,7 @@ use super::cells::Cell;
 use super::frame::Frame;
 use crate::configuration::ROOT;
 use crate::error::Result;
-use crate::eval::evaluate;
+use crate::expression::evaluate;
 use crate::module::Output;
 use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};

@@ -8,7 +8,7 @@ use super::cells::Cell;
 use super::frame::Frame;
 use crate::data::{from_data, mark_at, to_plain};
 use crate::error::{Error, Result};
-use crate::eval::Evaluator;
+use crate::expression::Evaluator;
 use crate::host::RemoteState;
 use crate::value::{Entries, Marks, Value};
 use pravo_state::{Data, Type};

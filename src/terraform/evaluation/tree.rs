@@ -6,7 +6,7 @@ use crate::module::Module;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::Symbol;
-use pravo_state::record::tfstate::InstanceName;
+use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Mode, Position, Step};
 use rustc_hash::FxHashMap;
 use std::ops::Range;

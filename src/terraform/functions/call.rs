@@ -1,7 +1,7 @@
 //! The arguments of a call, as a function reads them.
 
 use crate::error::{Error, Result};
-use crate::eval::{Scope, Site};
+use crate::expression::{Scope, Site};
 
 use crate::number::Number;
 use crate::value::{Entries, Value};

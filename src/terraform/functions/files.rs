@@ -4,7 +4,7 @@ use super::encodings::{to_base64, to_text};
 use super::{ANY, Call, STRING, Table, Unknowns, glob};
 use crate::convert::require;
 use crate::error::{Error, Result};
-use crate::eval;
+use crate::expression;
 use crate::host::FileKind;
 use crate::limits::MAX_BYTES;
 use crate::source::Source;
@@ -166,7 +166,7 @@ fn render(call: &Call<'_>, name: &str, text: &Value) -> Result<Value> {
     }
 
     let source = Source::new(name, text.as_str().unwrap_or_default());
-    let result = eval::render(&source, variables, call.scope, call.site);
+    let result = expression::render(&source, variables, call.scope, call.site);
     if call.arguments.iter().all(|it| it.marks().is_empty()) {
         return result;
     }

@@ -3,7 +3,7 @@
 use super::{AS_IT_IS, Call, MOVED, Parameter, STRING, Table, Unknowns};
 use crate::convert::convert;
 use crate::error::{Error, Result};
-use crate::eval::access;
+use crate::expression::access;
 use crate::types::{self, list, map};
 use crate::value::{Entries, Value};
 use pravo_state::Type::{self, Dynamic};

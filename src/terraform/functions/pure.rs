@@ -3,9 +3,9 @@
 use super::{TABLE, find, json, may_vary};
 use crate::dialect::Rules;
 use crate::error::{Error, Result};
-use crate::eval::references::Key;
-use crate::eval::trace::Trace;
-use crate::eval::{Scope, Site};
+use crate::expression::references::Key;
+use crate::expression::trace::Trace;
+use crate::expression::{Scope, Site};
 use crate::host::Host;
 use crate::value::Value;
 use pravo_state::meta::Dialect;

@@ -2,7 +2,7 @@
 
 use crate::convert::require;
 use crate::error::{Error, Result};
-use crate::eval::constant;
+use crate::expression::constant;
 use crate::source::Source;
 use crate::syntax::{Body, is_identifier};
 use crate::value::{Data, Entries, Value};

@@ -3,7 +3,7 @@
 use crate::codes;
 use crate::convert::require;
 use crate::error::{Error, Result};
-use crate::eval::{Scope, evaluate};
+use crate::expression::{Scope, evaluate};
 use crate::syntax::{Body, Expression};
 use pravo_state::Type;
 

@@ -2,7 +2,7 @@
 
 use crate::convert::convert;
 use crate::error::{Error, Result};
-use crate::eval::constant;
+use crate::expression::constant;
 use crate::source::Source;
 use crate::syntax::Expression;
 use crate::types;

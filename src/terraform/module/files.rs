@@ -8,6 +8,7 @@ use crate::host::{FileKind, Host};
 use crate::limits::check_bytes;
 use crate::source::Source;
 use crate::syntax::{Block, Body};
+use pravo_state::meta::Dialect;
 use std::collections::BTreeSet;
 
 /// The types of blocks in a file, each with its number of labels.
@@ -49,8 +50,19 @@ pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>
 
 /// Returns the paths of the configuration files in a directory.
 pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> Result<Vec<String>> {
-    let names = names(host, directory)?;
+    Ok(chosen(&names(host, directory)?, rules)
+        .into_iter()
+        .map(|name| clean(&format!("{directory}/{name}")))
+        .filter(|path| !matches!(host.kind(path), Ok(FileKind::Directory)))
+        .collect())
+}
 
+/// Returns the configuration files that a dialect reads, of all names in a directory.
+pub fn configuration_files(names: &BTreeSet<String>, dialect: Dialect) -> Vec<&String> {
+    chosen(names, Rules::of(dialect))
+}
+
+fn chosen(names: &BTreeSet<String>, rules: Rules) -> Vec<&String> {
     // A module that has only .tofu files is not taken for an empty one.
     let is_tf = |name: &String| {
         is_configuration_file(name) && matches!(split(name), Some((_, ".tf" | ".tf.json")))
@@ -62,12 +74,10 @@ pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> R
         _ => !reads_tofu,
     };
 
-    Ok(names
+    names
         .iter()
         .filter(|name| is_configuration_file(name) && !is_hidden(name))
-        .map(|name| clean(&format!("{directory}/{name}")))
-        .filter(|path| !matches!(host.kind(path), Ok(FileKind::Directory)))
-        .collect())
+        .collect()
 }
 
 /// Returns the blocks of these files, with the override files merged in.
@@ -89,7 +99,8 @@ pub(super) fn blocks(host: &dyn Host, paths: &[String], errors: &mut Errors) -> 
     blocks
 }
 
-fn is_override(path: &str) -> bool {
+/// Returns true for a file whose blocks are merged into those of the others.
+pub fn is_override(path: &str) -> bool {
     split(path).is_some_and(|(stem, _)| stem.rsplit(['/', '_']).next() == Some("override"))
 }
 

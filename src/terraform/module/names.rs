@@ -1,8 +1,8 @@
 //! The names that a module declares, and the meaning of a reference.
 
 use crate::error::Result;
-use crate::eval::references::Key;
-use crate::eval::unknown_name;
+use crate::expression::references::Key;
+use crate::expression::unknown_name;
 use crate::source::Span;
 use rustc_hash::FxHashMap;
 

@@ -2,11 +2,11 @@
 
 use super::Module;
 use crate::error::Result;
-use crate::eval::references::{Reference, Step};
+use crate::expression::references::{Reference, Step};
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Kind;
-use pravo_state::record::tfstate::full_source;
+use pravo_state::terraform::full_source;
 use std::fmt;
 
 /// The source of the provider that has `terraform_data`.

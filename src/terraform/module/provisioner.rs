@@ -1,7 +1,7 @@
 //! Reads `provisioner` blocks.
 
 use crate::error::Result;
-use crate::eval::references::{self, Step};
+use crate::expression::references::{self, Step};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_state::command::When;

@@ -4,7 +4,7 @@ use super::condition::Condition;
 use super::provider::ProviderRef;
 use super::provisioner::Provisioner;
 use crate::error::Result;
-use crate::eval::references::{Key, Reference};
+use crate::expression::references::{Key, Reference};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_state::{AttributePath, PathStep};

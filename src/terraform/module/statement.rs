@@ -3,8 +3,8 @@
 use super::provider::ProviderRef;
 use super::provisioner::Provisioner;
 use crate::error::{Error, Result};
-use crate::eval::constant;
-use crate::eval::references::{Reference, Step as WrittenStep};
+use crate::expression::constant;
+use crate::expression::references::{Reference, Step as WrittenStep};
 use crate::source::Span;
 use crate::syntax::{Block, Expression};
 use crate::value::Value;

@@ -3,7 +3,7 @@
 use super::condition::Condition;
 use super::constraint::Constraint;
 use crate::error::{Error, Result};
-use crate::eval::constant;
+use crate::expression::constant;
 use crate::source::Span;
 use crate::syntax::Block;
 use crate::types;

@@ -7,7 +7,7 @@ use super::providers::ProviderBlock;
 use super::{Linked, Program};
 use crate::configuration::ROOT;
 use crate::data::to_plain;
-use crate::eval::constant;
+use crate::expression::constant;
 use crate::module::call::Call;
 use crate::module::names::Item;
 use crate::module::provisioner::Provisioner;
@@ -16,7 +16,7 @@ use crate::module::variable::Variable;
 use crate::module::{Module, Output};
 use crate::syntax::Expression;
 use crate::value::Value;
-use pravo_state::record::tfstate::configuration::{self as json, Field, Fields, may_show};
+use pravo_state::terraform::configuration::{self as json, Field, Fields, may_show};
 use pravo_state::{Block, Nesting, Type};
 use references::references;
 

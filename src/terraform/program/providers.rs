@@ -13,7 +13,7 @@ use crate::module::provider::{LocalName, ProviderRef};
 use crate::source::Span;
 use crate::syntax::Expression;
 use pravo_state::ProviderSchema;
-use pravo_state::record::tfstate::ProviderName;
+use pravo_state::terraform::ProviderName;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@ use super::graph::{Need, Symbol, Use, Uses};
 use crate::codes;
 use crate::configuration::ROOT;
 use crate::error::{Error, Errors, Result};
-use crate::eval::references::{self, Key, Reference, Step};
+use crate::expression::references::{self, Key, Reference, Step};
 use crate::module::Module;
 use crate::module::condition::Condition;
 use crate::module::names::{Item, Target};

@@ -1,7 +1,7 @@
 //! The facts about an unknown: its type, its refinements, and its origin.
 //!
 //! Refinements decide a condition such as `"arn:${x.id}" != ""` during a plan. They never leave the
-//! crate. Origins are explained in [`trace`](crate::eval::trace).
+//! crate. Origins are explained in [`trace`](crate::expression::trace).
 
 use super::{Data, Value};
 use pravo_state::Type;

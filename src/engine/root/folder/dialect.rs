@@ -13,10 +13,10 @@ use super::workspace;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::TERRAFORM_LOCK;
+use crate::tfstate::Whole;
 use pravo_actors::plugins::Lock;
 use pravo_spec::Settings;
 use pravo_state::meta::{Dialect, TakeOver};
-use pravo_state::record::tfstate::Whole;
 
 /// The providers in Terraform's lock file.
 #[derive(Default)]

@@ -7,7 +7,7 @@ use super::tfstate::{read_beside, supersedes};
 use crate::context::Context;
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::hash::sha256_hex;
-use pravo_state::record::tfstate::Stamp;
+use pravo_state::terraform::Stamp;
 use pravo_state::{Address, Published, Type, json};
 use pravo_terraform::{RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};

@@ -15,10 +15,10 @@ use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::root::Variables;
 use crate::state::tfstate::refuse_during_apply;
+use crate::tfstate::Whole;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};
 use pravo_state::meta::TakeOver;
-use pravo_state::record::tfstate::Whole;
 use pravo_state::{Data, StateLocation, json};
 use pravo_store::Overwrite;
 use pravo_terraform::{Assignment, Configuration};
@@ -288,7 +288,7 @@ impl Switch<'_> {
 
                 file.link(&HashMap::new());
                 let locker = context.claim(&backend, state)?;
-                context.wait(locker.import_tfstate(&file, |_| true))?;
+                context.wait(locker.import_tfstate(file.contents(), |_| true))?;
                 context.warn(&format!(
                     "pravo has taken over {old} into {target}; the file stays as it is"
                 ));

@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::root::{Access, Opened};
 use crate::state::{StateEditor, require_admin};
+use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::{Dialect, TakeOver};
-use pravo_state::record::tfstate::Whole;
 use pravo_state::{Address, Diagnostic, Severity, StateLocation};
 use pravo_store::{Locker, MemoryStore, RECORDS, State};
 use std::collections::HashMap;
@@ -75,7 +75,7 @@ impl Context {
                 link.tfstate.as_ref() != Some(&file.stamp) && supersedes(&file.stamp, link)
             };
             require_admin(self, "taking over a state file")?;
-            if self.wait(locker.import_tfstate(&file, is_due))? {
+            if self.wait(locker.import_tfstate(file.contents(), is_due))? {
                 self.warn(&format!(
                     "pravo has taken over {} into {}; the file stays as it is",
                     name_of(backend),
@@ -205,7 +205,10 @@ impl Context {
             &*self.clock(),
         ))?;
         if let Some(file) = file {
-            self.wait(self.locker(state.clone()).import_tfstate(&file, |_| true))?;
+            self.wait(
+                self.locker(state.clone())
+                    .import_tfstate(file.contents(), |_| true),
+            )?;
         }
         Ok(Opened {
             state,
@@ -343,7 +346,7 @@ impl StateEditor {
             file.link(&edges(
                 context.load_any().ok().map(|it| it.declarations()).as_ref(),
             ));
-            context.wait(locker.import_tfstate(&file, |_| true))?;
+            context.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }
         context.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
         Ok(file.records.len())

@@ -3,10 +3,11 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::meta::TakeOver;
-use pravo_state::record::tfstate::{Stamp, Whole};
+use pravo_state::terraform::Stamp;
 use pravo_state::{Diagnostic, Mode};
 use pravo_store::{ObjectStore, Records};
 use std::collections::BTreeSet;

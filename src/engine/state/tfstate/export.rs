@@ -7,7 +7,8 @@ use crate::root::folder::recorded;
 use crate::root::folder::take_over::link;
 use crate::state::StateEditor;
 
-use pravo_state::record::tfstate::{self, Restored, Stamp};
+use crate::tfstate::{self, Restored};
+use pravo_state::terraform::Stamp;
 use pravo_state::{Address, AttributePath, LockKind, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
 use std::io::{self, Write};

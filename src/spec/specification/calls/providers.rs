@@ -10,7 +10,7 @@ use crate::specification::build::handed_on::adds_nothing;
 use crate::view::View;
 use crate::{ProviderDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
-use pravo_state::record::tfstate::full_source;
+use pravo_state::terraform::full_source;
 use pravo_state::{Address, Step};
 use pravo_terraform::PassedProvider;
 use pravo_terraform::evaluation::Provider;

@@ -1,7 +1,7 @@
 //! Finds the declared resource that each instance of a state file belongs to.
 
 use super::{Instance, Tfstate};
-use crate::{Address, Record, Step};
+use pravo_state::{Address, Record, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
@@ -10,16 +10,16 @@ const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org/", "registry.terraform.i
 
 /// A resource of the specification.
 #[derive(Clone, Copy, Debug)]
-pub struct Declared<'a> {
+pub(crate) struct Declared<'a> {
     /// Its type.
-    pub kind: &'a str,
+    pub(crate) kind: &'a str,
     /// The source of its provider, with the host.
-    pub source: &'a str,
+    pub(crate) source: &'a str,
 }
 
 /// The reason why an instance is not imported.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LeftOut {
+pub(crate) enum LeftOut {
     /// The specification has no resource of that type and name.
     Undeclared,
     /// Type and name fit several resources, or several instances.
@@ -70,7 +70,7 @@ type Places<'a> = BTreeMap<&'a str, Result<Address, LeftOut>>;
 ///
 /// # Errors
 /// Fails if an entry of the map does not match the file or the specification.
-pub fn places<'a>(
+pub(crate) fn places<'a>(
     file: &'a Tfstate,
     mut free: HashMap<&Address, Declared<'_>>,
     map: &BTreeMap<String, Address>,

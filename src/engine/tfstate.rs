@@ -1,22 +1,19 @@
 //! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
-pub mod configuration;
 mod export;
-mod names;
 mod places;
-mod providers;
 mod repeats;
 mod whole;
 
-pub use export::{Export, Restored, export, type_of};
-pub use names::{InstanceName, Names, output_names, spelling};
-pub use places::{Declared, LeftOut, places};
-pub use providers::{ProviderName, ProviderNames, full_source};
-pub use whole::{Stamp, Whole};
+pub(crate) use export::{Export, Restored, export};
+pub(crate) use places::{Declared, LeftOut, places};
+pub(crate) use whole::Whole;
 
-use super::{Attributes, Deposed, Mode, Opaque, Origin, Record, RecordExtras};
-use crate::address::parse_quoted;
-use crate::{Address, AttributePath, Output, Outputs, PathStep, Step, TransactionId};
+use pravo_state::terraform::{InstanceName, module_calls, source};
+use pravo_state::{
+    Address, AttributePath, Attributes, Deposed, Mode, Opaque, Origin, Output, Outputs, PathStep,
+    Record, RecordExtras, Step, TransactionId,
+};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -24,27 +21,24 @@ use serde_json::error::Category;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The `config_hash` of a record that a Terraform folder has taken over.
-pub const TAKEN_OVER: &str = "tfstate";
-
 /// The resources and outputs of a state file.
 #[derive(Debug, Default)]
-pub struct Tfstate {
+pub(crate) struct Tfstate {
     /// The instances of its resources, by their address there: `module.m.t.a["k"]`.
-    pub instances: BTreeMap<String, Instance>,
+    pub(crate) instances: BTreeMap<String, Instance>,
     /// The instances of its data sources. They decide loops, but are read again, not imported.
-    pub data_sources: Vec<Record>,
+    pub(crate) data_sources: Vec<Record>,
     /// The names of those instances, in the same order.
     data_names: Vec<InstanceName>,
     /// Its outputs.
-    pub outputs: Outputs,
+    pub(crate) outputs: Outputs,
 }
 
 /// One instance of a resource.
 #[derive(Debug)]
-pub struct Instance {
+pub(crate) struct Instance {
     /// Its record. The address is made of module names, resource name and keys: `m.a.k`.
-    pub record: Record,
+    pub(crate) record: Record,
     name: InstanceName,
     /// The number of steps in that address that are modules and their keys.
     module_steps: usize,
@@ -114,7 +108,7 @@ impl Tfstate {
     ///
     /// # Errors
     /// Fails if the text is no state file of format 4. Quotes no value, as it may be a secret.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         check_format(text)?;
         Self::of_file(&serde_json::from_str(text).map_err(unreadable)?)
     }
@@ -155,7 +149,7 @@ impl Tfstate {
     ///
     /// # Errors
     /// Fails if an instance can't be imported.
-    pub fn into_records(self) -> Result<BTreeMap<InstanceName, Record>, String> {
+    pub(crate) fn into_records(self) -> Result<BTreeMap<InstanceName, Record>, String> {
         let resources = self.instances.into_values().map(|it| match it.unfit {
             Some(why) => Err(format!("has {}, but {why}", it.name)),
             None => Ok((it.name, it.record)),
@@ -257,7 +251,7 @@ impl Resource {
                 attributes: attributes(old)?,
                 private: old.private.clone(),
                 schema_version: old.schema_version,
-                provider_key: crate::Name::default(),
+                provider_key: pravo_state::Name::default(),
                 dependencies: Vec::new(),
                 txn: TransactionId::unknown(),
             })
@@ -328,36 +322,6 @@ fn key_step(key: &Value) -> Option<Step> {
 fn module_steps(path: &str) -> Option<Vec<Step>> {
     let steps = |(name, key)| [Step::Field(name)].into_iter().chain(key);
     Some(module_calls(path)?.into_iter().flat_map(steps).collect())
-}
-
-/// Returns the calls in `module.a["k"].module.b[0]`, each with its key.
-fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
-    let mut calls = Vec::new();
-    while !rest.is_empty() {
-        let named = rest.trim_start_matches('.').strip_prefix("module.")?;
-        let (name, after) = named.split_at(named.find(['.', '[']).unwrap_or(named.len()));
-        let (key, tail) = if let Some(quoted) = after.strip_prefix("[\"") {
-            let (key, tail) = parse_quoted(quoted)?;
-            (Some(Step::Field(key)), tail.strip_prefix(']')?)
-        } else if let Some(inner) = after.strip_prefix('[') {
-            let (digits, tail) = inner.split_once(']')?;
-            (Some(Step::Index(digits.parse().ok()?)), tail)
-        } else {
-            (None, after)
-        };
-        calls.push((name.to_owned(), key));
-        rest = tail;
-    }
-    Some(calls)
-}
-
-/// Returns the source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the
-/// `provider.NAME.alias` of old files.
-fn source(provider: &str) -> &str {
-    let between = |start, end| provider.split_once(start)?.1.split(end).next();
-    between("provider[\"", '"')
-        .or_else(|| between("provider.", '.'))
-        .unwrap_or(provider)
 }
 
 /// Converts a path from the file. It stops at a step that pravo can't express, and so marks more as

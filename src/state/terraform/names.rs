@@ -1,5 +1,6 @@
 //! Gives each resource an address in Terraform's form.
 
+use crate::address::parse_quoted;
 use crate::{Address, Mode, Step};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt;
@@ -162,6 +163,27 @@ pub fn spelling(address: &Address, mode: Mode, kind: &str) -> String {
         .map_or_else(|| address.to_string(), |name| name.to_string())
 }
 
+/// Returns the calls in `module.a["k"].module.b[0]`, each with its key.
+pub fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
+    let mut calls = Vec::new();
+    while !rest.is_empty() {
+        let named = rest.trim_start_matches('.').strip_prefix("module.")?;
+        let (name, after) = named.split_at(named.find(['.', '[']).unwrap_or(named.len()));
+        let (key, tail) = if let Some(quoted) = after.strip_prefix("[\"") {
+            let (key, tail) = parse_quoted(quoted)?;
+            (Some(Step::Field(key)), tail.strip_prefix(']')?)
+        } else if let Some(inner) = after.strip_prefix('[') {
+            let (digits, tail) = inner.split_once(']')?;
+            (Some(Step::Index(digits.parse().ok()?)), tail)
+        } else {
+            (None, after)
+        };
+        calls.push((name.to_owned(), key));
+        rest = tail;
+    }
+    Some(calls)
+}
+
 /// The most steps of an address in a module.
 const MOST_STEPS: usize = 140;
 
@@ -216,7 +238,7 @@ pub fn output_names<'a>(
 }
 
 /// Returns the label of a top-level field, if Terraform allows it as a name.
-pub(super) fn valid_label(address: &str) -> Option<String> {
+pub fn valid_label(address: &str) -> Option<String> {
     match &Address::parse(address).ok()?.steps()[..] {
         [Step::Field(label)] if is_identifier(label) => Some(label.clone()),
         _ => None,

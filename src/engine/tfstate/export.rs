@@ -1,13 +1,14 @@
 //! Writes records as a state file of format 4.
 
-use super::names::valid_label;
-use super::{InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names};
-use crate::meta::Dialect;
-use crate::record::{Attributes, Opaque};
-use crate::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use serde_json::{Map, Value, json};
+use pravo_state::meta::Dialect;
+use pravo_state::record::{Attributes, Opaque};
+use pravo_state::terraform::{
+    InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names, valid_label,
+};
+use pravo_state::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The release that the file names. Every later one reads its files.
@@ -15,27 +16,27 @@ const TERRAFORM_VERSION: &str = "1.5.0";
 
 /// The facts of a state file that records do not hold.
 #[derive(Default)]
-pub struct Restored {
+pub(crate) struct Restored {
     /// True if the records belong to a Terraform folder.
-    pub is_terraform: bool,
+    pub(crate) is_terraform: bool,
     /// The tool whose host a provider gets if the stamp does not have it.
-    pub dialect: Dialect,
+    pub(crate) dialect: Dialect,
     /// The lineage, the serial number and the sources to write.
-    pub stamp: Stamp,
+    pub(crate) stamp: Stamp,
     /// The types of the outputs, where they are known.
-    pub output_types: BTreeMap<String, Type>,
+    pub(crate) output_types: BTreeMap<String, Type>,
 }
 
 /// A state file, and the names that things have in it.
-pub struct Export {
+pub(crate) struct Export {
     /// The content of the file.
-    pub file: Value,
+    pub(crate) file: Value,
     /// The name of each record.
-    pub names: Names,
+    pub(crate) names: Names,
     /// The outputs that were renamed, each with both names.
-    pub outputs: Vec<(String, String)>,
+    pub(crate) outputs: Vec<(String, String)>,
     /// The provider instances that were given an alias, each with its key and its name in the file.
-    pub providers: Vec<(String, String)>,
+    pub(crate) providers: Vec<(String, String)>,
 }
 
 /// Returns the state file. A name that is valid in Terraform is kept, and any other gets one of its
@@ -43,7 +44,7 @@ pub struct Export {
 ///
 /// # Errors
 /// Returns a sentence if the instances of one block belong to different provider configurations.
-pub fn export(
+pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
     restored: &Restored,
@@ -244,39 +245,4 @@ fn without_empty(mut object: Value) -> Value {
         });
     }
     object
-}
-
-/// Returns the type of an output. pravo keeps none, so a list is a tuple and a map is an object.
-pub fn type_of(value: &Value) -> Value {
-    match value {
-        Value::Null => json!("dynamic"),
-        Value::Bool(_) => json!("bool"),
-        Value::Number(_) => json!("number"),
-        Value::String(_) => json!("string"),
-        Value::Array(items) => json!(["tuple", Vec::from_iter(items.iter().map(type_of))]),
-        Value::Object(fields) => {
-            let types = fields
-                .iter()
-                .map(|(name, value)| (name.clone(), type_of(value)));
-            json!(["object", Map::from_iter(types)])
-        }
-    }
-}
-
-impl Outputs {
-    /// Returns the outputs as a state file and `terraform output -json` have them, with the types
-    /// that are known.
-    pub fn in_terraform_form(&self, types: &BTreeMap<String, Type>) -> Value {
-        let labels = output_names(self.0.keys());
-        let entries = self.0.iter().map(|(name, output)| {
-            let kind = types
-                .get(name)
-                .map_or_else(|| type_of(&output.value), crate::json::type_to_json);
-            (
-                labels[name].clone(),
-                json!({"value": output.value, "type": kind, "sensitive": output.sensitive}),
-            )
-        });
-        entries.collect()
-    }
 }

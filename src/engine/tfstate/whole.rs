@@ -1,44 +1,30 @@
 //! Reads a state file for a Terraform folder that takes it over. Every instance comes in at its own
 //! address, declared or not, with its provider and its dependencies.
 
-use super::{
-    File, ProviderName, TAKEN_OVER, Tfstate, check_format, path, repeats, source, unreadable,
-};
-use crate::hash::sha256_hex;
-use crate::meta::Dialect;
-use crate::{Address, Mode, Outputs, Record};
-use serde::{Deserialize, Serialize};
+use super::{File, Tfstate, check_format, path, repeats, unreadable};
+use pravo_state::hash::sha256_hex;
+use pravo_state::meta::Dialect;
+use pravo_state::terraform::{ProviderName, Stamp, TAKEN_OVER, source};
+use pravo_state::{Address, Mode, Outputs, Record};
+use pravo_store::TakenOver;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// A block with more instances than this is not taken whole as a dependency of a declared node.
 const MAX_WHOLE_BLOCK: usize = 16;
 
-/// Identifies one version of a state file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stamp {
-    /// Its lineage.
-    pub lineage: String,
-    /// Its serial number.
-    pub serial: u64,
-    /// The digest of its text.
-    pub sha256: String,
-    /// The sources of providers that it spells differently, by pravo's spelling.
-    pub sources: BTreeMap<String, String>,
-}
-
 /// All that a state file holds.
 #[derive(Debug, Default)]
-pub struct Whole {
+pub(crate) struct Whole {
     /// Its version.
-    pub stamp: Stamp,
+    pub(crate) stamp: Stamp,
     /// The records of its resources and data sources, without their dependencies.
-    pub records: BTreeMap<Address, Record>,
+    pub(crate) records: BTreeMap<Address, Record>,
     /// Its outputs.
-    pub outputs: Outputs,
+    pub(crate) outputs: Outputs,
     /// The sources of its providers, as it spells them.
-    pub providers: BTreeSet<String>,
+    pub(crate) providers: BTreeSet<String>,
     /// The tool that has written it, once the importer has decided that.
-    pub dialect: Option<Dialect>,
+    pub(crate) dialect: Option<Dialect>,
     /// The blocks that each record depends on.
     used_blocks: HashMap<Address, Vec<String>>,
     /// The records of each block.
@@ -50,7 +36,7 @@ impl Whole {
     ///
     /// # Errors
     /// Returns the rest of a sentence that begins with the file's name. It quotes no value.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;
         let mut state = Tfstate::of_file(&file)?;
@@ -129,6 +115,16 @@ impl Whole {
         Ok(whole)
     }
 
+    /// Returns the parts that go into a state.
+    pub(crate) fn contents(&self) -> TakenOver<'_> {
+        TakenOver {
+            stamp: &self.stamp,
+            records: &self.records,
+            outputs: &self.outputs,
+            dialect: self.dialect,
+        }
+    }
+
     /// Hides each secret in the record that has it, in those that depend on it, and in the outputs.
     fn mark_repeated_secrets(&mut self) {
         let mut own: HashMap<Address, BTreeSet<String>> = HashMap::new();
@@ -173,7 +169,7 @@ impl Whole {
     /// The file names only blocks, and two large ones would have an edge for each pair of
     /// instances. So between nodes that are in `declared`, a large block counts as far as their
     /// edges there say.
-    pub fn link(&mut self, declared: &HashMap<Address, Vec<Address>>) {
+    pub(crate) fn link(&mut self, declared: &HashMap<Address, Vec<Address>>) {
         let mut undeclared = HashMap::<&String, Vec<&Address>>::new();
         let mut block_of = HashMap::new();
         for (block, instances) in &self.instances {

@@ -1,7 +1,6 @@
 //! Maps Terraform's provider configurations to the keys of pravo's provider instances, and back.
 
-use super::names::{free_identifier, key_text};
-use super::{module_calls, source};
+use super::names::{free_identifier, key_text, module_calls};
 use crate::address::parse_quoted;
 use crate::{Address, Step};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -22,7 +21,7 @@ pub struct ProviderName {
 
 impl ProviderName {
     /// Parses the text that a state file has for it.
-    pub(super) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (modules, rest) = text.split_once("provider[\"")?;
         let modules = module_calls(modules.trim_end_matches('.'))?;
         let (_, rest) = rest.split_once("\"]")?;
@@ -40,7 +39,7 @@ impl ProviderName {
     }
 
     /// Reverses [`ProviderName::key`]. Any other key stands for the default configuration.
-    pub(super) fn of_key(source: &str, key: &str) -> Self {
+    pub fn of_key(source: &str, key: &str) -> Self {
         let default = Self {
             source: source.to_owned(),
             ..Self::default()
@@ -133,7 +132,7 @@ impl ProviderNames {
     }
 
     /// Returns the instances whose keys do not tell their aliases, each with its whole name.
-    pub(super) fn with_new_aliases(&self) -> Vec<(String, String)> {
+    pub fn with_new_aliases(&self) -> Vec<(String, String)> {
         self.0
             .iter()
             .filter(|((_, key), name)| name.alias.is_some() && name.key() != *key)
@@ -163,4 +162,13 @@ pub fn full_source(source: &str) -> String {
         1 => format!("registry.opentofu.org/{source}"),
         _ => source,
     }
+}
+
+/// Returns the source in `module.m.provider["HOST/NAMESPACE/NAME"].alias`, or the name in the
+/// `provider.NAME.alias` of old files.
+pub fn source(provider: &str) -> &str {
+    let between = |start, end| provider.split_once(start)?.1.split(end).next();
+    between("provider[\"", '"')
+        .or_else(|| between("provider.", '.'))
+        .unwrap_or(provider)
 }

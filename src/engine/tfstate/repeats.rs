@@ -3,7 +3,7 @@
 //! No schema is at hand during a take-over, so the search goes by text. The first apply marks each
 //! record again, by the flow of values.
 
-use crate::{AttributePath, PathStep, Record};
+use pravo_state::{AttributePath, PathStep, Record};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

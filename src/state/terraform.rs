@@ -1,0 +1,30 @@
+//! Terraform's names for resources and providers, and the parts of its JSON that several crates
+//! write.
+
+pub mod configuration;
+mod names;
+mod outputs;
+mod providers;
+
+pub use names::{InstanceName, Names, module_calls, output_names, spelling, valid_label};
+pub use outputs::type_of;
+pub use providers::{ProviderName, ProviderNames, full_source, source};
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The `config_hash` of a record that a Terraform folder has taken over.
+pub const TAKEN_OVER: &str = "tfstate";
+
+/// Identifies one version of a state file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stamp {
+    /// Its lineage.
+    pub lineage: String,
+    /// Its serial number.
+    pub serial: u64,
+    /// The digest of its text.
+    pub sha256: String,
+    /// The sources of providers that it spells differently, by pravo's spelling.
+    pub sources: BTreeMap<String, String>,
+}

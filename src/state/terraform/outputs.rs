@@ -1,0 +1,41 @@
+//! Writes outputs as Terraform does.
+
+use super::output_names;
+use crate::{Outputs, Type};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+
+/// Returns the type of an output. pravo keeps none, so a list is a tuple and a map is an object.
+pub fn type_of(value: &Value) -> Value {
+    match value {
+        Value::Null => json!("dynamic"),
+        Value::Bool(_) => json!("bool"),
+        Value::Number(_) => json!("number"),
+        Value::String(_) => json!("string"),
+        Value::Array(items) => json!(["tuple", Vec::from_iter(items.iter().map(type_of))]),
+        Value::Object(fields) => {
+            let types = fields
+                .iter()
+                .map(|(name, value)| (name.clone(), type_of(value)));
+            json!(["object", Map::from_iter(types)])
+        }
+    }
+}
+
+impl Outputs {
+    /// Returns the outputs as a state file and `terraform output -json` have them, with the types
+    /// that are known.
+    pub fn in_terraform_form(&self, types: &BTreeMap<String, Type>) -> Value {
+        let labels = output_names(self.0.keys());
+        let entries = self.0.iter().map(|(name, output)| {
+            let kind = types
+                .get(name)
+                .map_or_else(|| type_of(&output.value), crate::json::type_to_json);
+            (
+                labels[name].clone(),
+                json!({"value": output.value, "type": kind, "sensitive": output.sensitive}),
+            )
+        });
+        entries.collect()
+    }
+}
