@@ -25,7 +25,7 @@ use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Syntax, Time};
+use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Term, Time};
 
 pub(crate) use describe::{Description, Match};
 use ephemerals::EphemeralStatus;
@@ -533,11 +533,8 @@ impl EvalState {
         }
         let address = &decl.address;
         let wrong = |what: String| {
-            let origin = match graph.conventions.syntax {
-                Syntax::Terraform => ": import",
-                Syntax::Cue => ".$import",
-            };
-            let text = format!("{address}{origin}: {what}");
+            let origin = graph.conventions.syntax.part_of(address, Term::Import);
+            let text = format!("{origin}: {what}");
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
         let id = self.spec.language()?.import(address);

@@ -5,7 +5,7 @@ use super::{Declared, ResourceGraph};
 use pravo_plan::order::Graph;
 use pravo_spec::Undeclared;
 use pravo_spec::terraform::Fate;
-use pravo_state::{Address, Mode, Record, RecordedLifecycle};
+use pravo_state::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_store::Records;
 use std::sync::Arc;
 
@@ -55,5 +55,10 @@ impl ResourceGraph {
     /// block, or of a `removed` block.
     pub(crate) fn lifecycle_of_block(&self, record: &Record) -> Option<RecordedLifecycle> {
         fate(&self.undeclared, record, &record.addr)?.lifecycle
+    }
+
+    /// Returns the language that declares an address, or would have to.
+    pub(crate) fn syntax_at(&self, address: &Address) -> Syntax {
+        self.undeclared.syntax_at(address)
     }
 }

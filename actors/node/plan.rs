@@ -33,7 +33,7 @@ use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
 use pravo_spec::foreign_references;
-use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Syntax};
+use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity};
 use pravo_store::Versioned;
 use read::Prior;
 use std::sync::Arc;
@@ -170,7 +170,12 @@ async fn plan_declared(
 
     let has_cause = !task.causes.iter().all(Reason::is_about_record);
     let is_read = work.found(prior.found()).is_some();
-    if has_cause && context.graph.undeclared.syntax_at(&work.address) == Syntax::Cue {
+    if has_cause
+        && !context
+            .graph
+            .syntax_at(&work.address)
+            .interpolates_with_dollar()
+    {
         warn_of_terraform_references(context, &work.address, &task.config).await;
     }
 

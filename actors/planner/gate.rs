@@ -15,7 +15,8 @@ use crate::known::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::decide::destroy::{Cause, DestroyDecision, Objection, Request, decide};
 use pravo_plan::decide::same;
-use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record, Syntax};
+use pravo_state::syntax::Problem;
+use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -210,7 +211,7 @@ impl Gate {
         };
         let help = match objection {
             Objection::Protected => self.how_to_unprotect(record),
-            _ => advice(&record.addr, objection),
+            _ => advice(&self.graph, &record.addr, objection),
         };
 
         let diagnostic = Diagnostic::error(summary)
@@ -219,23 +220,18 @@ impl Gate {
         RunError::of(ErrorKind::Failed, diagnostic)
     }
 
-    /// The way out depends on the language, and on whether the resource is still written anywhere.
     fn how_to_unprotect(&self, record: &Record) -> String {
-        let is_terraform = self.graph.undeclared.syntax_at(&record.addr) == Syntax::Terraform;
-
-        let help = if is_terraform && self.graph.lifecycle_of_block(record).is_some() {
-            "take prevent_destroy out of its block to allow that"
-        } else if is_terraform {
-            "if it has a new name, add a moved block; to destroy it, add a removed block with \
-             lifecycle { destroy = true }"
-        } else if self.nodes_naming(record).is_empty() {
-            "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy \
-             it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
-             remove it"
+        let is_declared = self.graph.lifecycle_of_block(record).is_some()
+            || !self.nodes_naming(record).is_empty();
+        let problem = if is_declared {
+            Problem::ProtectedDestroy
         } else {
-            return advice(&record.addr, &Objection::Protected);
+            Problem::ProtectedRemoval
         };
-        help.to_owned()
+        self.graph
+            .syntax_at(&record.addr)
+            .advice(problem)
+            .to_owned()
     }
 }
 
@@ -291,14 +287,14 @@ fn index_new_imports(records: &Known) -> ByKey {
 }
 
 /// Returns advice on how to resolve an objection.
-pub(super) fn advice(address: &Address, objection: &Objection) -> String {
+pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objection) -> String {
+    let syntax = graph.syntax_at(address);
     match objection {
-        Objection::Protected => {
-            "set $lifecycle: prevent_destroy: false first to allow destroying it".into()
-        }
+        Objection::Protected => syntax.advice(Problem::ProtectedDestroy).into(),
         Objection::Named(other) => format!(
             "move the record with \"pravo state mv\" if it belongs to {other}; otherwise remove the \
-             $from that names {address}"
+             {} that names {address}",
+            syntax.word(Term::Move)
         ),
         Objection::AlsoHeld(other) => format!(
             "remove {address} or {other} from the specification; its record is forgotten, and the \

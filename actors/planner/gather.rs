@@ -38,7 +38,7 @@ use pravo_plan::{
     Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
     Seen, reach,
 };
-use pravo_state::{Address, Revision, Syntax};
+use pravo_state::{Address, Revision};
 use pravo_store::LockError;
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
@@ -118,7 +118,7 @@ pub(super) async fn gather(
     } else {
         warnings.extend(rename_warnings);
     }
-    warnings.extend(announce::left_behind(&changes));
+    warnings.extend(announce::left_behind(&changes, graph.conventions.syntax));
     warnings.extend(lost_commands);
     warnings.extend(announce::held(&held));
     warnings.extend(announce::awaiting_provider(&awaiting_provider));
@@ -261,7 +261,7 @@ fn header(context: &RunContext, findings: &Findings, options: &Options) -> Heade
         lineage: lineage.to_owned(),
         tags: options.tags.clone(),
         inject_vars: options.inject_vars,
-        is_terraform: context.graph.conventions.syntax == Syntax::Terraform,
+        syntax: context.graph.conventions.syntax,
         fingerprint: context.graph.fingerprint.clone(),
         mode: if options.destroy {
             PlanMode::Destroy

@@ -37,7 +37,9 @@ fn a_plan_records_an_object_that_exists_and_an_apply_takes_it_over() {
     let plan = world.plan(&sketch(text("x"), "1")).unwrap();
     assert_eq!(world.cloud.calls().len(), 4, "look up, import, read, plan");
     assert_eq!(actions(&plan), ["read ids", "no-op a"]);
-    let heading = plan.changes[1].heading(false).unwrap();
+    let heading = plan.changes[1]
+        .heading(false, pravo_state::Syntax::Cue)
+        .unwrap();
     assert_eq!(heading, r#"was imported as "x""#);
     assert_eq!((plan.summary.imported, plan.has_changes()), (1, false));
     let record = world.records()[&address("a")].value.clone();
@@ -52,7 +54,9 @@ fn a_plan_records_an_object_that_exists_and_an_apply_takes_it_over() {
 
     let plan = world.plan(&sketch(text("x"), "2")).unwrap();
     assert_eq!(plan.summary.imported, 0);
-    let heading = plan.changes[1].heading(false).unwrap();
+    let heading = plan.changes[1]
+        .heading(false, pravo_state::Syntax::Cue)
+        .unwrap();
     assert_eq!(heading, r#"will be updated in place (imported as "x")"#);
     let applied = world.apply(&sketch(text("x"), "2")).unwrap();
     assert_eq!((applied.error, applied.changed), (None, 1));

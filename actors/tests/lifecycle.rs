@@ -327,7 +327,7 @@ fn drift_is_marked_planned_and_ended_by_the_apply() {
     let plan = world.plan(&sketch).unwrap();
     assert_eq!(actions(&plan), ["create a"]);
     assert_eq!(
-        plan.changes[0].heading(false),
+        plan.changes[0].heading(false, pravo_state::Syntax::Cue),
         Some("will be created (the object is gone)".into())
     );
     assert!(world.records()[&address("a")].gone);

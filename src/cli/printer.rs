@@ -6,7 +6,7 @@ use crate::render::{events, named, progress, steps};
 use crate::system;
 use crate::ui::Ui;
 use pravo_engine::Event;
-use pravo_render::spelling::Spelling;
+use pravo_render::Spelling;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -36,7 +36,7 @@ impl Printer {
         Self(Arc::new(Mutex::new(Terminal {
             ui,
             downloads: Progress::new(ui),
-            spelling: Spelling::Cue,
+            spelling: Spelling::default(),
             printed: false,
             live: None,
             drawn: false,
@@ -55,7 +55,7 @@ impl Printer {
                 let printer = self.clone();
                 std::thread::spawn(move || printer.draw_frames());
             }
-            Event::FolderLoaded { types } => terminal.spelling = Spelling::Terraform(types.clone()),
+            Event::FolderLoaded { types } => terminal.spelling = Spelling::of_folder(types.clone()),
             Event::RunEnded => terminal.live = None,
             _ => {}
         }

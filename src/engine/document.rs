@@ -11,12 +11,13 @@ pub use formats::TextOptions;
 
 use crate::stored::Review;
 use pravo_plan::document::{self, PlanSummary, PolicyChanges};
+use pravo_plan::reason::sentences;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan, Reason, Summary};
-use pravo_state::Diagnostic;
 use pravo_state::event::{Outline, OutlinedChange};
 use pravo_state::policy::Demand;
 use pravo_state::transaction::Commit;
+use pravo_state::{Diagnostic, Spelling};
 use serde::Serialize;
 use std::collections::HashSet;
 
@@ -25,6 +26,7 @@ use std::collections::HashSet;
 #[derive(Clone)]
 pub struct PlanDocument {
     pub(crate) saved: Saved,
+    spelling: Spelling,
     /// The warnings about stored plans that change the same resources. They would soon be out of
     /// date, so they are not saved.
     pub(crate) overlaps: Vec<Diagnostic>,
@@ -55,6 +57,7 @@ impl PlanDocument {
                 satisfied: saved.satisfied_policies,
                 ..Verdict::default()
             },
+            spelling: saved.plan.spelling(),
             saved,
             overlaps: Vec::new(),
             lists_skipped: false,
@@ -75,7 +78,7 @@ impl PlanDocument {
         self.plan()
             .changes
             .iter()
-            .map(move |it| Change::new(it, kind))
+            .map(move |it| Change::new(it, kind, &self.spelling))
     }
 
     /// Returns the change at an index of [`PlanDocument::changes`].
@@ -83,6 +86,7 @@ impl PlanDocument {
         Some(Change::new(
             self.plan().changes.get(index)?,
             self.plan().into(),
+            &self.spelling,
         ))
     }
 
@@ -177,6 +181,7 @@ impl PlanDocument {
 pub(crate) fn outline(plan: &Plan) -> Outline {
     let mut outline = Outline::default();
     let mut counts = Summary::default();
+    let spelling = plan.spelling();
 
     for change in &plan.changes {
         let mut add = |action: Action, reasons: &[Reason]| {
@@ -184,7 +189,7 @@ pub(crate) fn outline(plan: &Plan) -> Outline {
             entry.addr = change.address.to_string();
             entry.resource_type = change.type_name.to_string();
             entry.action = action.as_str();
-            entry.reasons = texts(reasons);
+            entry.reasons = sentences(reasons, &spelling);
             outline.changes.push(entry);
         };
         for _ in &change.extras.deposed {

@@ -2,12 +2,12 @@
 
 use crate::cancel::CancelToken;
 use crate::context::Context;
-use crate::document::texts;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Options, Writes};
 use pravo_plan::Action;
+use pravo_plan::reason::sentences;
 use pravo_state::{Address, Event};
 
 /// The options of [`Project::drift`]. Start from the default and set the fields that you need.
@@ -67,8 +67,10 @@ impl Project {
             writes: Writes::Reads,
             ..Options::default()
         };
-        let found = Run::start(&context, session, &options.cancel)?
-            .call(|session| session.drift(options.due))?;
+        let run = Run::start(&context, session, &options.cancel)?;
+        let spelling = run.spelling.clone();
+        let found = run.call(|session| session.drift(options.due))?;
+        drop(run);
 
         context.emit(&Event::PlanMade);
         for warning in &found.warnings {
@@ -80,7 +82,7 @@ impl Project {
             address: it.address,
             gone: it.gone,
             action: it.action,
-            reasons: texts(&it.reasons),
+            reasons: sentences(&it.reasons, &spelling),
             needs_change: it.needs_change,
         });
         Ok(Drift {

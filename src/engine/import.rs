@@ -12,7 +12,7 @@ use pravo_actors::Options;
 use pravo_plan::Action;
 use pravo_render::plan::PlanKind;
 use pravo_spec::{CachedConfig, Specification, Specified};
-use pravo_state::{Address, Step, TransactionId};
+use pravo_state::{Address, Spelling, Step, TransactionId};
 use std::path::{Path, PathBuf};
 
 /// The options of [`Project::import`]. Start from the default and set the fields that you need.
@@ -31,7 +31,7 @@ pub struct Imported {
     /// The transaction that recorded it.
     pub transaction: TransactionId,
     next: Result<Option<Box<pravo_plan::Change>>, Error>,
-    kind: PlanKind,
+    spelling: Spelling,
 }
 
 impl Imported {
@@ -45,7 +45,11 @@ impl Imported {
             .as_ref()?
             .as_deref()
             .filter(|it| it.action != Action::NoOp);
-        Ok(change.map(|it| Change::new(it, self.kind)))
+        let kind = PlanKind {
+            is_destroy: false,
+            syntax: self.spelling.syntax,
+        };
+        Ok(change.map(|it| Change::new(it, kind, &self.spelling)))
     }
 }
 
@@ -107,10 +111,7 @@ impl Project {
         Ok(Imported {
             transaction: imported.txn,
             next: imported.next.map_err(Error::from),
-            kind: PlanKind {
-                is_destroy: false,
-                is_terraform: context.is_folder(),
-            },
+            spelling: run.spelling.clone(),
         })
     }
 }

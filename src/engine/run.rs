@@ -33,7 +33,7 @@ use pravo_seal::Sealed;
 use pravo_spec::terraform::Backend;
 use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Data, Event, Severity, StateLocation};
+use pravo_state::{Address, Data, Event, Severity, Spelling, StateLocation};
 use pravo_store::plans::Baseline;
 use pravo_store::{Locker, moves};
 use std::cell::RefCell;
@@ -76,6 +76,7 @@ pub(crate) struct Run {
     pub(crate) inputs: Inputs,
     /// The saved plan, if other plans have moved its records.
     plan_with_moved_records: Option<Plan>,
+    pub(crate) spelling: Spelling,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
@@ -127,7 +128,12 @@ impl Run {
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        if let Some(types) = specification.declarations().types.clone() {
+        let types = specification.declarations().types.clone();
+        let spelling = Spelling {
+            syntax: context.kind.syntax(),
+            types: types.clone().unwrap_or_default(),
+        };
+        if let Some(types) = types {
             context.emit(&Event::FolderLoaded { types });
         }
 
@@ -229,6 +235,7 @@ impl Run {
             policies: RefCell::default(),
             inputs,
             plan_with_moved_records,
+            spelling,
             backend,
             is_temporary: opened.is_temporary,
         })

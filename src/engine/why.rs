@@ -1,13 +1,13 @@
 //! Explains why a plan changes or skips each resource.
 
 use crate::context::Context;
-use crate::document::texts;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Purpose};
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
 use pravo_actors::{Session, Writes};
+use pravo_plan::reason::sentences;
 use pravo_plan::{Action, Plan};
 use pravo_state::Address;
 use std::collections::HashMap;
@@ -64,11 +64,12 @@ impl Project {
 }
 
 fn explain(plan: &Plan) -> Vec<Explanation> {
+    let spelling = &plan.spelling();
     let changed = plan.changes.iter().map(|change| Explanation {
         address: change.address.clone(),
         spelling: plan.address_of(change),
         action: change.action,
-        reasons: texts(&change.reasons),
+        reasons: sentences(&change.reasons, spelling),
         reaches: change
             .dependents
             .iter()
@@ -78,9 +79,12 @@ fn explain(plan: &Plan) -> Vec<Explanation> {
     });
     let left_alone = plan.left_alone.iter().map(|node| Explanation {
         address: node.address.clone(),
-        spelling: plan.spelling(&node.address, node.mode, &node.type_name),
+        spelling: plan
+            .header
+            .syntax
+            .address(&node.address, node.mode, &node.type_name),
         action: Action::NoOp,
-        reasons: texts(&node.reasons),
+        reasons: sentences(&node.reasons, spelling),
         reaches: Vec::new(),
     });
 

@@ -5,7 +5,7 @@ use crate::{Path, Reason};
 use pravo_state::command::PlannedCommand;
 use pravo_state::schema::Block;
 use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Data, Mode, Name, Rare, TransactionId, Usual};
+use pravo_state::{Address, Data, Mode, Name, Rare, Syntax, Term, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -193,7 +193,7 @@ impl Change {
 
     /// Returns true if the text of a plan shows this change.
     pub fn is_shown(&self) -> bool {
-        self.heading(false).is_some() || !self.extras.deposed.is_empty()
+        self.has_heading() || !self.extras.deposed.is_empty()
     }
 
     /// Returns true if it destroys an object: its own, or a deposed one.
@@ -213,10 +213,20 @@ impl Change {
         changed.map(|(name, _)| name).collect()
     }
 
+    /// Returns true if the text of a plan has a heading for the resource itself.
+    pub(crate) fn has_heading(&self) -> bool {
+        self.heading(false, Syntax::default()).is_some()
+    }
+
     /// Returns the heading after `# ADDR (TYPE) `, or `None` if the entry is not shown. `destroy`
     /// is true if the whole plan is a destroy.
-    pub fn heading(&self, destroy: bool) -> Option<String> {
-        let mut moved = self.moved_from().map(|from| format!("moved from {from}"));
+    pub fn heading(&self, destroy: bool, syntax: Syntax) -> Option<String> {
+        let mut moved = self.moved_from().map(|from| {
+            format!(
+                "moved from {}",
+                syntax.address(from, self.mode, &self.type_name)
+            )
+        });
         let mut imported = self.extras.imported.as_deref().map(imported_as);
         let mut converted = self
             .converted_from()
@@ -225,7 +235,7 @@ impl Change {
             Action::NoOp if moved.is_some() => format!("has {}", moved.take()?),
             Action::NoOp if imported.is_some() => format!("was {}", imported.take()?),
             Action::NoOp if converted.is_some() => format!("will be {}", converted.take()?),
-            _ => self.what_happens(destroy)?.to_owned(),
+            _ => self.what_happens(destroy, syntax)?,
         };
         let first = (self.order == Order::CreateFirst).then(|| {
             if self.extras.keeps_deposed {
@@ -266,8 +276,9 @@ impl Change {
         })
     }
 
-    fn what_happens(&self, destroy: bool) -> Option<&'static str> {
-        Some(match self.action {
+    fn what_happens(&self, destroy: bool, syntax: Syntax) -> Option<String> {
+        let lifecycle = syntax.word(Term::Lifecycle);
+        Some(String::from(match self.action {
             Action::Create if self.gone => "will be created (the object is gone)",
             Action::Create => "will be created",
             Action::Update => "will be updated in place",
@@ -278,7 +289,7 @@ impl Change {
                 "must be replaced; the old object stays"
             }
             Action::Replace if self.is_triggered() && self.extras.requires_replace.is_empty() => {
-                "will be replaced, as $lifecycle says"
+                return Some(format!("will be replaced, as {lifecycle} says"));
             }
             Action::Replace => "must be replaced",
             Action::Delete if destroy => "will be destroyed",
@@ -291,8 +302,12 @@ impl Change {
             Action::Forget if self.gone => "will be forgotten; its provider found no object",
             Action::Forget => "will be forgotten; the object stays",
             Action::NoOp if self.lifecycle().is_empty() => return None,
-            Action::NoOp => "stays as it is; its record takes what $lifecycle says",
-        })
+            Action::NoOp => {
+                return Some(format!(
+                    "stays as it is; its record takes what {lifecycle} says"
+                ));
+            }
+        }))
     }
 
     /// Returns the nodes whose changes a data source with a known configuration waits for.

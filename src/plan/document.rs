@@ -173,17 +173,18 @@ impl<'a> Document<'a> {
 fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
     let changes: HashMap<&Address, &Change> =
         plan.changes.iter().map(|it| (&it.address, it)).collect();
+    let spelling = &plan.spelling();
     let left_alone: HashMap<&Address, &LeftAlone> =
         plan.left_alone.iter().map(|it| (&it.address, it)).collect();
 
     let mut entries = Vec::new();
     for address in &plan.order {
         if let Some(change) = changes.get(address) {
-            entries.extend(Entry::with_deposed(change, secrets));
+            entries.extend(Entry::with_deposed(change, spelling, secrets));
         } else if let Some(node) = left_alone.get(address)
             && (shown == Shown::WithSkipped || !node.skipped)
         {
-            entries.push(Entry::left_alone(node));
+            entries.push(Entry::left_alone(node, spelling));
         }
     }
 
@@ -193,7 +194,7 @@ fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
         .iter()
         .filter(|it| !declared.contains(&it.address))
     {
-        entries.extend(Entry::with_deposed(removed, secrets));
+        entries.extend(Entry::with_deposed(removed, spelling, secrets));
     }
 
     entries.extend(plan.ephemerals.iter().map(Entry::ephemeral));

@@ -8,7 +8,7 @@ pub use seen::Seen;
 use crate::{Change, OutputChange, Reason, Summary};
 use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_state::transaction::Commit;
-use pravo_state::{Address, Data, Mode, Revision, TransactionId};
+use pravo_state::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -57,9 +57,13 @@ pub struct Header {
     pub tags: Vec<String>,
     /// True if system variables were injected with `-T`.
     pub inject_vars: bool,
-    /// True if the root is a Terraform folder.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_terraform: bool,
+    /// The language of the root.
+    #[serde(
+        rename = "is_terraform",
+        default,
+        skip_serializing_if = "Syntax::is_default"
+    )]
+    pub syntax: Syntax,
     /// The fingerprint of the specification's files.
     pub fingerprint: String,
     /// Apply or destroy.
@@ -245,7 +249,7 @@ impl Plan {
     /// Returns true if the plan has to pass the policies. A plan that changes only policies does
     /// not, because otherwise a rule that refuses everything could never be corrected.
     pub fn has_rules_to_check(&self) -> bool {
-        let is_shown = |change: &Change| change.is_change() || change.heading(false).is_some();
+        let is_shown = |change: &Change| change.is_change() || change.has_heading();
         self.changes.iter().any(is_shown) || !self.outputs.is_empty()
     }
 
@@ -263,15 +267,19 @@ impl Plan {
 
     /// Returns the address of a change, spelt as in the language of the root.
     pub fn address_of(&self, change: &Change) -> String {
-        self.spelling(&change.address, change.mode, &change.type_name)
+        self.header
+            .syntax
+            .address(&change.address, change.mode, &change.type_name)
     }
 
-    /// Like [`Plan::address_of`], for any resource or data source.
-    pub fn spelling(&self, address: &Address, mode: pravo_state::Mode, type_name: &str) -> String {
-        if self.header.is_terraform {
-            pravo_state::terraform::spelling(address, mode, type_name)
-        } else {
-            address.to_string()
+    /// Returns the spelling of the other addresses that the plan names.
+    pub fn spelling(&self) -> Spelling {
+        let changed = self.changes.iter().map(|it| it.type_name.as_str());
+        let left_alone = self.left_alone.iter().map(|it| it.type_name.as_str());
+        let types = BTreeSet::from_iter(changed.chain(left_alone));
+        Spelling {
+            syntax: self.header.syntax,
+            types: types.into_iter().map(str::to_owned).collect(),
         }
     }
 
@@ -301,7 +309,7 @@ impl Plan {
 
     /// Returns true if the plan shows any change, read or output.
     pub fn shows_anything(&self) -> bool {
-        self.has_changes() || self.changes.iter().any(|c| c.heading(false).is_some())
+        self.has_changes() || self.changes.iter().any(|c| c.has_heading())
     }
 
     /// Returns the addresses of the policies that are `added`, `changed` or `removed`.

@@ -1,7 +1,7 @@
 //! The reasons why a node is in a plan, and their messages.
 
 use crate::Path;
-use pravo_state::{Address, RecordedLifecycle};
+use pravo_state::{Address, RecordedLifecycle, Spelling, Term};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -145,16 +145,32 @@ fn short(hash: &str) -> &str {
     }
 }
 
+/// Returns the sentence of each reason, in the words of a root.
+pub fn sentences(reasons: &[Reason], spelling: &Spelling) -> Vec<String> {
+    let sentence = |reason: &Reason| fmt::from_fn(|f| reason.write(f, spelling)).to_string();
+    reasons.iter().map(sentence).collect()
+}
+
+/// Uses the words of CUE. Text for users comes from [`sentences`].
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, &Spelling::default())
+    }
+}
+
+impl Reason {
+    fn write(&self, f: &mut fmt::Formatter<'_>, spelling: &Spelling) -> fmt::Result {
+        let lifecycle = spelling.syntax.word(Term::Lifecycle);
+        let spelt =
+            |nodes: &[Address]| joined(&Vec::from_iter(nodes.iter().map(|it| spelling.of(it))));
         match self {
             Self::New => f.write_str("not in the state: a new resource"),
             Self::NotInSpecification => f.write_str("not in the specification"),
             Self::SpecificationChanged(was, now) => specification(f, was, now),
-            Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", joined(nodes)),
-            Self::ChangesPending(nodes) => write!(f, "{CHANGES_PENDING} {}", joined(nodes)),
+            Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", spelt(nodes)),
+            Self::ChangesPending(nodes) => write!(f, "{CHANGES_PENDING} {}", spelt(nodes)),
             Self::Triggered(by) => {
-                write!(f, "replaced because {} changed ($lifecycle)", joined(by))
+                write!(f, "replaced because {} changed ({lifecycle})", joined(by))
             }
             Self::NoLongerIgnored(keys) => write!(f, "no longer ignored: {}", joined(keys)),
             Self::DestroyCommandsChanged => {
@@ -162,7 +178,7 @@ impl fmt::Display for Reason {
             }
             Self::NewlyIgnored => f.write_str("ignore_changes names more keys"),
             Self::NewlySensitive => f.write_str("some of its values have become sensitive"),
-            Self::Moved(from) => write!(f, "moved from {from}"),
+            Self::Moved(from) => write!(f, "moved from {}", spelling.of(from)),
             Self::Full => f.write_str("planned because of -full"),
             Self::DriftIn(names) => write!(f, "changed outside pravo: {}", joined(names)),
             Self::ReplacementRequested => f.write_str("replacement requested with -replace"),
@@ -177,7 +193,7 @@ impl fmt::Display for Reason {
             Self::SourceChanged(was, now) => changed(f, "provider", was, now),
             Self::DependenciesChanged => f.write_str("its dependencies changed"),
             Self::LifecycleChanged(was, now) => {
-                write!(f, "$lifecycle changed ({})", was.changes(*now).join(", "))
+                write!(f, "{lifecycle} changed ({})", was.changes(*now).join(", "))
             }
             Self::TriggersDiffer => f.write_str("a value of replace_triggered_by changed"),
             Self::Deposed => f.write_str("an object that was replaced is not destroyed yet"),

@@ -9,7 +9,8 @@ mod lines;
 pub mod markdown;
 pub mod paint;
 pub mod plan;
-pub mod spelling;
 pub mod terraform;
 pub mod text;
 mod written;
+
+pub use pravo_state::Spelling;

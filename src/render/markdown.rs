@@ -8,8 +8,8 @@ use crate::text::counted;
 use pravo_graph::{Graph, Node};
 use pravo_plan::document::policy_changes;
 use pravo_plan::{Change, Plan};
-use pravo_state::Address;
 use pravo_state::text::{one_line, printable};
+use pravo_state::{Address, Spelling};
 use std::collections::BTreeMap;
 
 /// The smallest limit that fits the counts and the note on what is left out.
@@ -123,7 +123,7 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         page.limit = limit;
     }
     page.section("#### Changes\n\n", "diff", diffs);
-    match reach(all().copied()) {
+    match reach(&plan.spelling(), all().copied()) {
         Some(graph) if graph.edges.is_empty() => {}
         Some(graph) => {
             let diagram = fenced("mermaid", &graph.to_mermaid());
@@ -223,7 +223,10 @@ fn outcome(plan: &Plan, change: &Change) -> String {
     let deposed = change.extras.deposed.len();
     let deposed =
         (deposed > 0).then(|| format!("{} will be destroyed", counted(deposed, "deposed object")));
-    let parts = change.heading(plan.is_destroy()).into_iter().chain(deposed);
+    let parts = change
+        .heading(plan.is_destroy(), plan.header.syntax)
+        .into_iter()
+        .chain(deposed);
     Vec::from_iter(parts).join("; ")
 }
 
@@ -241,14 +244,17 @@ fn item(plan: &Plan, change: &Change) -> String {
 }
 
 /// Returns the changes and their direct dependents, or `None` if there are too many.
-fn reach<'a>(changes: impl Iterator<Item = &'a Change> + Clone) -> Option<Graph> {
+fn reach<'a>(
+    spelling: &Spelling,
+    changes: impl Iterator<Item = &'a Change> + Clone,
+) -> Option<Graph> {
     let dependents = changes.clone().flat_map(|change| &change.dependents);
     let mut labels: BTreeMap<&Address, String> =
-        dependents.map(|it| (it, it.to_string())).collect();
+        dependents.map(|it| (it, spelling.of(it))).collect();
     labels.extend(changes.clone().map(|it| {
         (
             &it.address,
-            format!("{} {}", it.action.as_str(), it.address),
+            format!("{} {}", it.action.as_str(), spelling.of(&it.address)),
         )
     }));
     if labels.len() > MOST_NODES {

@@ -17,8 +17,8 @@ use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::{Action, Change, Order, Plan, ReadKind, UsedEphemeral};
 use pravo_state::command::{PlannedCommand, When};
 use pravo_state::policy::{PolicyChange, Rule};
-use pravo_state::terraform;
-use pravo_state::{Address, Data, Step};
+use pravo_state::syntax::cue_labels;
+use pravo_state::{Data, Syntax, Term};
 use std::collections::BTreeSet;
 
 /// Returns the text of a plan.
@@ -61,17 +61,17 @@ impl Style {
 /// The facts about a plan that the text of each change depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct PlanKind {
-    /// The plan destroys everything.
+    /// True if the plan destroys everything.
     pub is_destroy: bool,
-    /// The root is a Terraform folder, so addresses are spelt as Terraform does.
-    pub is_terraform: bool,
+    /// The language of the root.
+    pub syntax: Syntax,
 }
 
 impl From<&Plan> for PlanKind {
     fn from(plan: &Plan) -> Self {
         Self {
             is_destroy: plan.is_destroy(),
-            is_terraform: plan.header.is_terraform,
+            syntax: plan.header.syntax,
         }
     }
 }
@@ -122,24 +122,18 @@ pub fn change(change: &Change, kind: PlanKind, style: Style) -> String {
 /// Writes the block of one change: its heading, its remarks and its diff.
 fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) {
     let paint = style.paint;
-    let Wording {
-        subject,
-        labels,
-        lifecycle,
-    } = Wording::of(change, kind);
+    let syntax = kind.syntax;
+    let subject = syntax.subject(&change.address, change.mode, &change.type_name);
+    let labels = syntax.labels(&change.address, change.mode, &change.type_name);
+    let lifecycle = syntax.word(Term::Lifecycle);
 
     // A deposed object is destroyed even if its resource has no change to show.
     push_deposed(out, change, &subject, &labels, paint);
-    let Some(outcome) = change.heading(kind.is_destroy) else {
+    let Some(outcome) = change.heading(kind.is_destroy, syntax) else {
         return;
     };
 
-    push_heading(
-        out,
-        &subject,
-        &outcome.replace("$lifecycle", lifecycle),
-        paint,
-    );
+    push_heading(out, &subject, &outcome, paint);
     if let Some(author) = &change.extras.created {
         out.push_str(&format!("    // {} {author}\n", author.verb()));
     }
@@ -153,34 +147,6 @@ fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) 
         out.push_str(&format!("{glyph} {labels} {lifecycle}: {setting}\n"));
     }
     out.push('\n');
-}
-
-/// The words of a change that depend on the language of the root.
-struct Wording {
-    /// The resource, as the heading names it.
-    subject: String,
-    /// The resource, as the diff names it.
-    labels: String,
-    lifecycle: &'static str,
-}
-
-impl Wording {
-    fn of(change: &Change, kind: PlanKind) -> Self {
-        if kind.is_terraform {
-            let address = terraform::spelling(&change.address, change.mode, &change.type_name);
-            return Self {
-                labels: format!("{address}:"),
-                subject: address,
-                lifecycle: "lifecycle",
-            };
-        }
-
-        Self {
-            subject: format!("{} ({})", change.address, change.type_name),
-            labels: labels(&change.address),
-            lifecycle: "$lifecycle",
-        }
-    }
 }
 
 /// Writes the command of a provisioner as a comment.
@@ -269,24 +235,6 @@ fn glyph(change: &Change) -> &'static str {
     }
 }
 
-/// Writes an address as nested labels of CUE, such as `ports: a:` or `servers[0]:`.
-pub fn labels(address: &Address) -> String {
-    let mut out = String::new();
-    for step in address.steps() {
-        match step {
-            Step::Field(name) => {
-                if !out.is_empty() {
-                    out.push_str(": ");
-                }
-                out.push_str(&text::label(&name));
-            }
-            Step::Index(index) => out.push_str(&format!("[{index}]")),
-        }
-    }
-    out.push(':');
-    out
-}
-
 /// Says that an ephemeral resource waits for the apply.
 fn push_deferred(out: &mut String, waiting: &UsedEphemeral, paint: Paint) {
     let subject = format!("{} ({})", waiting.address, waiting.type_name);
@@ -311,7 +259,7 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
         after: after.as_ref(),
     };
 
-    let head = format!("{} ", labels(&change.addr));
+    let head = format!("{} ", cue_labels(&change.addr));
     let mut differ = style.differ(BTreeSet::new());
     differ.value(pair, top_level_slot("", &head));
 

@@ -30,7 +30,7 @@ pub mod path;
 pub mod policy;
 pub mod record;
 pub mod schema;
-mod syntax;
+pub mod syntax;
 pub mod terraform;
 pub mod time;
 pub mod transaction;
@@ -56,7 +56,7 @@ pub use schema::{
     Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,
     ProviderSchema, Schema, Type,
 };
-pub use syntax::Syntax;
+pub use syntax::{Spelling, Syntax, Term};
 pub use time::Time;
 pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};
 

@@ -1,13 +1,226 @@
-//! The language in which a part of a root is written.
+//! The words and spellings in which the languages differ.
+//!
+//! Whoever writes a message asks here, and never which language a root has.
 
+use crate::address::push_label;
+use crate::terraform::{self, InstanceName};
+use crate::{Address, Mode, Step};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
-/// The language whose words a message uses.
+/// The language whose words a message uses. Plan files hold it as the flag `is_terraform`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "bool", into = "bool")]
 pub enum Syntax {
     /// CUE.
     #[default]
     Cue,
     /// Terraform's language.
     Terraform,
+}
+
+/// A part of a resource's declaration that each language has its own word for.
+#[derive(Clone, Copy, Debug)]
+pub enum Term {
+    /// The settings such as `prevent_destroy`.
+    Lifecycle,
+    /// A former address.
+    Move,
+    /// The ID of an existing object.
+    Import,
+}
+
+/// A refusal whose way out depends on the language.
+#[derive(Clone, Copy, Debug)]
+pub enum Problem {
+    /// A protected resource that is still declared would be destroyed.
+    ProtectedDestroy,
+    /// A protected resource that is no longer declared would be destroyed.
+    ProtectedRemoval,
+    /// A protected resource would be replaced.
+    ProtectedReplacement,
+    /// A deposed object could not be destroyed. `state rm` would forget the new object too.
+    StuckDeposed,
+}
+
+impl Syntax {
+    /// Returns true for the default, which plan files leave out.
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Spells the address of a resource or a data source.
+    pub fn address(self, address: &Address, mode: Mode, type_name: &str) -> String {
+        match self {
+            Self::Cue => address.to_string(),
+            Self::Terraform => terraform::spelling(address, mode, type_name),
+        }
+    }
+
+    /// Names a resource in the heading of a change, with its type.
+    pub fn subject(self, address: &Address, mode: Mode, type_name: &str) -> String {
+        match self {
+            Self::Cue => format!("{address} ({type_name})"),
+            Self::Terraform => self.address(address, mode, type_name),
+        }
+    }
+
+    /// Names a resource at the top of its diff.
+    pub fn labels(self, address: &Address, mode: Mode, type_name: &str) -> String {
+        match self {
+            Self::Cue => cue_labels(address),
+            Self::Terraform => self.address(address, mode, type_name) + ":",
+        }
+    }
+
+    /// Spells the name under which an output is recorded.
+    pub fn output_name(self, name: &str) -> String {
+        match (self, Address::parse(name)) {
+            (Self::Terraform, Ok(address)) => address.name(),
+            _ => name.to_owned(),
+        }
+    }
+
+    /// Returns the word for a term.
+    pub fn word(self, term: Term) -> &'static str {
+        match (self, term) {
+            (Self::Cue, Term::Lifecycle) => "$lifecycle",
+            (Self::Cue, Term::Move) => "$from",
+            (Self::Cue, Term::Import) => "$import",
+            (Self::Terraform, Term::Lifecycle) => "lifecycle",
+            (Self::Terraform, Term::Move) => "moved",
+            (Self::Terraform, Term::Import) => "import",
+        }
+    }
+
+    /// Names a part of a resource's declaration, at the start of a message.
+    pub fn part_of(self, address: &Address, term: Term) -> String {
+        match self {
+            Self::Cue => format!("{address}.{}", self.word(term)),
+            Self::Terraform => format!("{address}: {}", self.word(term)),
+        }
+    }
+
+    /// Returns the lifecycle setting that keeps an object from being destroyed.
+    pub fn keeping(self) -> &'static str {
+        match self {
+            Self::Cue => "destroy: false",
+            Self::Terraform => "destroy = false",
+        }
+    }
+
+    /// Returns the way out of a problem.
+    pub fn advice(self, problem: Problem) -> &'static str {
+        match (self, problem) {
+            (Self::Cue, Problem::ProtectedDestroy) => {
+                "set $lifecycle: prevent_destroy: false first to allow destroying it"
+            }
+            (Self::Cue, Problem::ProtectedRemoval) => {
+                "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy \
+                 it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
+                 remove it"
+            }
+            (Self::Cue, Problem::ProtectedReplacement) => {
+                "undo the change, or set $lifecycle: prevent_destroy: false"
+            }
+            (Self::Cue, Problem::StuckDeposed) => {
+                "to forget the deposed object instead, apply once with $lifecycle: destroy: false"
+            }
+            (Self::Terraform, Problem::ProtectedDestroy) => {
+                "take prevent_destroy out of its block to allow that"
+            }
+            (Self::Terraform, Problem::ProtectedRemoval) => {
+                "if it has a new name, add a moved block; to destroy it, add a removed block with \
+                 lifecycle { destroy = true }"
+            }
+            (Self::Terraform, Problem::ProtectedReplacement) => {
+                "undo the change, or take prevent_destroy out of its block"
+            }
+            (Self::Terraform, Problem::StuckDeposed) => {
+                "to forget the deposed object instead, apply once with lifecycle { destroy = false }"
+            }
+        }
+    }
+
+    /// Returns true if `${…}` in a string is a reference. Otherwise it is likely a mistake.
+    pub fn interpolates_with_dollar(self) -> bool {
+        self == Self::Terraform
+    }
+}
+
+impl From<bool> for Syntax {
+    fn from(is_terraform: bool) -> Self {
+        if is_terraform {
+            Self::Terraform
+        } else {
+            Self::Cue
+        }
+    }
+}
+
+impl From<Syntax> for bool {
+    fn from(syntax: Syntax) -> Self {
+        syntax == Syntax::Terraform
+    }
+}
+
+/// Writes an address as nested labels of CUE, such as `ports: a:` or `servers[0]:`.
+pub fn cue_labels(address: &Address) -> String {
+    let mut out = String::new();
+    for step in address.steps() {
+        match step {
+            Step::Field(name) => {
+                if !out.is_empty() {
+                    out.push_str(": ");
+                }
+                push_label(&mut out, &name);
+            }
+            Step::Index(index) => out.push_str(&format!("[{index}]")),
+        }
+    }
+    out + ":"
+}
+
+/// Spells addresses whose modes and types are not at hand.
+#[derive(Clone, Debug, Default)]
+pub struct Spelling {
+    /// The language of the root.
+    pub syntax: Syntax,
+    /// The types that the root uses. They tell the key of a module from a type.
+    pub types: BTreeSet<String>,
+}
+
+impl Spelling {
+    /// Returns the spelling of a Terraform folder that uses these types.
+    pub fn of_folder(types: BTreeSet<String>) -> Self {
+        Self {
+            syntax: Syntax::Terraform,
+            types,
+        }
+    }
+
+    /// Spells an address.
+    pub fn of(&self, address: &Address) -> String {
+        if self.syntax == Syntax::Cue {
+            return address.to_string();
+        }
+
+        // The type comes before the name and its key, if there is one.
+        let steps = address.steps();
+        let mut readings = Vec::new();
+        for mode in [Mode::Data, Mode::Managed] {
+            for step in &steps[steps.len().saturating_sub(3)..] {
+                if let Step::Field(kind) = step {
+                    readings.extend(InstanceName::parse(address, mode, kind));
+                }
+            }
+        }
+
+        let of_known_type = readings.iter().find(|it| self.types.contains(&it.kind));
+        match (of_known_type, &readings[..]) {
+            (Some(name), _) => name.to_string(),
+            (None, [only]) if only.kind != "ephemeral" => only.to_string(),
+            _ => address.to_string(),
+        }
+    }
 }

@@ -230,6 +230,40 @@ fn the_front_ends_reach_plans_and_states_only_through_the_library() {
 }
 
 #[test]
+fn the_actors_and_the_renderers_never_ask_for_the_language() {
+    let question = regex::Regex::new(
+        r"\b(is_terraform|is_folder|as_terraform|as_cue|Syntax::(Cue|Terraform)|Conventions::[A-Z])",
+    )
+    .unwrap();
+    let watched = [
+        "actors",
+        "src/plan",
+        "src/render",
+        "src/cli/render",
+        "src/cli/report",
+    ];
+
+    let mut faults = Vec::new();
+    for path in files("rs") {
+        if is_test(&path) || !watched.iter().any(|it| path.starts_with(root().join(it))) {
+            continue;
+        }
+        for (number, line) in text(&path).lines().enumerate() {
+            // The format of plan files has a field of that name.
+            if question.is_match(line) && !line.contains("rename = ") {
+                faults.push(format!(
+                    "{}:{}: {}",
+                    path.display(),
+                    number + 1,
+                    line.trim()
+                ));
+            }
+        }
+    }
+    none(faults);
+}
+
+#[test]
 fn every_package_stays_in_its_home() {
     let homes = [
         ("clap", &["src/cli"][..]),

@@ -14,14 +14,10 @@ use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
 use pravo_provider::ApplyRequest;
 use pravo_state::{
-    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched,
+    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched, syntax,
 };
 use pravo_store::Versioned;
 use std::sync::Arc;
-
-/// `state rm` would forget the new object too.
-const KEEP_DEPOSED: &str =
-    "to forget the deposed object instead, apply once with $lifecycle: destroy: false";
 
 /// The result of handling a deposed object: it was either kept or destroyed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -236,7 +232,15 @@ impl Run<'_> {
         let answer = self.call(asked, &request, Operation::Delete).await;
         let answer = answer.map_err(|problem| self.provider_failed(problem))?;
         match self.check_result(asked, &Data::Null, answer).error {
-            Some(error) => Err(Stopped::Failed(error.with_advice(KEEP_DEPOSED))),
+            Some(error) => {
+                let syntax = self
+                    .context
+                    .graph
+                    .syntax_at(&self.work.subject.change.address);
+                Err(Stopped::Failed(
+                    error.with_advice(syntax.advice(syntax::Problem::StuckDeposed)),
+                ))
+            }
             None => Ok(()),
         }
     }

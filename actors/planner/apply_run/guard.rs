@@ -49,6 +49,7 @@ impl ApplyRun<'_> {
                 }
             }
             let why = decisions.iter().find_map(|decision| decision.objection());
+            let why = why.map(|it| it.text(self.context.graph.syntax_at(&record.addr)));
             lines.extend(why.map(|why| format!("{} would be destroyed, but {why}", record.addr)));
         }
         lines

@@ -6,7 +6,7 @@ use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
 use pravo_plan::{Action, Change, Order, reach, some_of};
-use pravo_state::{Address, Lock};
+use pravo_state::{Address, Lock, Syntax, Term};
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway, of which the lock is the only trace. Returns the other
@@ -147,7 +147,7 @@ pub(super) fn nothing_declared(
 }
 
 /// Names the replaced resources whose old objects stay without a record.
-pub(super) fn left_behind(changes: &[Change]) -> Option<String> {
+pub(super) fn left_behind(changes: &[Change], syntax: Syntax) -> Option<String> {
     let leaves =
         |change: &&Change| change.action == Action::Replace && change.order == Order::LeaveOld;
     let left = changes.iter().filter(leaves);
@@ -155,7 +155,8 @@ pub(super) fn left_behind(changes: &[Change]) -> Option<String> {
     (!names.is_empty()).then(|| {
         format!(
             "the old objects of these replacements stay where they are, and nobody manages them any \
-             more ($lifecycle: destroy: false): {}",
+             more ({}: {}): {}",
+syntax.word(Term::Lifecycle), syntax.keeping(),
             some_of(&names)
         )
     })

@@ -9,7 +9,8 @@ use crate::planner::gate::{Gate, advice};
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::{Action, Path, Reason};
-use pravo_state::{Address, Deposed, Diagnostic, Record, Syntax};
+use pravo_state::syntax::Problem;
+use pravo_state::{Address, Deposed, Diagnostic, Record};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
@@ -69,6 +70,7 @@ impl PlanRun<'_> {
                 DestroyDecision::Destroy => self.check_instance_of_deposed(record, old).await,
                 DestroyDecision::Leave(why) => {
                     self.spared(record).deposed.push(old.key.clone());
+                    let why = why.text(self.context.graph.syntax_at(address));
                     let text = format!("{address}: a deposed object is forgotten, because {why}");
                     self.findings.warn(address, text);
                 }
@@ -76,7 +78,7 @@ impl PlanRun<'_> {
                     let mut error = Diagnostic::error(format!(
                         "{address}: a deposed object would be destroyed, but {why}"
                     ));
-                    error.add_help(advice(address, &why));
+                    error.add_help(advice(&self.context.graph, address, &why));
                     self.errors
                         .push((LAST, RunError::of(ErrorKind::Failed, error)));
                 }
@@ -209,16 +211,15 @@ impl PlanRun<'_> {
             lines.extend(index.map(|at| format!("    {at}")));
         }
         lines.dedup();
-        let syntax = self.context.graph.undeclared.syntax_at(address);
-        lines.push(match why {
-            Objection::Protected if syntax == Syntax::Terraform => {
-                "  undo the change, or take prevent_destroy out of its block".to_owned()
-            }
-            Objection::Protected => {
-                "  undo the change, or set $lifecycle: prevent_destroy: false".to_owned()
-            }
-            _ => format!("  {}", advice(address, why)),
-        });
+        let graph = &self.context.graph;
+        let help = match why {
+            Objection::Protected => graph
+                .syntax_at(address)
+                .advice(Problem::ProtectedReplacement)
+                .to_owned(),
+            _ => advice(graph, address, why),
+        };
+        lines.push(format!("  {help}"));
         error.detail = lines.join("\n");
         RunError::of(ErrorKind::Failed, error)
     }

@@ -11,7 +11,7 @@ use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Diagnostic, Mode, Record, Syntax};
+use pravo_state::{Address, Diagnostic, Mode, Record, Term};
 use pravo_store::Versioned;
 use std::collections::{HashMap, HashSet};
 
@@ -164,7 +164,8 @@ impl PlanRun<'_> {
                      to have {from} destroyed"
                 ),
                 _ => {
-                    let text = format!("{to}.$from: {both}; remove the line if the move is done");
+                    let origin = graph.conventions.syntax.part_of(to, Term::Move);
+                    let text = format!("{origin}: {both}; remove the line if the move is done");
                     self.findings.warn(to, text);
                     continue;
                 }
@@ -176,11 +177,8 @@ impl PlanRun<'_> {
 }
 
 fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {
-    let origin = match graph.conventions.syntax {
-        Syntax::Terraform => ": moved",
-        Syntax::Cue => ".$from",
-    };
-    let text = format!("{}{origin}: {problem}", decl.address);
+    let origin = graph.conventions.syntax.part_of(&decl.address, Term::Move);
+    let text = format!("{origin}: {problem}");
     SpecErrors::at(text, decl.position.as_ref())
 }
 

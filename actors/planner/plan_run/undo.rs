@@ -9,7 +9,7 @@ use crate::known::Known;
 use crate::run::RunError;
 use crate::transaction::UndoImport;
 use pravo_plan::decide::same::is_copy;
-use pravo_state::{Address, Record};
+use pravo_state::{Address, Record, Term};
 use std::collections::HashSet;
 
 impl PlanRun<'_> {
@@ -117,8 +117,9 @@ impl PlanRun<'_> {
             }
             let text = format!(
                 "{}: a plan imported an object here, and no apply has confirmed that; the import is \
-                 undone, because this specification has no such $import",
-                record.addr
+                 undone, because this specification has no such {}",
+                record.addr,
+                self.context.graph.conventions.syntax.word(Term::Import)
             );
             self.findings.warn(&record.addr, text);
             remaining.remove(&record.addr);

@@ -4,7 +4,7 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::{Address, Explanation};
-use pravo_render::text::pretty_json;
+use std::collections::HashMap;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Failure> {
@@ -14,12 +14,14 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
 
     let all = context.project.why(&options)?;
-    let chosen = choose(&all, &arguments.addresses)?.into_iter();
-    context.ui.result(&if context.global.json {
-        pretty_json(&chosen.map(document).collect::<Vec<_>>())
-    } else {
-        chosen.map(text).collect()
-    });
+    let chosen = choose(&all, &arguments.addresses)?;
+    let spellings = all
+        .iter()
+        .map(|it| (&it.address, it.spelling.as_str()))
+        .collect();
+
+    let lines = String::from_iter(chosen.iter().map(|it| text(it, &spellings)));
+    context.report(&lines, &chosen.into_iter().map(document).collect());
     Ok(Code::Done)
 }
 
@@ -43,13 +45,18 @@ fn choose<'a>(all: &'a [Explanation], asked: &[Address]) -> Result<Vec<&'a Expla
     Ok(chosen)
 }
 
-fn text(answer: &Explanation) -> String {
+fn text(answer: &Explanation, spellings: &HashMap<&Address, &str>) -> String {
     let mut text = format!("{}: {}\n", answer.spelling, answer.action.as_str());
     for reason in &answer.reasons {
         text += &format!("  - {reason}\n");
     }
     if !answer.reaches.is_empty() {
-        let reached = Vec::from_iter(answer.reaches.iter().map(Address::as_str));
+        let reached = Vec::from_iter(
+            answer
+                .reaches
+                .iter()
+                .map(|it| spellings.get(it).copied().unwrap_or(it.as_str())),
+        );
         text += &format!("  reaches: {}\n", reached.join(", "));
     }
     text

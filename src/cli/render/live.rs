@@ -5,7 +5,7 @@
 
 use super::progress;
 use pravo_engine::{Address, Event, Operation};
-use pravo_render::spelling::Spelling;
+use pravo_render::Spelling;
 use std::time::{Duration, Instant};
 
 /// Erases everything behind the cursor.
@@ -147,18 +147,18 @@ mod tests {
             "30h05m größe.server0: Creating...",
             "7 of 500 done, 64 running, 30h05m",
         ];
-        assert_eq!(live.lines(80, 4, later, &super::Spelling::Cue), want);
+        assert_eq!(live.lines(80, 4, later, &super::Spelling::default()), want);
         assert_eq!(
-            live.lines(28, 4, later, &super::Spelling::Cue)[0],
+            live.lines(28, 4, later, &super::Spelling::default())[0],
             "30h05m größe.server0: Crea…"
         );
         assert_eq!(
-            live.lines(18, 4, later, &super::Spelling::Cue)[0],
+            live.lines(18, 4, later, &super::Spelling::default())[0],
             "30h05m ….server0…"
         );
         for (columns, rows) in (1..50).flat_map(|columns| (1..30).map(move |rows| (columns, rows)))
         {
-            let lines = live.lines(columns, rows, later, &super::Spelling::Cue);
+            let lines = live.lines(columns, rows, later, &super::Spelling::default());
             assert!(lines.len() <= rows / 2);
             assert!(lines.iter().all(|line| line.chars().count() <= columns));
         }

@@ -1,7 +1,7 @@
 //! Formats events as progress lines.
 
 use pravo_engine::{Event, Operation};
-use pravo_render::spelling::Spelling;
+use pravo_render::Spelling;
 use pravo_render::text::one_line;
 
 /// The words for an operation while it runs and when it is done.

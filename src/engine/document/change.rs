@@ -3,8 +3,9 @@
 use super::{TextOptions, texts};
 use pravo_plan::Action;
 use pravo_plan::document::{Secrets, object};
+use pravo_plan::reason::sentences;
 use pravo_render::plan::PlanKind;
-use pravo_state::{Address, Mode, TransactionId};
+use pravo_state::{Address, Mode, Spelling, TransactionId};
 use serde_json::Value;
 
 /// The planned change of one resource or data source.
@@ -12,11 +13,20 @@ use serde_json::Value;
 pub struct Change<'a> {
     change: &'a pravo_plan::Change,
     kind: PlanKind,
+    spelling: &'a Spelling,
 }
 
 impl<'a> Change<'a> {
-    pub(crate) fn new(change: &'a pravo_plan::Change, kind: PlanKind) -> Self {
-        Self { change, kind }
+    pub(crate) fn new(
+        change: &'a pravo_plan::Change,
+        kind: PlanKind,
+        spelling: &'a Spelling,
+    ) -> Self {
+        Self {
+            change,
+            kind,
+            spelling,
+        }
     }
 
     /// Returns the address of the resource.
@@ -41,7 +51,7 @@ impl<'a> Change<'a> {
 
     /// Returns the reasons for that action, as `pravo why` gives them.
     pub fn reasons(&self) -> Vec<String> {
-        texts(&self.change.reasons)
+        sentences(&self.change.reasons, self.spelling)
     }
 
     /// Returns the present object, with its sensitive values redacted.

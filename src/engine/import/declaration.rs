@@ -72,7 +72,7 @@ fn text(
     }
     out.push_str(&format!(
         "{} {}\n",
-        pravo_render::plan::labels(address),
+        pravo_state::syntax::cue_labels(address),
         text::value(config)
     ));
     pravo_spec::formatted(&out)

@@ -9,7 +9,7 @@
 //!
 //! Read next: `actors/planner/gate.rs`.
 
-use pravo_state::{Address, Record, RecordedLifecycle};
+use pravo_state::{Address, Record, RecordedLifecycle, Syntax, Term};
 
 /// Decides what happens to an object that would be destroyed. The first rule that fits wins.
 pub fn decide(request: &Request<'_>) -> DestroyDecision {
@@ -152,11 +152,21 @@ impl DestroyDecision {
     }
 }
 
+impl Objection {
+    /// Returns its text in the words of a language. `Display` has words that fit every language.
+    pub fn text(&self, syntax: Syntax) -> String {
+        match self {
+            Self::Kept => format!("{} has {}", syntax.word(Term::Lifecycle), syntax.keeping()),
+            other => other.to_string(),
+        }
+    }
+}
+
 impl std::fmt::Display for Objection {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Protected => f.write_str("prevent_destroy is set"),
-            Self::Kept => f.write_str("$lifecycle has destroy: false"),
+            Self::Kept => f.write_str("its lifecycle says to keep it"),
             Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
             Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
             Self::Named(other) => write!(f, "{other} names its record"),

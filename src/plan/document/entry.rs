@@ -1,10 +1,11 @@
 //! One entry in the `changes` of a plan's document.
 
 use super::{Secrets, object};
+use crate::reason::sentences;
 use crate::{Action, Change, LeftAlone, Order, Reason, UsedEphemeral};
 use pravo_state::command::PlannedCommand;
 use pravo_state::transaction::Authorship;
-use pravo_state::{Address, TransactionId};
+use pravo_state::{Address, Spelling, TransactionId};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::ops::Not;
@@ -72,7 +73,11 @@ impl<'a> Entry<'a> {
     }
 
     /// Returns a `delete` for each deposed object of a change, then the entry of the change itself.
-    pub(super) fn with_deposed(change: &'a Change, secrets: Secrets) -> impl Iterator<Item = Self> {
+    pub(super) fn with_deposed(
+        change: &'a Change,
+        spelling: &Spelling,
+        secrets: Secrets,
+    ) -> impl Iterator<Item = Self> {
         let deletes = change.extras.deposed.iter().map(|id| Self {
             provider: Some(&change.provider),
             reasons: texts(&[Reason::Deposed]),
@@ -84,16 +89,16 @@ impl<'a> Entry<'a> {
                 Action::Delete.as_str(),
             )
         });
-        deletes.chain([Self::change(change, secrets)])
+        deletes.chain([Self::change(change, spelling, secrets)])
     }
 
-    fn change(change: &'a Change, secrets: Secrets) -> Self {
+    fn change(change: &'a Change, spelling: &Spelling, secrets: Secrets) -> Self {
         let extras = &change.extras;
         let side = |data| object(change, data, secrets);
 
         Self {
             provider: Some(change.provider.as_str()).filter(|key| !key.is_empty()),
-            reasons: texts(&change.reasons),
+            reasons: sentences(&change.reasons, spelling),
             requires_replace: texts(&extras.requires_replace),
             before: change.before.as_deref().map(side),
             after: change.after.as_deref().map(side),
@@ -120,13 +125,13 @@ impl<'a> Entry<'a> {
         }
     }
 
-    pub(super) fn left_alone(node: &'a LeftAlone) -> Self {
+    pub(super) fn left_alone(node: &'a LeftAlone, spelling: &Spelling) -> Self {
         Self {
             skipped: node.skipped,
             reasons: if node.skipped {
                 Vec::new()
             } else {
-                texts(&node.reasons)
+                sentences(&node.reasons, spelling)
             },
             ..Self::new(
                 &node.address,

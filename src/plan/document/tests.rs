@@ -54,7 +54,7 @@ fn plan() -> Plan {
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {
-            is_terraform: false,
+            syntax: pravo_state::Syntax::Cue,
             user: None,
             host: None,
             created: "2026-01-01T00:00:00Z".into(),

@@ -44,7 +44,7 @@ type Nodes<'a> = BTreeSet<&'a Address>;
 /// Returns true if users count the entry as a change. Other entries only write a record, and are
 /// included with whatever needs them.
 fn counts(change: &Change) -> bool {
-    must_be_named(change) || change.heading(false).is_some()
+    must_be_named(change) || change.has_heading()
 }
 
 /// Returns true if `-only` selects it only by name. A move or an import is also included with

@@ -33,7 +33,7 @@ fn plan() -> Plan {
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {
-            is_terraform: false,
+            syntax: pravo_state::Syntax::Cue,
             user: None,
             host: None,
             created: String::new(),

@@ -5,7 +5,7 @@ use super::values::{Change, Side};
 use pravo_plan::Plan;
 use pravo_state::json::{from_plain, type_to_json};
 use pravo_state::terraform::type_of;
-use pravo_state::{Address, AttributePath, Data, Type};
+use pravo_state::{AttributePath, Data, Type};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,10 +31,7 @@ pub(super) fn of(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Outp
     let mut outputs = Outputs::default();
 
     for name in BTreeSet::from_iter(recorded.keys().chain(plan.outputs.keys())) {
-        let label = match Address::parse(name) {
-            Ok(address) if plan.header.is_terraform => address.name(),
-            _ => name.clone(),
-        };
+        let label = plan.header.syntax.output_name(name);
 
         let planned = plan.outputs.get(name);
         let is_sensitive = planned.map_or_else(|| recorded[name].sensitive, |it| it.sensitive);

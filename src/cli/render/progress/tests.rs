@@ -27,7 +27,7 @@ fn a_replacement_says_each_half_once() {
     ];
     let lines: Vec<String> = events
         .iter()
-        .filter_map(|it| line(it, &Spelling::Cue))
+        .filter_map(|it| line(it, &Spelling::default()))
         .collect();
     assert_eq!(
         lines,
@@ -49,7 +49,7 @@ fn what_takes_long_says_so() {
         elapsed,
     };
     assert_eq!(
-        line(&event, &Spelling::Cue).unwrap(),
+        line(&event, &Spelling::default()).unwrap(),
         "db: Still creating... [10s elapsed]"
     );
 }
