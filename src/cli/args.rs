@@ -83,6 +83,9 @@ pub(crate) struct Global {
         hide_possible_values = true
     )]
     pub(crate) color: When,
+    /// True if the command line was read as that of a Terraform folder.
+    #[arg(skip)]
+    pub(crate) is_terraform: bool,
     /// The flags that only a Terraform folder has.
     #[arg(skip)]
     pub(crate) folder: FolderFlags,
@@ -167,18 +170,27 @@ pub(crate) enum When {
 }
 
 impl Command {
-    /// Returns true if standard output must hold nothing but a document or a protocol.
-    pub(crate) fn reserves_output(&self) -> bool {
-        let formatting = match self {
+    /// Returns the flags for the format of a plan, if the command prints one.
+    pub(crate) fn formatting(&self) -> Option<&Formatting> {
+        match self {
             Self::Plan(Plan {
                 stored: Some(Stored::Show { formatting, .. }),
                 ..
             })
             | Self::Plan(Plan { formatting, .. })
-            | Self::Show(Show { formatting, .. }) => formatting,
-            other => return matches!(other, Self::Mcp(_)),
-        };
-        formatting.format.is_some()
+            | Self::Show(Show { formatting, .. }) => Some(formatting),
+            _ => None,
+        }
+    }
+
+    /// Returns true if standard output must hold nothing but a document or a protocol.
+    pub(crate) fn reserves_output(&self) -> bool {
+        matches!(self, Self::Mcp(_)) || self.formatting().is_some_and(|it| it.format.is_some())
+    }
+
+    /// Returns true if the kind of the root may change while the command runs.
+    pub(crate) fn outlasts_root_kind(&self) -> bool {
+        matches!(self, Self::Adopt(_) | Self::Mcp(_) | Self::View(_))
     }
 }
 
@@ -379,6 +391,11 @@ pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, EarlyExit> {
     }
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(mut cli) => {
+            // `--json` wins over `-raw`.
+            if let Command::Output(output) = &mut cli.command {
+                output.raw &= !cli.global.json;
+            }
+            cli.global.is_terraform = line.is_terraform;
             cli.global.folder = folder.unwrap_or_default();
             refusal::unfit_for_json(&cli)?;
             Ok(Parsed {

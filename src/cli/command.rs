@@ -6,7 +6,6 @@ mod console;
 pub(crate) mod cue;
 mod drift;
 mod eval;
-mod export;
 mod import;
 mod init;
 mod keys;
@@ -28,7 +27,6 @@ mod workspace;
 use crate::args::{Command, Plugin, Policy};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_render::text::pretty_json;
 
 /// Runs a command that needs a root.
 ///
@@ -68,12 +66,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::State(command) => state::run(context, command),
         Command::Workspace(command) => workspace::run(context, command),
         Command::Version => {
-            let version = env!("CARGO_PKG_VERSION");
-            context.ui.result(&if context.global.json {
-                pretty_json(&serde_json::json!({ "version": version }))
-            } else {
-                format!("pravo {version}\n")
-            });
+            context.reporter.version();
             Ok(Code::Done)
         }
         Command::Completions { .. }
@@ -89,7 +82,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
 fn warn_of_names(context: &Context) {
     // A directory that cannot be read is an error of whatever loads it.
     for name in context.project.misnamed_files().unwrap_or_default() {
-        context.ui.warn(&format!(
+        context.warn(&format!(
             "{name} is not read, because its name does not end in .cue; rename it if it belongs to \
              the specification"
         ));

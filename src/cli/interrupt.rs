@@ -3,10 +3,11 @@
 //! once.
 
 use crate::exit::Code;
+use crate::report::Reporter;
 use crate::system;
 use crate::ui::{self, Ui};
 use crossbeam_channel::{Sender, bounded, select};
-use pravo_engine::{Address, CancelToken, Event};
+use pravo_engine::{Address, CancelToken, Diagnostic, Event};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use std::collections::BTreeSet;
@@ -59,6 +60,7 @@ impl Question {
 pub(crate) struct Interrupts {
     pub(crate) question: Question,
     ui: Ui,
+    reporter: Arc<dyn Reporter>,
     cancel: CancelToken,
     watching: Once,
     /// The nodes whose calls are running, or `None` outside of a run.
@@ -66,10 +68,11 @@ pub(crate) struct Interrupts {
 }
 
 impl Interrupts {
-    pub(crate) fn new(ui: Ui, cancel: CancelToken) -> Arc<Self> {
+    pub(crate) fn new(ui: Ui, reporter: Arc<dyn Reporter>, cancel: CancelToken) -> Arc<Self> {
         Arc::new(Self {
             question: Question::default(),
             ui,
+            reporter,
             cancel,
             watching: Once::new(),
             running: Mutex::default(),
@@ -85,8 +88,10 @@ impl Interrupts {
                 self.watching.call_once(|| {
                     if let Err(error) = Arc::clone(self).watch() {
                         let text = "so Ctrl-C will not wait for running operations";
-                        self.ui
-                            .warn(&format!("signals cannot be caught, {text}: {error}"));
+                        let warning = Diagnostic::warning(format!(
+                            "signals cannot be caught, {text}: {error}"
+                        ));
+                        self.reporter.diagnostic(&warning);
                     }
                 });
             }
@@ -127,7 +132,7 @@ impl Interrupts {
                 match &*self.running() {
                     Some(_) if !stopping => self.cancel.cancel(),
                     Some(_) if requests < 2 => {}
-                    Some(calls) => leave(self.ui, calls),
+                    Some(calls) => leave(self.ui, &*self.reporter, calls),
                     None => std::process::exit(i32::from(Code::Error as u8)),
                 }
                 stopping = true;
@@ -142,7 +147,7 @@ impl Interrupts {
 }
 
 /// Ends the process without waiting for the calls that run.
-fn leave(ui: Ui, running: &BTreeSet<Address>) {
+fn leave(ui: Ui, reporter: &dyn Reporter, running: &BTreeSet<Address>) {
     let names: Vec<&str> = running.iter().map(Address::as_str).collect();
     if !names.is_empty() {
         ui.note(&format!(
@@ -150,6 +155,6 @@ fn leave(ui: Ui, running: &BTreeSet<Address>) {
             names.join(", ")
         ));
     }
-    ui.emit([crate::render::events::end(Code::Error)]);
+    reporter.end(Code::Error);
     std::process::exit(i32::from(Code::Error as u8));
 }

@@ -17,6 +17,7 @@ mod interrupt;
 mod logging;
 mod printer;
 mod render;
+mod report;
 mod system;
 mod ui;
 
@@ -24,6 +25,7 @@ use args::{Command, EarlyExit, Global, Parsed, Plugin};
 use context::Context;
 use exit::{Code, Failure};
 use pravo_engine::LogMask;
+use std::sync::Arc;
 use ui::Ui;
 
 /// Runs the command line of this process and returns its exit code.
@@ -33,7 +35,7 @@ pub fn main() -> u8 {
 
     let code = match system::arguments() {
         Ok(arguments) => dispatch(ui, &arguments, log_mask),
-        Err(problem) => report(ui, &Failure::new(problem)) as u8,
+        Err(problem) => fail(ui, &Failure::new(problem)) as u8,
     };
     ui.end(code)
 }
@@ -67,20 +69,19 @@ fn dispatch(ui: Ui, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
         }
         Command::Manual { folder } => match command::shell::manual(&folder) {
             Ok(()) => Code::Done as u8,
-            Err(failure) => report(ui, &failure) as u8,
+            Err(failure) => fail(ui, &failure) as u8,
         },
         Command::Cue(inner) => match flags_for_cue(&cli.global) {
             Ok(flags) => run_cue(ui, &[flags, inner.arguments].concat()),
-            Err(failure) => report(ui, &failure) as u8,
+            Err(failure) => fail(ui, &failure) as u8,
         },
-        command => run_in_root(ui, cli.global, recorded, command, log_mask) as u8,
+        command => run_in_root(cli.global, recorded, command, log_mask) as u8,
     }
 }
 
 /// Opens the project and runs a command on it. `recorded` is the command line for locks and the
 /// log.
 fn run_in_root(
-    ui: Ui,
     mut global: Global,
     recorded: String,
     command: Command,
@@ -90,23 +91,21 @@ fn run_in_root(
         global.root.push(dir);
     }
 
-    let applies = matches!(command, Command::Apply(_) | Command::Destroy(_));
-    let ui = Ui {
-        json: global.json,
-        events: global.json && applies,
-        is_reserved: command.reserves_output(),
-        quiet: matches!(command, Command::Why(_)),
-        ..ui
-    };
+    let ui = Ui::new(&global, &command);
+    let reporter = report::pick(ui, &global, &command);
 
-    ui.emit([render::events::version()]);
-    let code = match Context::enter(global, recorded, ui, log_mask) {
-        Ok(context) => {
-            command::run(&context, command).unwrap_or_else(|failure| report(context.ui, &failure))
-        }
-        Err(failure) => report(ui, &failure),
-    };
-    ui.emit([render::events::end(code)]);
+    reporter.begin();
+    let code = Context::enter(
+        global,
+        &command,
+        recorded,
+        ui,
+        Arc::clone(&reporter),
+        log_mask,
+    )
+    .and_then(|context| command::run(&context, command))
+    .unwrap_or_else(|failure| reporter.failure(&failure));
+    reporter.end(code);
 
     code
 }
@@ -121,7 +120,7 @@ fn exit_early(ui: Ui, early: EarlyExit, words: &[String]) -> Code {
         EarlyExit::Usage(text) => {
             // The flags did not parse, but a script still expects JSON.
             let json = words.iter().any(|word| word == "--json" || word == "-json");
-            report(Ui { json, ..ui }, &Failure::new(text))
+            report::plain(ui, json).failure(&Failure::new(text))
         }
     }
 }
@@ -130,7 +129,7 @@ fn exit_early(ui: Ui, early: EarlyExit, words: &[String]) -> Code {
 fn run_cue(ui: Ui, arguments: &[String]) -> u8 {
     let dir = match system::current_dir() {
         Ok(dir) => dir,
-        Err(problem) => return report(ui, &Failure::new(problem)) as u8,
+        Err(problem) => return fail(ui, &Failure::new(problem)) as u8,
     };
     let language = system::variable("LC_ALL").or_else(|| system::variable("LANG"));
 
@@ -167,13 +166,7 @@ fn flags_for_cue(global: &Global) -> Result<Vec<String>, Failure> {
     })
 }
 
-/// Prints a failure, and also its JSON document if JSON was requested.
-fn report(ui: Ui, failure: &Failure) -> Code {
-    if ui.json && !ui.events {
-        ui.result(&exit::document(failure));
-    }
-    for error in &failure.errors {
-        ui.report(error);
-    }
-    failure.code
+/// Prints a failure as text.
+fn fail(ui: Ui, failure: &Failure) -> Code {
+    report::plain(ui, false).failure(failure)
 }

@@ -1,8 +1,8 @@
-//! Prints the events of a project.
+//! Prints the events of a project as text.
 
 use crate::render::download::Progress;
 use crate::render::live::{self, Live};
-use crate::render::{events, named, progress, steps};
+use crate::render::{named, progress, steps};
 use crate::system;
 use crate::ui::Ui;
 use pravo_engine::Event;
@@ -21,6 +21,7 @@ struct Terminal {
     ui: Ui,
     downloads: Progress,
     spelling: Spelling,
+    shows_progress: bool,
     /// True if a line of progress was printed since the last empty line.
     printed: bool,
     /// The running calls, where a terminal shows them.
@@ -37,12 +38,20 @@ impl Printer {
             ui,
             downloads: Progress::new(ui),
             spelling: Spelling::default(),
+            shows_progress: true,
             printed: false,
             live: None,
             drawn: false,
             has_shown_plan: false,
             applies_stored_plan: false,
         })))
+    }
+
+    /// Like [`Printer::new`], for a reporter that tells of the calls to providers itself.
+    pub(crate) fn without_progress(ui: Ui) -> Self {
+        let printer = Self::new(ui);
+        printer.terminal().shows_progress = false;
+        printer
     }
 
     /// Prints an event, and keeps the live view below it.
@@ -134,18 +143,15 @@ impl Terminal {
                 named::remember_tags(tags, *inject_vars);
                 self.applies_stored_plan = *is_stored;
             }
-            Event::ApplyStarting {
-                saved: Some(part), ..
-            } => self.ui.emit(events::of_plan(&part.outline)),
             _ => self.downloads.show(event),
         }
 
         if let Some(text) = steps::text(event) {
             self.ui.say(&text);
         }
-        if self.ui.events {
-            self.ui.emit(events::of_run(event));
-        } else if let Some(line) = progress::line(event, &self.spelling) {
+        if self.shows_progress
+            && let Some(line) = progress::line(event, &self.spelling)
+        {
             self.ui.progress(&line);
             self.printed = true;
         }

@@ -1,7 +1,6 @@
 //! Renders diagnostics and progress for the terminal. Plans and values are in `pravo_render`.
 
 pub(crate) mod download;
-pub(crate) mod events;
 pub(crate) mod live;
 pub(crate) mod named;
 pub(crate) mod progress;

@@ -5,9 +5,10 @@
 //! the terminal. Line breaks are escaped where text is put into a line, by
 //! [`pravo_render::text::one_line`].
 
+use crate::args::{Command, Global, When};
 use crate::exit::Code;
-use crate::render::events;
 use crate::render::named::with_runnable_commands;
+use crate::system;
 use pravo_engine::{Diagnostic, TextOptions};
 use pravo_render::diagnostic::{for_log, for_terminal};
 use pravo_render::paint::Paint;
@@ -35,12 +36,8 @@ pub(crate) struct Ui {
     pub(crate) error_paint: Paint,
     /// If true, warnings and errors show their lines of source.
     pub(crate) quotes_source: bool,
-    /// If true, standard output is kept for a JSON document.
-    pub(crate) json: bool,
-    /// If true, standard output is kept for another document, or for a protocol.
+    /// If true, standard output is kept for a document or a protocol.
     pub(crate) is_reserved: bool,
-    /// True if that document is a stream of events.
-    pub(crate) events: bool,
     /// True if progress is left out.
     pub(crate) quiet: bool,
     /// If true, plans show all unchanged values.
@@ -48,6 +45,28 @@ pub(crate) struct Ui {
 }
 
 impl Ui {
+    /// Returns the streams that a command and its flags ask for.
+    pub(crate) fn new(global: &Global, command: &Command) -> Self {
+        let colour = |terminal: bool| match global.color {
+            _ if global.no_color => false,
+            When::Always => true,
+            When::Never => false,
+            When::Auto => terminal && system::variable("NO_COLOR").is_none(),
+        };
+        Self {
+            paint: Paint {
+                on: colour(system::stdout_is_terminal()),
+            },
+            error_paint: Paint {
+                on: colour(system::stderr_is_terminal()),
+            },
+            quotes_source: system::stderr_is_terminal() && system::variable("CI").is_none(),
+            quiet: global.quiet || matches!(command, Command::Why(_)),
+            verbose: global.verbose > 0,
+            is_reserved: global.json || command.reserves_output(),
+        }
+    }
+
     /// Returns the options for rendering plans.
     pub(crate) fn text_options(self) -> TextOptions {
         let mut options = TextOptions::default();
@@ -58,7 +77,7 @@ impl Ui {
 
     /// Returns true unless standard output is kept for a document.
     pub(crate) fn is_for_people(self) -> bool {
-        !self.json && !self.is_reserved
+        !self.is_reserved
     }
 
     /// Prints a result. A failed write is reported later, by [`Ui::end`].
@@ -78,15 +97,6 @@ impl Ui {
             self.result(text);
         } else if !text.trim().is_empty() {
             self.note(text.trim_matches('\n'));
-        }
-    }
-
-    /// Prints events, one a line, where they were asked for.
-    pub(crate) fn emit(self, events: impl IntoIterator<Item = serde_json::Value>) {
-        if self.events {
-            for event in events {
-                self.result(&format!("{event}\n"));
-            }
         }
     }
 
@@ -126,8 +136,6 @@ impl Ui {
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
         let diagnostic = with_runnable_commands(diagnostic);
-        self.emit(diagnostic.mistakes().iter().map(events::diagnostic));
-
         let text = if self.quotes_source {
             for_terminal(&diagnostic, self.error_paint, &source_to_quote)
         } else {

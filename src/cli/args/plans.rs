@@ -53,7 +53,7 @@ pub(crate) struct Part {
 }
 
 /// The flags that select the output format of a plan.
-#[derive(Debug, Args)]
+#[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct Formatting {
     /// Print the plan as markdown, html or terraform-json, and all else on standard error
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "json")]

@@ -7,7 +7,7 @@
 use super::plans::between_commas;
 use clap::{Command, Subcommand};
 use pravo_engine::{Assignment, BackendChange, parse_terraform_address};
-use std::path::Path;
+use std::path::PathBuf;
 
 /// The end of each help text in a folder.
 pub(super) const HELP: &str = "
@@ -242,17 +242,18 @@ fn command_of(words: &[Word]) -> String {
     Vec::from_iter(names).join(" ")
 }
 
-fn root_of(words: &[Word]) -> &Path {
+fn root_of(words: &[Word]) -> PathBuf {
     let named = words.iter().rev().find_map(|word| match word {
         Word::Flag(flag, Some(directory))
             if matches!(flag.trim_start_matches('-'), "C" | "chdir") =>
         {
-            Some(directory.as_str())
+            Some(directory.clone())
         }
-        Word::Flag(flag, None) => flag.strip_prefix("-C"),
+        Word::Flag(flag, Some(rest)) => Some(format!("{}={rest}", flag.strip_prefix("-C")?)),
+        Word::Flag(flag, None) => flag.strip_prefix("-C").map(str::to_owned),
         _ => None,
     });
-    Path::new(named.unwrap_or("."))
+    named.map_or_else(|| ".".into(), PathBuf::from)
 }
 
 /// Puts the words of `TF_CLI_ARGS` and `TF_CLI_ARGS_command` after the command, as Terraform does.

@@ -19,7 +19,7 @@ pub(super) fn run(context: &Context, arguments: args::Adopt) -> Result<Code, Fai
     options.cancel = context.cancel.clone();
 
     let adoption = context.project.adopt(&options);
-    context.end_progress();
+    context.reporter.end_progress();
     let adoption = adoption?;
     let document = json!({
         "files": adoption.files,

@@ -6,14 +6,13 @@
 //!
 //! Read next: `Project::plan_and_apply` in `src/engine/plan.rs`, and `src/engine/saved.rs`.
 
-mod report;
-
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::events;
 use crate::system;
-use pravo_engine::{ApplyOptions, Error, PlanDocument, PlanOptions, PlanRef, Planned, Purpose};
+use pravo_engine::{
+    Applied, ApplyOptions, Error, PlanDocument, PlanOptions, PlanRef, Planned, Purpose,
+};
 use pravo_render::text::counted;
 
 /// Runs `apply`.
@@ -39,8 +38,8 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     match project.apply(&plan, &options) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
-        Ok(applied) => report::success(context.ui, &applied),
-        Err(error) => report::failure(context.ui, error),
+        Ok(applied) => succeeded(context, &applied),
+        Err(error) => failed(context, error),
     }
 }
 
@@ -77,12 +76,27 @@ fn plan_and_apply(
 
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
-        Ok(Some(applied)) => report::success(context.ui, &applied),
+        Ok(Some(applied)) => succeeded(context, &applied),
         Ok(None) => {
             context.ui.result("Apply cancelled; nothing was changed.\n");
             Ok(Code::Error)
         }
-        Err(error) => report::failure(context.ui, error),
+        Err(error) => failed(context, error),
+    }
+}
+
+fn succeeded(context: &Context, applied: &Applied) -> Result<Code, Failure> {
+    context.reporter.applied(applied)?;
+    Ok(Code::Done)
+}
+
+/// Reports the counts of an apply that has begun. Any other error is passed on.
+fn failed(context: &Context, error: Error) -> Result<Code, Failure> {
+    match error {
+        Error::Incomplete { applied, cause } => Ok(context
+            .reporter
+            .apply_failed(&applied, &Failure::from(*cause))),
+        other => Err(other.into()),
     }
 }
 
@@ -92,13 +106,7 @@ fn show_and_ask(
     arguments: &args::Applying,
     planned: &mut Planned,
 ) -> Result<bool, Error> {
-    let ui = context.ui;
-    let plan = planned.as_document();
-    if ui.events {
-        ui.emit(events::of_plan(&plan.outline()));
-    } else {
-        ui.result(&plan.to_text(ui.text_options()));
-    }
+    context.reporter.preview(planned.as_document());
 
     planned.check_apply()?;
     if let Some(span) = arguments.reserve {
@@ -110,7 +118,7 @@ fn show_and_ask(
 
     planned.pause();
     let question = question_for(planned.as_document());
-    let answer = context.interrupts.question.ask(ui, &question);
+    let answer = context.interrupts.question.ask(context.ui, &question);
     Ok(answer.as_deref() == Some("yes"))
 }
 

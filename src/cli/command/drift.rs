@@ -4,7 +4,6 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
 use pravo_engine::{Drift, DriftOptions, Drifted, Error};
-use pravo_render::text::pretty_json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Failure> {
@@ -15,7 +14,7 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
     let report = context
         .project
         .drift(&options)
-        .inspect_err(|_| context.end_progress())?;
+        .inspect_err(|_| context.reporter.end_progress())?;
 
     let counts = |node: &Drifted| node.needs_change || !arguments.changes_only;
     let is_drift = report.changed.iter().any(counts);
@@ -28,12 +27,10 @@ pub(super) fn run(context: &Context, arguments: &args::Drift) -> Result<Code, Fa
         document["exit_code"] = error.exit_code().into();
         document["diagnostics"] = exit::entries(errors).into();
     }
-    context.ui.result(&if context.global.json {
-        pretty_json(&document)
-    } else {
-        text(&report, is_drift)
-    });
-    errors.iter().for_each(|error| context.ui.report(error));
+    context.report(&text(&report, is_drift), &document);
+    errors
+        .iter()
+        .for_each(|error| context.reporter.diagnostic(error));
     Ok(code)
 }
 

@@ -14,7 +14,7 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
     options.cancel = context.cancel.clone();
 
     let imported = context.project.import(&address, &arguments.id, &options);
-    context.end_progress();
+    context.reporter.end_progress();
     let imported = imported?;
 
     let mut text = format!("Imported {address}. [txn {}]\n", imported.transaction);

@@ -2,14 +2,13 @@
 //!
 //! `command.rs` calls [`run`] with the parsed flags. The library enforces every rule, and this file
 //! only decides what is printed when. Warnings and the lines about saving are events, which
-//! `printer.rs` prints.
+//! the reporter prints.
 //!
 //! With `--json` or `-format`, standard output gets exactly one document. So that comes last, when
 //! nothing can fail any more.
 //!
 //! Read next: `src/engine/plan.rs`.
 
-use super::export;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -26,15 +25,15 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     let mut planned = context
         .project
         .plan(&plan_options(context, arguments))
-        .inspect_err(|_| context.end_progress())?;
-    if ui.is_for_people() {
-        ui.result(&planned.as_document().to_text(ui.text_options()));
-    }
+        .inspect_err(|_| context.reporter.end_progress())?;
+    context.reporter.preview(planned.as_document());
 
     if let Err(error) = planned.check() {
         // A reviewer wants to see a refused plan too.
         if matches!(error, Error::Refused(_)) && arguments.formatting.format.is_some() {
-            export::print(context, &arguments.formatting, planned.into_document());
+            context
+                .reporter
+                .plan(&context.project, planned.into_document());
         }
         return Err(error.into());
     }
@@ -55,9 +54,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     } else {
         Code::Done
     };
-    if !ui.is_for_people() {
-        export::print(context, &arguments.formatting, plan);
-    }
+    context.reporter.plan(&context.project, plan);
     Ok(code)
 }
 
@@ -72,7 +69,7 @@ fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOptions {
     options.cancel = context.cancel.clone();
 
     // A reservation needs a state that lasts, and showing a plan does not take over a folder's.
-    let reserves_in_folder = arguments.reserve.is_some() && context.is_terraform;
+    let reserves_in_folder = arguments.reserve.is_some() && context.global.is_terraform;
     options.purpose = if arguments.store || reserves_in_folder {
         Purpose::Store
     } else if arguments.out.is_some() {

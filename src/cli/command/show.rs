@@ -1,6 +1,5 @@
 //! `pravo show`: prints a saved plan. It needs no specification, no state and no provider.
 
-use super::export;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -10,7 +9,7 @@ use pravo_render::text::one_line;
 pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Failure> {
     let plan = context.project.saved_plan(&arguments.file)?.into_document();
     for warning in plan.warnings() {
-        context.ui.warn(&warning);
+        context.warn(&warning);
     }
 
     if context.ui.is_for_people() {
@@ -25,6 +24,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
         context.ui.result(&format!("{heading}\n\n"));
     }
 
-    export::print(context, &arguments.formatting, plan);
+    context.reporter.preview(&plan);
+    context.reporter.plan(&context.project, plan);
     Ok(Code::Done)
 }

@@ -57,15 +57,15 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
         State::ReplaceProvider { from, to, .. } => provider::replace(context, &from, &to),
         State::Recover { file } => edit::recover(context, &file),
         State::ExportTfstate { file } => tfstate::export(context, &file),
-        State::ImportTfstate { map: Some(_), .. } if context.is_terraform => Err(Failure::new(
-            "-map is for CUE; in a Terraform folder, write moved blocks",
-        )),
+        State::ImportTfstate { map: Some(_), .. } if context.global.is_terraform => Err(
+            Failure::new("-map is for CUE; in a Terraform folder, write moved blocks"),
+        ),
         State::ImportTfstate {
             file,
             prefer,
             dry_run,
             ..
-        } if context.is_terraform || prefer.is_some() => {
+        } if context.global.is_terraform || prefer.is_some() => {
             tfstate::take_over(context, file.as_deref(), prefer.as_deref(), dry_run)
         }
         State::ImportTfstate {
@@ -100,6 +100,6 @@ fn address(text: &str) -> Result<Address, Failure> {
 /// Names what could not be read; the rest of the list is shown.
 fn warn<T>(context: &Context, listing: &Listing<T>) {
     for error in &listing.unreadable {
-        context.ui.warn(&error.to_string());
+        context.warn(&error.to_string());
     }
 }

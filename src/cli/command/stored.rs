@@ -2,7 +2,6 @@
 
 mod list;
 
-use super::export;
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -62,7 +61,8 @@ fn show(
         context.ui.quote_warning(&warning);
     }
 
-    export::print(context, formatting, plan);
+    context.reporter.preview(&plan);
+    context.reporter.plan(&context.project, plan);
     Ok(())
 }
 

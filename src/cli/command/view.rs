@@ -44,7 +44,7 @@ pub(super) fn run(context: &Context, arguments: &args::View) -> Result<Code, Fai
         format!("cannot listen on {listen}: {error}; -listen takes HOST:PORT, as in 127.0.0.1:8080")
     })?;
     if !viewer.is_loopback() {
-        context.ui.warn(
+        context.warn(
             "other machines can connect, and the connection is not encrypted; anybody who sees the \
              address can read the state, except for its sensitive values",
         );
@@ -59,7 +59,7 @@ pub(super) fn run(context: &Context, arguments: &args::View) -> Result<Code, Fai
         && let Err(error) = open_browser(&url)
     {
         let text = format!("no browser was started ({error}); open the address yourself");
-        context.ui.warn(&text);
+        context.warn(&text);
     }
     viewer
         .serve()

@@ -16,7 +16,7 @@ pub(super) fn remove(
     auto_approve: bool,
 ) -> Result<Code, Failure> {
     // Terraform does not ask, so a script for it gives no answer.
-    let auto_approve = auto_approve || context.is_terraform;
+    let auto_approve = auto_approve || context.global.is_terraform;
     let wanted = addresses
         .iter()
         .map(|text| address(text))

@@ -51,7 +51,7 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     let state = context.project.state()?;
     let records = state.records()?;
     let mut listed = Vec::from_iter(records.iter().filter(|it| filter.takes(it)));
-    if context.is_terraform {
+    if context.global.is_terraform {
         // As in Terraform, a whole address selects no other that only begins like it.
         if let Some(whole) = filter
             .prefix

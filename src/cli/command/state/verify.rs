@@ -13,7 +13,7 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     let problems = &verified.problems;
     let policies = verified.policies;
     for warning in &verified.warnings {
-        context.ui.warn(warning);
+        context.warn(warning);
     }
     let mut text = String::from_iter(problems.iter().map(|found| found.message.clone() + "\n"));
     text.push_str(&format!(
@@ -35,7 +35,7 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     if problems.is_empty() {
         return Ok(Code::Done);
     }
-    context.ui.report(&Diagnostic::error(format!(
+    context.reporter.diagnostic(&Diagnostic::error(format!(
         "state at {} is not as its writers left it; put the objects back, or restore a copy with \
          \"pravo state push DIR -force\"",
         state.location()

@@ -1,23 +1,18 @@
 //! Prints the closing lines of an apply.
 
-use crate::command::output;
-use crate::exit::{Code, Failure};
-use crate::render::events;
 use crate::render::named::runnable;
 use crate::ui::Ui;
-use pravo_engine::{Applied, Error};
+use pravo_engine::Applied;
 use pravo_render::plan::policies_line;
 use pravo_render::text::counted;
 
-/// Prints the counts and the outputs, and says what is left to do.
-pub(super) fn success(ui: Ui, applied: &Applied) -> Result<Code, Failure> {
-    ui.emit(events::of_applied(applied));
+/// Prints the counts, and says what is left of a saved plan.
+pub(super) fn completion(ui: Ui, applied: &Applied) {
     if let Some(id) = &applied.transaction {
-        ui.say(&format!("\n{} [txn {id}]\n", completion(applied)));
+        ui.say(&format!("\n{} [txn {id}]\n", counts(applied)));
     }
 
     if let Some(sentence) = &applied.superseded {
-        ui.emit([events::superseded(sentence)]);
         ui.say(&format!("Nothing more is applied: {sentence}.\n"));
     }
 
@@ -34,14 +29,10 @@ pub(super) fn success(ui: Ui, applied: &Applied) -> Result<Code, Failure> {
             saved.plan, saved.command
         ));
     }
+}
 
-    if !applied.outputs.is_empty() && !ui.events {
-        ui.result(&format!(
-            "\nOutputs:\n\n{}",
-            output::list(&applied.outputs)?
-        ));
-    }
-
+/// Says what another apply would go on with.
+pub(super) fn next_steps(ui: Ui, applied: &Applied) {
     if applied.needs_another_apply {
         ui.say("\n");
         if let Some(names) = &applied.left {
@@ -51,20 +42,10 @@ pub(super) fn success(ui: Ui, applied: &Applied) -> Result<Code, Failure> {
             "What waited for this apply can be planned now: run \"pravo apply\" again.\n",
         ));
     }
-    Ok(Code::Done)
 }
 
-/// Prints the errors and the counts of an apply that has begun. Any other error is passed on.
-pub(super) fn failure(ui: Ui, error: Error) -> Result<Code, Failure> {
-    let Error::Incomplete { applied, cause } = error else {
-        return Err(error.into());
-    };
-
-    ui.emit(events::of_applied(&applied));
-    for diagnostic in cause.diagnostics() {
-        ui.report(diagnostic);
-    }
-
+/// Prints the counts of an apply that has failed.
+pub(super) fn failure(ui: Ui, applied: &Applied) {
     let mut line = format!(
         "Apply failed. Resources: {}; {} failed, {} not started.",
         applied.summary(),
@@ -86,10 +67,9 @@ pub(super) fn failure(ui: Ui, error: Error) -> Result<Code, Failure> {
             saved.command
         ));
     }
-    Ok(Code::of(cause.exit_code()))
 }
 
-fn completion(applied: &Applied) -> String {
+fn counts(applied: &Applied) -> String {
     if !applied.is_destroy {
         let policies = policies_line(&applied.policies);
         return format!(

@@ -1,30 +1,30 @@
 //! The events of `apply --json`: one object a line, none with a sensitive value.
 
-use crate::exit::Code;
+use crate::exit::{self, Code};
 use pravo_engine::{Applied, Diagnostic, Event, Operation, Outline};
 use serde_json::{Map, Value, json};
 
 /// Returns the first event.
-pub(crate) fn version() -> Value {
+pub(super) fn version() -> Value {
     json!({"type": "version", "format": 1})
 }
 
 /// Returns the last event.
-pub(crate) fn end(code: Code) -> Value {
+pub(super) fn end(code: Code) -> Value {
     json!({"type": "end", "exit_code": code as u8})
 }
 
-/// Builds the event for an error or a warning.
-pub(crate) fn diagnostic(diagnostic: &Diagnostic) -> Value {
-    let mut event = diagnostic.to_json();
-    if let Value::Object(fields) = &mut event {
+/// Builds an event for each mistake in an error or a warning.
+pub(super) fn of_diagnostic(diagnostic: &Diagnostic) -> Vec<Value> {
+    let mut events = exit::entries(std::slice::from_ref(diagnostic));
+    for fields in events.iter_mut().filter_map(Value::as_object_mut) {
         fields.shift_insert(0, "type".to_owned(), "diagnostic".into());
     }
-    event
+    events
 }
 
 /// Builds the events for a plan: each change, then the counts.
-pub(crate) fn of_plan(plan: &Outline) -> impl Iterator<Item = Value> {
+pub(super) fn of_plan(plan: &Outline) -> impl Iterator<Item = Value> {
     let changes = plan.changes.iter().map(|change| {
         json!({
             "type": "planned_change",
@@ -45,7 +45,7 @@ pub(crate) fn of_plan(plan: &Outline) -> impl Iterator<Item = Value> {
 }
 
 /// Builds the events for a finished apply: the counts, then the outputs.
-pub(crate) fn of_applied(applied: &Applied) -> [Value; 2] {
+pub(super) fn of_applied(applied: &Applied) -> [Value; 2] {
     let outputs = applied.outputs.iter().map(|(name, output)| {
         let shown = match output {
             None => json!({"sensitive": true}),
@@ -71,12 +71,22 @@ pub(crate) fn of_applied(applied: &Applied) -> [Value; 2] {
 }
 
 /// Builds the event for an apply whose work a newer job has taken over.
-pub(crate) fn superseded(message: &str) -> Value {
+pub(super) fn superseded(message: &str) -> Value {
     json!({"type": "superseded", "message": message})
 }
 
-/// Converts an engine event. Returns `None` for one that is not reported.
-pub(crate) fn of_run(event: &Event) -> Option<Value> {
+/// Converts an event of the project. Not every one is reported.
+pub(super) fn of_project(event: &Event) -> Vec<Value> {
+    match event {
+        Event::Diagnosed { diagnostic, .. } => of_diagnostic(diagnostic),
+        Event::ApplyStarting {
+            saved: Some(part), ..
+        } => of_plan(&part.outline).collect(),
+        _ => Vec::from_iter(of_run(event)),
+    }
+}
+
+fn of_run(event: &Event) -> Option<Value> {
     let (kind, addr, operation, elapsed, id) = match event {
         Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),
         Event::Waiting { message } => return Some(json!({"type": "waiting", "message": message})),

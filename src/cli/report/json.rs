@@ -1,0 +1,163 @@
+//! Reports to programs. Standard output gets one document, or for an apply one event a line. Text
+//! for people goes to standard error.
+
+use super::{Reporter, applied, events};
+use crate::exit::{self, Code, Failure};
+use crate::printer::Printer;
+use crate::ui::Ui;
+use pravo_engine::{
+    Applied, Declared, Diagnostic, Event, PlanDocument, Project, State, Validation,
+};
+use pravo_render::text::pretty_json;
+use serde_json::{Value, json};
+
+pub(super) struct Json {
+    ui: Ui,
+    printer: Printer,
+    /// True if events are printed, and false if one document is.
+    is_stream: bool,
+    /// True if a plan hides its sensitive values.
+    redact: bool,
+    /// True if outputs are listed with their types, as Terraform does.
+    has_typed_outputs: bool,
+}
+
+impl Json {
+    pub(super) fn document(ui: Ui, redact: bool, has_typed_outputs: bool) -> Self {
+        Self {
+            ui,
+            printer: Printer::new(ui),
+            is_stream: false,
+            redact,
+            has_typed_outputs,
+        }
+    }
+
+    pub(super) fn stream(ui: Ui) -> Self {
+        Self {
+            printer: Printer::without_progress(ui),
+            is_stream: true,
+            ..Self::document(ui, true, false)
+        }
+    }
+
+    fn emit(&self, events: impl IntoIterator<Item = Value>) {
+        if self.is_stream {
+            for event in events {
+                self.ui.result(&format!("{event}\n"));
+            }
+        }
+    }
+}
+
+impl Reporter for Json {
+    fn begin(&self) {
+        self.emit([events::version()]);
+    }
+
+    fn event(&self, event: &Event) {
+        self.printer.show(event);
+        if self.is_stream {
+            self.emit(events::of_project(event));
+        }
+    }
+
+    fn end_progress(&self) {
+        self.printer.end_progress();
+    }
+
+    fn diagnostic(&self, diagnostic: &Diagnostic) {
+        self.emit(events::of_diagnostic(diagnostic));
+        self.ui.report(diagnostic);
+    }
+
+    fn preview(&self, plan: &PlanDocument) {
+        if self.is_stream {
+            self.emit(events::of_plan(&plan.outline()));
+        }
+    }
+
+    fn plan(&self, _: &Project, plan: PlanDocument) {
+        let document = if self.redact {
+            plan.to_json()
+        } else {
+            plan.to_json_with_secrets()
+        };
+        self.ui.result(&format!("{document:#}\n"));
+    }
+
+    fn applied(&self, applied: &Applied) -> Result<(), Failure> {
+        self.emit(events::of_applied(applied));
+        self.emit(applied.superseded.as_deref().map(events::superseded));
+        applied::completion(self.ui, applied);
+        applied::next_steps(self.ui, applied);
+        Ok(())
+    }
+
+    fn apply_failed(&self, applied: &Applied, failure: &Failure) -> Code {
+        self.emit(events::of_applied(applied));
+        let code = self.failure(failure);
+        applied::failure(self.ui, applied);
+        code
+    }
+
+    fn outputs(&self, state: &State) -> Result<(), Failure> {
+        self.ui.result(&if self.has_typed_outputs {
+            pretty_json(&state.terraform_outputs_with_secrets()?)
+        } else {
+            pretty_json(&state.outputs_with_secrets()?)
+        });
+        Ok(())
+    }
+
+    fn output(&self, value: &Value) -> Result<(), Failure> {
+        self.ui.result(&pretty_json(value));
+        Ok(())
+    }
+
+    fn validation(&self, validation: &Validation) {
+        self.ui.result(&pretty_json(&validation_document(
+            &validation.declared,
+            &validation.warnings,
+        )));
+    }
+
+    fn version(&self) {
+        let document = json!({"version": env!("CARGO_PKG_VERSION")});
+        self.ui.result(&pretty_json(&document));
+    }
+
+    fn result(&self, _: &str, document: &Value) {
+        self.ui.result(&pretty_json(document));
+    }
+
+    fn failure(&self, failure: &Failure) -> Code {
+        if !self.is_stream {
+            self.ui.result(&exit::document(failure));
+        }
+        for error in &failure.errors {
+            self.diagnostic(error);
+        }
+        failure.code
+    }
+
+    fn end(&self, code: Code) {
+        self.emit([events::end(code)]);
+    }
+}
+
+/// Returns the counts and warnings as a JSON document.
+fn validation_document(counts: &Declared, warnings: &[Diagnostic]) -> Value {
+    let warnings = exit::entries(warnings);
+    json!({
+        "exit_code": Code::Done as u8,
+        "diagnostics": warnings,
+        "resources": counts.managed,
+        "data_sources": counts.data,
+        "ephemeral": counts.ephemeral,
+        "function_calls": counts.calls,
+        "outputs": counts.outputs,
+        "policies": counts.policies,
+        "providers": counts.providers,
+    })
+}

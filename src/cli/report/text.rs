@@ -1,0 +1,143 @@
+//! Reports to people. With `-format`, standard output gets the plan in that format and nothing
+//! else.
+
+use super::{Reporter, applied, export};
+use crate::args::Formatting;
+use crate::exit::{Code, Failure};
+use crate::printer::Printer;
+use crate::ui::Ui;
+use pravo_engine::{
+    Applied, Declared, Diagnostic, Event, PlanDocument, Project, State, Validation,
+};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub(super) struct Text {
+    ui: Ui,
+    formatting: Formatting,
+    printer: Printer,
+}
+
+impl Text {
+    pub(super) fn new(ui: Ui, formatting: Formatting) -> Self {
+        Self {
+            ui,
+            formatting,
+            printer: Printer::new(ui),
+        }
+    }
+}
+
+impl Reporter for Text {
+    fn event(&self, event: &Event) {
+        self.printer.show(event);
+    }
+
+    fn end_progress(&self) {
+        self.printer.end_progress();
+    }
+
+    fn diagnostic(&self, diagnostic: &Diagnostic) {
+        self.ui.report(diagnostic);
+    }
+
+    fn preview(&self, plan: &PlanDocument) {
+        if self.formatting.format.is_none() {
+            self.ui.result(&plan.to_text(self.ui.text_options()));
+        }
+    }
+
+    fn plan(&self, project: &Project, plan: PlanDocument) {
+        export::print(self.ui, project, self.formatting, plan);
+    }
+
+    fn applied(&self, applied: &Applied) -> Result<(), Failure> {
+        applied::completion(self.ui, applied);
+        if !applied.outputs.is_empty() {
+            let outputs = aligned(&applied.outputs)?;
+            self.ui.result(&format!("\nOutputs:\n\n{outputs}"));
+        }
+        applied::next_steps(self.ui, applied);
+        Ok(())
+    }
+
+    fn apply_failed(&self, applied: &Applied, failure: &Failure) -> Code {
+        let code = self.failure(failure);
+        applied::failure(self.ui, applied);
+        code
+    }
+
+    fn outputs(&self, state: &State) -> Result<(), Failure> {
+        self.ui.result(&aligned(&state.public_outputs()?)?);
+        Ok(())
+    }
+
+    fn output(&self, value: &Value) -> Result<(), Failure> {
+        self.ui.result(&format!("{}\n", value_text(value)?));
+        Ok(())
+    }
+
+    fn validation(&self, validation: &Validation) {
+        self.ui.result(&success(&validation.declared));
+    }
+
+    fn version(&self) {
+        self.ui
+            .result(concat!("pravo ", env!("CARGO_PKG_VERSION"), "\n"));
+    }
+
+    fn result(&self, text: &str, _: &Value) {
+        self.ui.result(text);
+    }
+
+    fn failure(&self, failure: &Failure) -> Code {
+        for error in &failure.errors {
+            self.diagnostic(error);
+        }
+        failure.code
+    }
+}
+
+/// Formats all outputs in aligned columns, with a placeholder for sensitive ones.
+fn aligned(outputs: &BTreeMap<String, Option<Value>>) -> Result<String, Failure> {
+    let width = outputs
+        .keys()
+        .map(|name| name.chars().count())
+        .max()
+        .unwrap_or(0)
+        + 2;
+    let mut out = String::new();
+    for (name, output) in outputs {
+        let shown = match output {
+            Some(value) => value_text(value)?,
+            None => "(sensitive)".to_owned(),
+        };
+        out.push_str(&format!("{:<width$}{shown}\n", format!("{name}:")));
+    }
+    Ok(out)
+}
+
+fn value_text(value: &Value) -> Result<String, Failure> {
+    pravo_render::text::json_value(value)
+        .map_err(|error| Failure::new(format!("a recorded output {error}")))
+}
+
+fn success(counts: &Declared) -> String {
+    let policies = match counts.policies {
+        0 => String::new(),
+        n => format!(", {}", number(n, "policy", "policies")),
+    };
+    format!(
+        "Success! {}, {}, {} ephemeral, {}, {}{policies} across {}.\n",
+        number(counts.managed, "resource", "resources"),
+        number(counts.data, "data source", "data sources"),
+        counts.ephemeral,
+        number(counts.calls, "function call", "function calls"),
+        number(counts.outputs, "output", "outputs"),
+        number(counts.providers, "provider", "providers"),
+    )
+}
+
+fn number(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
