@@ -5,7 +5,7 @@ use crate::calls::Called;
 use crate::code::identifier;
 use pravo_hcl::{Attribute, Block, Body, Expr, Item};
 use pravo_state::meta::Dialect;
-use pravo_terraform::{Moves, configuration_files, is_override};
+use pravo_terraform::{Rules, configuration_files, is_override};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -21,8 +21,6 @@ pub struct Folder {
     pub(crate) files: Vec<(String, Body)>,
     /// The module that each `module` block calls. One that is missing has no entry.
     pub(crate) called: BTreeMap<String, Called>,
-    /// The `moved` and `removed` blocks of the root itself, once the caller has read them.
-    pub moves: Moves,
     /// The file and the position of each block, by its type and labels, such as `variable.region`.
     blocks: HashMap<String, (usize, usize)>,
     /// The same for each local value, with its position in its block.
@@ -78,7 +76,7 @@ impl Folder {
             .map(|entry| entry.file_name().to_string_lossy().into_owned());
         let names = BTreeSet::from_iter(names);
 
-        for name in configuration_files(&names, Dialect::OpenTofu) {
+        for name in configuration_files(&names, rules()) {
             if name.ends_with(".json") {
                 return Err(format!(
                     "{name}: Terraform's JSON syntax is not translated; write this file in HCL"
@@ -168,6 +166,11 @@ impl Folder {
             .flat_map(|(name, body)| body.blocks().map(move |it| (&**name, it)));
         blocks.filter(move |(_, block)| block.name == kind)
     }
+}
+
+/// Returns the rules by which a root is read. Its modules get the same ones once CUE calls them.
+pub(crate) fn rules() -> Rules {
+    Rules::of(Dialect::OpenTofu)
 }
 
 /// Reads a text file of at most the size that the parser takes.

@@ -1,10 +1,14 @@
 //! Gives the instances of a state file the names that the configuration has for them now, and
 //! finds the `removed` and `import` blocks that name them.
+//!
+//! The blocks of the root are read here and not by [`Moves`], because a root can be adopted that
+//! the evaluator refuses.
 
-use crate::folder::Folder;
-use pravo_hcl::{Expr, Kind};
+use crate::blocks::lifecycle_argument;
+use crate::folder::{Folder, rules};
+use pravo_hcl::{Block, Expr, Kind};
 use pravo_state::terraform::InstanceName;
-use pravo_state::{Mode, Step};
+use pravo_state::{Address, Mode, Step};
 use pravo_terraform::Moves;
 
 /// The most `moved` blocks that are followed for one instance.
@@ -14,9 +18,20 @@ const LONGEST_CHAIN: usize = 100;
 /// its block or removed from it.
 pub fn follow_moves(folder: &Folder, mut name: InstanceName) -> InstanceName {
     for _ in 0..LONGEST_CHAIN {
-        match moved(&folder.moves, &name).or_else(|| moved_in_module(folder, &name)) {
+        match moved_once(folder, &name).or_else(|| moved_in_module(folder, &name)) {
             Some(next) => name = next,
             None => break,
+        }
+    }
+    if let Some(block) = block_of(folder, &name) {
+        match (
+            block.body.get("count"),
+            block.body.get("for_each"),
+            &name.key,
+        ) {
+            (Some(_), _, None) => name.key = Some(Step::Index(0)),
+            (None, None, Some(Step::Index(0))) => name.key = None,
+            _ => {}
         }
     }
     name
@@ -24,27 +39,44 @@ pub fn follow_moves(folder: &Folder, mut name: InstanceName) -> InstanceName {
 
 /// Returns true if the configuration has the block of a resource, whatever its keys are.
 pub fn has_block(folder: &Folder, name: &InstanceName) -> bool {
-    folder.moves.has_block(name)
+    block_of(folder, name).is_some()
         || in_module(folder, name).is_some_and(|(moves, inner)| moves.has_block(&inner))
 }
 
 /// Returns true if a `removed` block names an instance, and does not ask to destroy its object.
 pub fn is_forgotten(folder: &Folder, name: &InstanceName) -> bool {
-    let forgets =
-        |moves: &Moves, name: &InstanceName| moves.fate(name).lifecycle.is_some_and(|it| it.forget);
-    forgets(&folder.moves, name)
-        || in_module(folder, name).is_some_and(|(moves, inner)| forgets(moves, &inner))
+    let in_module = in_module(folder, name).and_then(|(moves, inner)| moves.fate(&inner).lifecycle);
+    in_module.is_some_and(|it| it.forget)
+        || naming(folder, name, "removed", "from").any(|block| {
+            match lifecycle_argument(block, "destroy") {
+                Some(destroy) => *destroy.kind != Kind::Bool(true),
+                None => !rules().removed_destroys,
+            }
+        })
 }
 
-/// Returns true if an `import` block may name an instance. Keys are not compared, because they may
-/// be computed.
+/// Returns true if an `import` block may name an instance.
 pub fn has_import(folder: &Folder, name: &InstanceName) -> bool {
+    naming(folder, name, "import", "to").next().is_some()
+}
+
+/// Returns the blocks of a type whose argument names the resource of an instance, or a module
+/// around it. Keys are not compared, because they may be computed.
+fn naming<'a>(
+    folder: &'a Folder,
+    name: &'a InstanceName,
+    kind: &'a str,
+    argument: &'a str,
+) -> impl Iterator<Item = &'a Block> {
     let calls = name.modules.iter().flat_map(|(call, _)| ["module", call]);
     let own = Vec::from_iter(calls.chain([name.kind.as_str(), name.name.as_str()]));
-    folder.all("import").any(|(_, block)| {
-        let named = block.body.get("to").and_then(names);
-        named.is_some_and(|named| own.starts_with(&named))
-    })
+    folder
+        .all(kind)
+        .map(|(_, block)| block)
+        .filter(move |block| {
+            let named = block.body.get(argument).and_then(names);
+            named.is_some_and(|named| own.starts_with(&named))
+        })
 }
 
 /// Returns the names in a reference, without its keys.
@@ -55,6 +87,18 @@ fn names(value: &Expr) -> Option<Vec<&str>> {
         Kind::Index(inner, _) => names(inner),
         _ => None,
     }
+}
+
+/// Returns the block of an instance in the root.
+fn block_of<'a>(folder: &'a Folder, name: &InstanceName) -> Option<&'a Block> {
+    let kind = if name.mode == Mode::Data {
+        "data"
+    } else {
+        "resource"
+    };
+    folder
+        .block(&format!("{kind}.{}.{}", name.kind, name.name))
+        .filter(|_| name.modules.is_empty())
 }
 
 /// Returns the rules of the module that a resource is in, and the name that it has there.
@@ -74,14 +118,23 @@ fn in_module<'a>(folder: &'a Folder, name: &InstanceName) -> Option<(&'a Moves, 
 
 fn moved_in_module(folder: &Folder, name: &InstanceName) -> Option<InstanceName> {
     let (moves, inner) = in_module(folder, name)?;
-    let mut moved = moved(moves, &inner)?;
+    let mut moved = InstanceName::parse(&moves.fate(&inner).address, name.mode, &name.kind)?;
     moved.modules.insert(0, name.modules[0].clone());
-    Some(moved)
+    (moved != *name).then_some(moved)
 }
 
-/// Returns the name that the rules of one module give an instance, if that is another one.
-fn moved(moves: &Moves, name: &InstanceName) -> Option<InstanceName> {
-    InstanceName::parse(&moves.fate(name).address, name.mode, &name.kind).filter(|it| it != name)
+fn moved_once(folder: &Folder, name: &InstanceName) -> Option<InstanceName> {
+    let own = name.address().steps();
+    folder.all("moved").find_map(|(_, block)| {
+        let from = steps(block.body.get("from")?)?;
+        let to = steps(block.body.get("to")?)?;
+        // A move from `a` to `a[0]` does not apply to what has a key already.
+        let rest = own
+            .strip_prefix(&from[..])
+            .filter(|_| !(to.starts_with(&from) && own.starts_with(&to)))?;
+        let moved = Address::from_steps(&[&to, rest].concat());
+        InstanceName::parse(&moved, name.mode, &name.kind).filter(|moved| moved != name)
+    })
 }
 
 /// Returns the steps of a reference with constant keys, such as `module.a["k"].t.b`.

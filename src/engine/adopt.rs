@@ -18,7 +18,7 @@ use crate::state::tfstate::read;
 use crate::tfstate::Tfstate;
 use draft::Draft;
 use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
-use pravo_spec::generate::Category;
+use pravo_spec::generate::{Category, generated_directory, generated_sources};
 use pravo_state::terraform::InstanceName;
 use pravo_state::{Block, Diagnostic, Mode, Outputs};
 use std::cell::RefCell;
@@ -99,11 +99,7 @@ impl Project {
         }
         let mut recorded = match state_path(&context.root, &folder, options, workspace) {
             Err(_) if only_looks && options.state.is_none() => Recorded::default(),
-            path => {
-                let path = path?;
-                folder.moves = modules::moves_of_root(context)?;
-                Recorded::read(context, &folder, path)?
-            }
+            path => Recorded::read(context, &folder, path?)?,
         };
         recorded.expected = options
             .plan
@@ -112,7 +108,7 @@ impl Project {
             .transpose()?;
         let mut draft = Draft::new(self, folder.package(), only_looks)?;
         let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
-        let schemas = schema_reader(draft.project.root());
+        let schemas = schema_reader(generated_directory(draft.project.root()));
         let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
         let mut job = Job {
             folder,
@@ -161,9 +157,7 @@ impl Project {
 /// has them.
 fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(), Error> {
     // A folder in which pravo has never been initialised needs no access to its backend.
-    if !context.is_folder()
-        || pravo_spec::generate::generated_sources(&context.schema_directory()).is_empty()
-    {
+    if !context.is_folder() || generated_sources(&context.schema_directory()).is_empty() {
         return Ok(());
     }
     let Ok(state) = context.read_state() else {
@@ -359,19 +353,16 @@ fn install(
 }
 
 /// Returns a function that reads each schema once.
-fn schema_reader(root: &Path) -> impl Fn(&str, Category, &str) -> Option<Rc<Block>> + use<> {
-    let (root, files, blocks) = (
-        root.to_owned(),
-        RefCell::new(HashMap::new()),
-        RefCell::new(std::collections::BTreeMap::new()),
-    );
+fn schema_reader(directory: PathBuf) -> impl Fn(&str, Category, &str) -> Option<Rc<Block>> {
+    let files = RefCell::new(HashMap::new());
+    let blocks = RefCell::new(std::collections::BTreeMap::new());
     move |source, category, kind| {
         let source = pravo_adopt::full_source(source);
         let find = || {
             let mut files = files.borrow_mut();
             let types = files
                 .entry(source.clone())
-                .or_insert_with(|| crate::schemas::read(&root, &source));
+                .or_insert_with(|| crate::schemas::read(&directory, &source));
             Some(Rc::new(types.as_ref()?.find(category, kind).ok()??.block))
         };
         blocks

@@ -6,9 +6,9 @@ use pravo_state::meta::Dialect;
 
 /// The rules of one dialect.
 #[derive(Clone, Copy)]
-pub(crate) struct Rules {
+pub struct Rules {
     /// True if a `removed` block that does not set `destroy` destroys, and false if it forgets.
-    pub(crate) removed_destroys: bool,
+    pub removed_destroys: bool,
     /// True if `x.tofu` is read in place of `x.tf`, and false if it is ignored.
     pub(crate) reads_tofu_files: bool,
     /// True if `[!a]` in `fileset` matches all but `a`, and false if it matches `!` or `a`.
@@ -20,7 +20,8 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    pub(crate) fn of(dialect: Dialect) -> Self {
+    /// Returns the rules of a dialect.
+    pub fn of(dialect: Dialect) -> Self {
         match dialect {
             Dialect::OpenTofu => Self {
                 removed_destroys: false,

@@ -43,6 +43,7 @@ mod value;
 
 pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
+pub use dialect::Rules;
 pub use evaluation::Evaluation;
 pub use functions::pure;
 pub use host::{

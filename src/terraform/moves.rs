@@ -270,10 +270,7 @@ pub(crate) fn segments(name: &InstanceName) -> Vec<Segment> {
     });
     calls
         .chain([Segment {
-            kind: match name.mode {
-                Mode::Managed => name.kind.clone(),
-                Mode::Data => format!("data.{}", name.kind),
-            },
+            kind: name.kind.clone(),
             name: name.name.clone(),
             key: name.key.clone(),
         }])

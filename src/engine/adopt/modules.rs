@@ -5,9 +5,8 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::root::folder::installation::Installed;
 use pravo_adopt::{Called, Folder, ReadError};
-use pravo_terraform::{Callable, Configuration, Installation, Moves};
+use pravo_terraform::{Callable, Installation};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// Adds the modules that are installed to a folder.
 pub(super) fn read(context: &Context, folder: &mut Folder) -> Result<(), Error> {
@@ -40,13 +39,6 @@ pub(super) fn read(context: &Context, folder: &mut Folder) -> Result<(), Error> 
         );
     }
     Ok(())
-}
-
-/// Reads the `moved` and `removed` blocks of the root, in the dialect of called modules.
-pub(super) fn moves_of_root(context: &Context) -> Result<Moves, Error> {
-    Configuration::read_root(Arc::new(context.clone()), context.module_inputs())
-        .and_then(|root| root.moves())
-        .map_err(Error::Specification)
 }
 
 /// Checks the modules against the providers of a draft. Without all schemas, those that fail are

@@ -193,8 +193,7 @@ impl Context {
         })
     }
 
-    /// Returns the inputs of a module that is called from CUE.
-    pub(crate) fn module_inputs(&self) -> Inputs {
+    fn module_inputs(&self) -> Inputs {
         Inputs {
             assignments: Vec::new(),
             planned_values: None,

@@ -48,7 +48,7 @@ fn a_stored_schema_reads_back() {
         let file = generated(name).pop().unwrap();
         assert_eq!(
             file.path,
-            schema_path(std::path::Path::new(""), &source).unwrap()
+            schema_path(std::path::Path::new(super::DIRECTORY), &source).unwrap()
         );
         let stored = read_schema(&file.bytes).unwrap();
         assert_eq!(stored.source, source);

@@ -8,7 +8,6 @@ use crate::host::{FileKind, Host};
 use crate::limits::check_bytes;
 use crate::source::Source;
 use crate::syntax::{Block, Body};
-use pravo_state::meta::Dialect;
 use std::collections::BTreeSet;
 
 /// The types of blocks in a file, each with its number of labels.
@@ -50,7 +49,7 @@ pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>
 
 /// Returns the paths of the configuration files in a directory.
 pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> Result<Vec<String>> {
-    Ok(chosen(&names(host, directory)?, rules)
+    Ok(configuration_files(&names(host, directory)?, rules)
         .into_iter()
         .map(|name| clean(&format!("{directory}/{name}")))
         .filter(|path| !matches!(host.kind(path), Ok(FileKind::Directory)))
@@ -58,11 +57,7 @@ pub(crate) fn configuration(host: &dyn Host, directory: &str, rules: Rules) -> R
 }
 
 /// Returns the configuration files that a dialect reads, of all names in a directory.
-pub fn configuration_files(names: &BTreeSet<String>, dialect: Dialect) -> Vec<&String> {
-    chosen(names, Rules::of(dialect))
-}
-
-fn chosen(names: &BTreeSet<String>, rules: Rules) -> Vec<&String> {
+pub fn configuration_files(names: &BTreeSet<String>, rules: Rules) -> Vec<&String> {
     // A module that has only .tofu files is not taken for an empty one.
     let is_tf = |name: &String| {
         is_configuration_file(name) && matches!(split(name), Some((_, ".tf" | ".tf.json")))
