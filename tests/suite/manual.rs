@@ -107,6 +107,7 @@ fn the_specification_in_the_readme_gives_the_plan_that_it_shows() {
 #[test]
 fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/reference/specification.md");
+    check("docs/reference/lifecycle.md");
     check("docs/reference/console.md");
     check("docs/reference/state-format.md");
     check("docs/guides/plans.md");
