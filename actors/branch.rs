@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use text::Node;
 
-/// The most nodes that a message names.
+/// The maximum number of nodes that a message names.
 const MOST_NAMED: usize = 10;
 
 /// The commits and files in which a branch differs from its base, as git reports them.

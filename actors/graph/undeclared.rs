@@ -42,7 +42,8 @@ pub(super) fn add_former_addresses(
     elsewhere
 }
 
-/// Returns the future of a resource under one of its addresses. A data source is simply read again.
+/// Applies the `moved` and `removed` blocks to one of a resource's addresses. A data source is
+/// simply read again.
 fn fate(rules: &Undeclared, record: &Record, address: &Address) -> Option<Fate> {
     if record.mode != Mode::Managed {
         return None;

@@ -77,7 +77,7 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> Report {
     }
 }
 
-/// The findings along the way, which count whether or not the node gets a plan.
+/// The results of reading and importing, which are recorded even if planning fails.
 #[derive(Default)]
 struct Refreshed {
     /// The difference between the object and its record, if the object was read.
@@ -285,7 +285,7 @@ async fn read_only(
     let prior = Prior::load(context, work, asked).await?;
 
     let mut proposed = Ok(None);
-    // Drift is planned by the next pass in any case.
+    // If the read found drift, the next pass plans the node anyway.
     if let Some(config) = config
         && !prior.found().is_some_and(Found::is_drift)
     {
@@ -417,7 +417,7 @@ fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Rea
     let mut reasons = Vec::with_capacity(causes.len() + 1);
     reasons.extend_from_slice(causes);
 
-    // The drift that this plan has found takes the place of what the record said.
+    // Drift that this plan has found replaces the drift in the record.
     if let Some(kept) = &refreshed.kept
         && refreshed.found.is_some_and(Found::is_drift)
     {

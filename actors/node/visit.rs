@@ -135,7 +135,7 @@ impl Report {
 impl Finding {
     /// Returns the values that the node publishes to its dependents.
     fn published(&self) -> PublishedValue {
-        // An object is pending if an apply still has to make it so.
+        // An object is pending if an apply still has to create or update it.
         let planned = |object: Option<&Arc<Data>>, pending| match object {
             Some(object) => PublishedValue::of(Arc::clone(object), pending),
             None => PublishedValue::Same,

@@ -13,7 +13,7 @@ use std::fmt::Write;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The most nodes that one sentence names.
+/// The maximum number of nodes that one sentence names.
 pub(super) const MOST_NAMED: usize = 5;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(100);

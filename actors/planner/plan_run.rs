@@ -62,7 +62,7 @@ use std::sync::Arc;
 /// The rank of errors that belong to no declared node, which are reported last.
 const LAST: usize = usize::MAX;
 
-/// The most nodes that are named with the same error of a broken plugin.
+/// The maximum number of nodes that are named with the same error of a broken plugin.
 const MOST_NAMED: usize = 10;
 
 /// Makes a plan, writes back what it read, and logs that.

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 const COMMITS: usize = 6;
 
-/// The most jobs that run at the same time.
+/// The maximum number of jobs that run at the same time.
 const RUNNERS: usize = 4;
 
 /// More turns than any history needs whose jobs all come to an end.

@@ -21,7 +21,7 @@ const FREE_TAG: &str = "c2c0521bb3b7d04f3822ee37c0f37f0e";
 /// The maximum number of times that a refused write is sent while its condition holds.
 const ROUNDS: u32 = 8;
 
-/// The most objects that one request deletes.
+/// The maximum number of objects that one request deletes.
 const MOST_IN_BULK: usize = 1000;
 
 impl Found {

@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// of these.
 static FAILED: OnceLock<io::Error> = OnceLock::new();
 
-/// The most excerpts that a command prints. Each one reads its file.
+/// The maximum number of excerpts that a command prints. Each one reads its file.
 const MAX_EXCERPTS: usize = 100;
 
 /// The number of excerpts so far.

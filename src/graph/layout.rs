@@ -7,10 +7,10 @@ mod pack;
 
 use crate::{Graph, Node};
 
-/// The most nodes that are laid out. A larger picture can't be read.
+/// The maximum number of nodes that are laid out. A larger picture can't be read.
 pub const MAX_NODES: usize = 500;
 
-/// The most edges that are laid out.
+/// The maximum number of edges that are laid out.
 pub const MAX_EDGES: usize = 2000;
 
 // These sizes are in pixels.

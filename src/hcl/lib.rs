@@ -16,13 +16,13 @@ pub use tree::{Attribute, Block, Body, Comments, Entry, Expr, Item, Kind, Loop, 
 use scanner::Parser;
 use std::fmt;
 
-/// The most bytes of a file.
+/// The maximum number of bytes of a file.
 pub const MAX_BYTES: usize = 32 << 20;
 
-/// The most levels of blocks, brackets and templates inside each other.
+/// The maximum number of levels of blocks, brackets and templates inside each other.
 pub const MAX_DEPTH: usize = 64;
 
-/// The most levels of an expression's tree. Each operator of a chain counts as one.
+/// The maximum number of levels of an expression's tree. Each operator of a chain counts as one.
 pub const MAX_HEIGHT: usize = 256;
 
 /// A syntax error. Its message never quotes the text, which may hold a secret.

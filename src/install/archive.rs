@@ -7,7 +7,7 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Component, Path};
 use zip::ZipArchive;
 
-/// The most files and the most bytes that a package may have.
+/// The maximum number of files and the most bytes that a package may have.
 const LIMITS: (usize, u64) = (10_000, 8 << 30);
 
 /// Returns the checksum over a whole archive, with its scheme `zh:`.

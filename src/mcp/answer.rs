@@ -12,7 +12,7 @@ const MIN_BYTES: usize = 1000;
 /// The bytes that are reserved for the counts and the names of fields.
 const SPARE_BYTES: usize = 150;
 
-/// The most warnings in an answer.
+/// The maximum number of warnings in an answer.
 const MOST_WARNINGS: usize = 5;
 
 /// The part of an answer that the agent wants. Every tool takes these arguments.

@@ -8,7 +8,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::sync::Arc;
 use tokio::sync::{Mutex, mpsc};
 
-/// The most bytes of a request.
+/// The maximum number of bytes of a request.
 const LONGEST_LINE: u64 = 1 << 20;
 
 // The error codes of JSON-RPC.

@@ -12,7 +12,7 @@ use pravo_state::diagnostic::tokens::span_length;
 use pravo_state::{Diagnostic, Label, Position, Severity};
 use std::ops::Range;
 
-/// The most labels that are shown for one mistake.
+/// The maximum number of labels that are shown for one mistake.
 const MAX_LABELS: usize = 10;
 
 /// The width from which a line of source is cut.

@@ -18,10 +18,10 @@ pub const MIN_BYTES: usize = 1000;
 /// The bytes that are reserved for that note.
 const NOTE_BYTES: usize = 500;
 
-/// The most characters of a code span.
+/// The maximum number of characters of a code span.
 const LONGEST_SPAN: usize = 500;
 
-/// The most nodes of the graph.
+/// The maximum number of nodes of the graph.
 const MOST_NODES: usize = 30;
 
 /// The facts about a plan that are not in the plan itself.

@@ -1,7 +1,7 @@
 //! Makes a plain Terraform folder a [`Language`].
 //!
-//! `pravo_terraform` evaluates the folder. This module adds the settings, and says the results in
-//! the terms that the planner has for CUE.
+//! `pravo_terraform` evaluates the folder. This module adds the settings, and converts the results
+//! to the types that the planner uses.
 
 mod backend;
 mod declare;
@@ -63,8 +63,8 @@ pub struct Folder {
     secrets: ConfigSecrets,
 }
 
-/// Returns true if a root is in Terraform's language. One with a file that CUE would read is not,
-/// since an adopted folder keeps its `.tf` files.
+/// Returns true if a root is in Terraform's language. A root with a `.cue` file is in CUE, since an
+/// adopted folder keeps its `.tf` files.
 pub fn is_folder(root: &Path) -> bool {
     let names = file_names(root);
     !names.iter().any(|name| is_cue_file(name)) && names.iter().any(|it| is_configuration_file(it))
@@ -124,7 +124,7 @@ impl Folder {
         Ok(folder)
     }
 
-    /// Returns its evaluation.
+    /// Returns the evaluator's own view of the folder.
     pub fn evaluation(&mut self) -> &mut Evaluation {
         &mut self.evaluation
     }

@@ -29,10 +29,10 @@ use std::sync::Arc;
 /// The index of the root, among the modules and among their instances.
 pub(crate) const ROOT: usize = 0;
 
-/// Returns the directory of a module that is not local, or a sentence about why there is none.
+/// Returns the directory of a module that is not local, or an error message.
 type Locate<'a> = dyn FnMut(&RemoteModule) -> Result<String, String> + 'a;
 
-/// The text of a folder.
+/// The parsed modules of a folder, and the values of the root variables.
 pub struct Configuration {
     pub(crate) host: Arc<dyn Host>,
     pub(crate) inputs: Inputs,
@@ -41,7 +41,7 @@ pub struct Configuration {
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
-    /// The name that a caller in another language has for the root, if it has such a caller.
+    /// The key of the module in `$settings.modules`, if CUE calls it.
     called_as: Option<String>,
 }
 
@@ -123,7 +123,7 @@ impl Configuration {
     /// Reads the modules that the root calls, directly or not.
     ///
     /// # Errors
-    /// Returns the mistakes in the first module that has any, or in its call.
+    /// Returns the errors of the first module that is wrong or is called wrongly.
     pub fn with_modules(mut self, locate: &mut Locate<'_>) -> Result<Self, Vec<Diagnostic>> {
         let mut by_directory: HashMap<String, Arc<Module>> = HashMap::new();
         let mut parent = ROOT;
@@ -295,8 +295,8 @@ impl Configuration {
         Some((parent, &self.text(parent).calls[call]))
     }
 
-    /// Returns the block that an address names when it is written in a module, and that block's
-    /// module.
+    /// Resolves an address relative to a module. Returns the block, and the module that declares
+    /// it.
     pub(crate) fn find_block<K>(
         &self,
         mut module: usize,
@@ -314,7 +314,7 @@ impl Configuration {
 }
 
 impl Called {
-    /// Returns the text that the addresses in it begin with, such as `module.net.`.
+    /// Returns the prefix of the addresses in this module, such as `module.net.`.
     pub(crate) fn prefix(&self) -> String {
         self.path
             .iter()

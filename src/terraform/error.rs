@@ -8,7 +8,7 @@ use crate::codes;
 use crate::source::Span;
 use pravo_state::{Diagnostic, Severity};
 
-/// The most spans of one error.
+/// The maximum number of spans of one error.
 const MAX_SPANS: usize = 10;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
@@ -181,7 +181,7 @@ impl From<Error> for Diagnostic {
 pub(crate) struct Errors(Vec<Diagnostic>);
 
 impl Errors {
-    /// The most mistakes that are reported at once.
+    /// The maximum number of mistakes that are reported at once.
     const MAX: usize = 50;
 
     /// Adds an error, unless it has been reported through another reader.

@@ -96,8 +96,8 @@ impl Evaluation {
         Ok(Self::of(Program::link(configuration, installation)?.into()))
     }
 
-    /// Starts another evaluation of the same text that has all these objects at once. It shares no
-    /// computed value with this one.
+    /// Starts an independent evaluation of the same folder, with all these objects filled in. No
+    /// computed value is shared.
     ///
     /// # Errors
     /// See [`Evaluation::fill`].
@@ -137,7 +137,7 @@ impl Evaluation {
         self.is_lenient = true;
     }
 
-    /// Returns the text that it evaluates.
+    /// Returns the configuration that is evaluated.
     pub fn configuration(&self) -> &Configuration {
         &self.program.configuration
     }
@@ -155,7 +155,7 @@ impl Evaluation {
     /// Finds the instances that the objects so far decide, and their edges.
     ///
     /// # Errors
-    /// Returns the mistakes that no further object can change.
+    /// Returns the errors that would remain whatever objects are filled in later.
     pub fn declare(&mut self) -> Result<Outline, Vec<Diagnostic>> {
         self.expand().check()?;
         self.outline()
@@ -289,8 +289,9 @@ impl Evaluation {
         value.is_some_and(|it| it.all_marks().suspected)
     }
 
-    /// Fills in the object of a node, in place of any earlier one. Its dependencies have to come
-    /// first, because it gets the marks of its configuration. The node need not be declared yet.
+    /// Fills in the object of a node, in place of any earlier one. The objects of its dependencies
+    /// must be filled in first, because the object inherits the sensitive marks of its
+    /// configuration. The node need not be declared yet.
     ///
     /// # Errors
     /// Fails if the object has a number that is out of range.
@@ -303,7 +304,7 @@ impl Evaluation {
         if let Some(node) = self.find_node(address)
             && !self.marks.contains_key(address)
         {
-            // The plan of that node reports its errors.
+            // An error here is reported when the node is planned.
             self.config_with_marks(node).ok();
         }
 
@@ -331,8 +332,8 @@ impl Evaluation {
         Ok(value)
     }
 
-    /// Hides the parts of a node's object that seem to repeat a secret, wherever they go from
-    /// there.
+    /// Marks the parts of a node's object that seem to repeat a secret. Values that are computed
+    /// from them are hidden too.
     pub fn suspect(&mut self, address: &Address, paths: &[AttributePath]) {
         if let Some(object) = self.objects.get_mut(address).filter(|_| !paths.is_empty()) {
             for path in paths {

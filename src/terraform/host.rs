@@ -14,7 +14,7 @@ pub enum FileKind {
     Directory,
     /// A device, a pipe or a socket.
     Other,
-    /// Nothing.
+    /// No file exists at the path.
     Absent,
 }
 
@@ -64,13 +64,13 @@ pub trait Installation: Send + Sync {
     /// Returns the directory of a module that is not local, relative to the root.
     ///
     /// # Errors
-    /// Returns a sentence if it is not installed.
+    /// Fails with a message if the module is not installed.
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String>;
 
     /// Returns the schema of a provider.
     ///
     /// # Errors
-    /// Returns a sentence if no version that meets the requirement is installed.
+    /// Fails with a message if no version that meets the requirement is installed.
     fn schema(
         &self,
         source: &str,
@@ -86,7 +86,7 @@ pub trait Installation: Send + Sync {
     /// Reads the outputs of another root. Repeated calls have to return the same.
     ///
     /// # Errors
-    /// Returns a sentence if its state can't be read.
+    /// Fails with a message if its state can't be read.
     fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String>;
 }
 
@@ -121,7 +121,7 @@ pub struct RemoteModule {
     pub version: Option<String>,
 }
 
-/// The needs that all modules together have of one provider.
+/// The requirements of all modules for one provider.
 #[derive(Clone, Debug, Default)]
 pub struct Requirement {
     /// The constraints on its version.

@@ -1,29 +1,31 @@
-//! The limits of an evaluation. Whatever can multiply its input checks them before it allocates.
+//! The limits of an evaluation. An operation whose result can be much larger than its input checks
+//! them before it allocates.
 
 use crate::error::{Error, Result};
 
-/// The most bytes of text in one value, and in a file that is read.
+/// The maximum number of bytes of text in one value, and in a file that is read.
 pub const MAX_BYTES: usize = 64 << 20;
 
-/// The most bytes in a file that is only hashed, such as the archive of a program.
+/// The maximum number of bytes in a file that is only hashed, such as the archive of a program.
 pub(crate) const MAX_HASHED_BYTES: usize = 1 << 30;
 
-/// The most elements in one value, at all levels together.
+/// The maximum number of elements in one value, at all levels together.
 pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
 
-/// The most collections inside each other.
+/// The maximum depth of nested collections.
 pub(crate) const MAX_DEPTH: usize = 100;
 
-/// The most templates that call each other.
+/// The maximum depth of nested `templatefile` and `templatestring` calls.
 pub(crate) const MAX_TEMPLATES: usize = 32;
 
-/// The most modules that call each other.
+/// The maximum depth of nested module calls.
 pub(crate) const MAX_MODULE_DEPTH: usize = 32;
-/// The most calls of modules in the text, where a module counts each time it is called.
+/// The maximum number of module calls. The calls in a module count once for each call of that
+/// module.
 pub(crate) const MAX_CALLS: usize = 20_000;
-/// The most instances of resources and modules.
+/// The maximum number of instances of resources and modules.
 pub(crate) const MAX_INSTANCES: usize = 1_000_000;
-/// The most turns of the loops in one expression or body.
+/// The maximum number of loop iterations in one expression or body.
 pub(crate) const MAX_TURNS: usize = 20_000_000;
 /// The greatest decimal exponent of a number, in both directions.
 pub(crate) const MAX_EXPONENT: u64 = 5000;

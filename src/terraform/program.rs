@@ -1,5 +1,5 @@
-//! Joins the text of a folder with the schemas of its providers, and checks all that needs no
-//! value.
+//! Joins the text of a folder with the schemas of its providers, and makes every check that needs
+//! no values.
 //!
 //! Afterwards each body fits its schema, each resource has its provider, each reference names
 //! something, and there is no cycle. That holds even for a block without instances. The next stage
@@ -104,8 +104,8 @@ impl Program {
         Ok(program)
     }
 
-    /// Follows the edges between blocks, so it covers all instances, and counts even for a block
-    /// that has none.
+    /// Passes `create_before_destroy` on to dependencies. It follows the edges between blocks, so a
+    /// block without instances passes the setting on too.
     fn spread_create_before_destroy(&self) -> FxHashSet<Symbol> {
         let mut reached = FxHashSet::default();
         for symbol in self.graph.order.iter().rev() {
@@ -120,7 +120,8 @@ impl Program {
         reached
     }
 
-    /// Checks that the call of a module sets all required variables, and no others than it has.
+    /// Checks that the call of a module sets all required variables, and only variables that the
+    /// module declares.
     fn check_arguments(&self, module: usize) -> Result<()> {
         let Some((_, call)) = self.configuration.call_of(module) else {
             return Ok(());

@@ -15,7 +15,7 @@ use scope::Scope;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The most rows in one answer, unless the page asks for more.
+/// The maximum number of rows in one answer, unless the page asks for more.
 const PAGE: usize = 200;
 
 /// The parameters of a request. Empty ones are not set.
@@ -43,7 +43,7 @@ pub(crate) struct Question {
     flag: String,
     /// The least age of the last read, in seconds.
     age: u64,
-    /// The most rows.
+    /// The maximum number of rows.
     pub(crate) limit: Option<usize>,
 }
 

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 
-/// The most groups whose pictures are included. The outermost come first.
+/// The maximum number of groups whose pictures are included. The outermost come first.
 const MOST_PICTURES: usize = 100;
 
 /// Renders a plan as one HTML file, without its sensitive values.

@@ -9,7 +9,7 @@ use pravo_state::{Address, Data, hash};
 use rustc_hash::FxHashSet;
 use std::sync::Arc;
 
-/// The most passes of a plain evaluation. Three are usually enough, whatever the size.
+/// The maximum number of passes of a plain evaluation. Three are usually enough, whatever the size.
 const MAX_PASSES: usize = 12;
 
 /// The results of a plan or an apply that the second opinion has to check.

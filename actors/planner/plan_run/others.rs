@@ -13,7 +13,7 @@ use pravo_state::transaction::Renewal;
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 
-/// The most applies that get a warning of their own.
+/// The maximum number of applies that get a warning of their own.
 const MOST_WARNINGS: usize = 3;
 
 impl PlanRun<'_> {

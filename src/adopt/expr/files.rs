@@ -6,7 +6,7 @@ use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
 use pravo_state::Type;
 
-/// The most template files that include each other.
+/// The maximum number of template files that include each other.
 const DEEPEST: usize = 50;
 
 impl Scope<'_> {

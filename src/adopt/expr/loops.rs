@@ -7,7 +7,7 @@ use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Loop};
 use pravo_state::Type;
 
-/// The most keys for which a `merge` is written as a loop that skips each of them.
+/// The maximum number of keys for which a `merge` is written as a loop that skips each of them.
 const MAX_OVERRIDES: usize = 3;
 
 /// The head of a loop in CUE, and the code for its variables.

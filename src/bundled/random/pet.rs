@@ -9,7 +9,7 @@ use pravo_state::Data;
 /// Animals that the released plugin knows and the word list does not have.
 const MORE_NAMES: [&str; 3] = ["cockatoo", "peacock", "woodcock"];
 
-/// The most words of a name.
+/// The maximum number of words of a name.
 const MAX_WORDS: i64 = 1 << 20;
 
 /// The type's behaviour.

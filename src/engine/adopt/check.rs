@@ -13,7 +13,7 @@ use serde_json::Value;
 use std::collections::HashSet;
 use std::path::Path;
 
-/// The most changes that an error names.
+/// The maximum number of changes that an error names.
 const MOST_NAMED: usize = 30;
 
 /// Returns the addresses that a plan of Terraform changes.

@@ -10,7 +10,7 @@ use pravo_state::{Standing, Status};
 use pravo_store::{LogCursor, Versioned};
 use std::collections::HashMap;
 
-/// The most transactions in an [`Activity`].
+/// The maximum number of transactions in an [`Activity`].
 const MOST_TRANSACTIONS: usize = 1000;
 
 /// The newest transactions and the locks, as they were at one moment.

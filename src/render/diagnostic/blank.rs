@@ -8,7 +8,8 @@ use pravo_state::Diagnostic;
 use pravo_state::diagnostic::tokens::{Kind, Token, tokens};
 use std::ops::Range;
 
-/// The most bytes of a string that is shown without a reason, not counting its references.
+/// The maximum number of bytes of a string that is shown without a reason, not counting its
+/// references.
 const MAX_SHOWN: usize = 11;
 
 /// The number of digits from which a number may be a secret.

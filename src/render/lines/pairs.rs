@@ -6,7 +6,7 @@ use pravo_state::Data;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use std::collections::HashSet;
 
-/// The most pairs of a removed and an added element that are compared for similarity.
+/// The maximum number of pairs of a removed and an added element that are compared for similarity.
 const MAX_COMPARISONS: usize = 2500;
 
 /// An element with its index in its own list.

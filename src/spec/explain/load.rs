@@ -21,7 +21,7 @@ use std::path::Path;
 /// The heading of these errors.
 pub(crate) const LOADING: &str = "loading .:";
 
-/// The most errors that get advice.
+/// The maximum number of errors that get advice.
 const MAX_ADVISED: usize = 50;
 
 /// The step at which a load has failed.

@@ -9,7 +9,7 @@ use pravo_cue::syntax::source::Pos;
 use pravo_state::Label;
 use pravo_state::diagnostic::tokens::{Kind, tokens};
 
-/// The most bytes before a position that are looked at.
+/// The maximum number of bytes before a position that are looked at.
 const MAX_BEFORE: usize = 400;
 
 /// Returns the labels of an error. The place that sets the wrong field comes first.

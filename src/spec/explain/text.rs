@@ -2,7 +2,7 @@
 
 use pravo_state::diagnostic::tokens::{Kind, Token, tokens};
 
-/// The most tokens that a question looks at, so that a very long line stays cheap.
+/// The maximum number of tokens that a question looks at, so that a very long line stays cheap.
 const MAX_LOOKED_AT: usize = 200;
 
 /// A source text with its tokens, without CUE's own comments.

@@ -30,8 +30,8 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-/// The most passes that are made for values from outside of CUE. A chain of them takes one for each
-/// link.
+/// The maximum number of passes that are made for values from outside of CUE. A chain of them takes
+/// one for each link.
 const MAX_PASSES: usize = 1000;
 
 /// The values that a provider gave for a node.

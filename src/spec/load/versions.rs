@@ -20,8 +20,8 @@ use pravo_state::Address;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The most steps of one evaluation, about a fifth of a second. Resources that refer to each other
-/// pass their errors on, which can cost far more than a specification without errors.
+/// The maximum number of steps of one evaluation, about a fifth of a second. Resources that refer
+/// to each other pass their errors on, which can cost far more than a specification without errors.
 const MAX_STEPS: u64 = 2_000_000;
 
 /// The version constraints of a specification's providers.

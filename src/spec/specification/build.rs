@@ -33,8 +33,8 @@ use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
 use std::sync::Arc;
 
-/// The most discoveries in a row. Each call that exists only because of the outputs of another
-/// takes one.
+/// The maximum number of discoveries in a row. Each call that exists only because of the outputs of
+/// another takes one.
 const MAX_DISCOVERIES: usize = 64;
 
 impl Specification {

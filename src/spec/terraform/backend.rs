@@ -34,8 +34,8 @@ pub struct Completion {
     pub kind: String,
     /// The settings.
     pub settings: Entries,
-    /// True if they win over those of the block, as flags do. What Terraform has saved does not,
-    /// because it repeats the block as it was at that time.
+    /// True if the settings override those of the block, as flags do. The settings that Terraform
+    /// has saved do not, because they include an old copy of the block.
     pub overrides: bool,
 }
 
@@ -61,7 +61,7 @@ impl Backend {
 /// Returns the place that a root names, even if pravo could not use it.
 ///
 /// # Errors
-/// Fails if a setting that says where it is, is missing or wrong.
+/// Fails if a setting that locates the state is missing or wrong.
 pub fn place(root: &Configuration, options: &Options) -> Result<Place, SpecErrors> {
     Block::of(root, options.completion.as_ref())?.place(options)
 }

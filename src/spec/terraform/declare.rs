@@ -12,11 +12,11 @@ use pravo_terraform::evaluation::{Edges, Node, Outline};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
-/// An outline whose nodes are numbered as the planner does it: those with records apart from the
-/// others.
+/// An outline with the planner's indexes. Resources and data sources are numbered separately from
+/// ephemeral resources.
 struct Numbered {
     outline: Outline,
-    /// For each node, its index among those of its sort.
+    /// The planner's index for each node of the outline.
     indexes: Vec<usize>,
 }
 
@@ -156,7 +156,7 @@ impl Numbered {
         self.outline.nodes.iter().filter(|node| has_record(node))
     }
 
-    /// Returns those of some nodes that have records, sorted by address.
+    /// Returns the resources and data sources among these nodes, sorted by address.
     fn sorted(&self, nodes: &[usize]) -> impl Iterator<Item = usize> {
         let mut nodes = nodes.to_vec();
         nodes.retain(|node| has_record(&self.outline.nodes[*node]));
@@ -293,7 +293,8 @@ fn output_address(label: &str) -> Address {
     Address::from_steps(&[Step::Field(label.to_owned())])
 }
 
-/// Unlike in CUE, a line that is absent means false, whatever the record says.
+/// Converts the `lifecycle` of a node. Unlike in CUE, an argument that is not set is false,
+/// whatever the record says.
 fn lifecycle(node: &Node) -> Lifecycle {
     let written = &node.lifecycle;
     let ignores_all = written.ignored.iter().any(|path| path.0.is_empty());

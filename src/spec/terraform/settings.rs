@@ -14,8 +14,8 @@ use std::sync::Arc;
 /// Terraform's.
 pub const SETTINGS_FILE: &str = "_pravo.cue";
 
-/// Returns the settings of a folder. That needs no module, no provider, and no variable that they
-/// don't read.
+/// Returns the settings of a folder. No module or provider has to be installed, and only the
+/// variables that the backend reads need values.
 ///
 /// # Errors
 /// Fails if the root's own files are wrong.

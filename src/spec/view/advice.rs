@@ -17,11 +17,12 @@ pub(crate) use spelling::nearest;
 /// The maximum number of errors that get advice.
 const MOST: usize = 50;
 
-/// The most attributes that a type may have for swapped letters in one of them to be obvious. A log
-/// then has the message exactly as `cue` words it, which the specification of `validate` shows.
+/// The maximum number of attributes that a type may have for swapped letters in one of them to be
+/// obvious. A log then has the message exactly as `cue` words it, which the specification of
+/// `validate` shows.
 const FEW_ATTRIBUTES: usize = 5;
 
-/// The most fields that advice lists.
+/// The maximum number of fields that advice lists.
 const MAX_LISTED: usize = 16;
 
 /// Fields that Terraform users write in a resource out of habit, with advice for each.

@@ -3,7 +3,7 @@
 //! The text around an error is often half CUE and half HCL, so the lexer of neither language will
 //! do. This one knows the strings and comments of both, and never fails.
 
-/// The most strings inside each other that are followed.
+/// The maximum number of strings inside each other that are followed.
 const MAX_DEPTH: usize = 16;
 
 /// The signs of more than one character.

@@ -184,7 +184,7 @@ pub fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
     Some(calls)
 }
 
-/// The most steps of an address in a module.
+/// The maximum number of steps of an address in a module.
 const MOST_STEPS: usize = 140;
 
 /// A step that says that the step before it is the key of a module. No name can be this.

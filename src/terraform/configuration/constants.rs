@@ -101,7 +101,8 @@ impl<'a> Constants<'a> {
 }
 
 impl Configuration {
-    /// Returns the value of a target before an apply. `item` gives those that a module declares.
+    /// Returns the value of a reference outside of an apply. `item` looks up the variables, locals
+    /// and other items of the module.
     pub(crate) fn value_of(
         &self,
         module: usize,

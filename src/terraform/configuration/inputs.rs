@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-/// All that an evaluation is given beside its files and its environment.
+/// The inputs of an evaluation, other than files and environment variables.
 #[derive(Clone)]
 pub struct Inputs {
     /// The flags `-var` and `-var-file`, in their order.
@@ -47,7 +47,7 @@ impl fmt::Debug for Assignment {
     }
 }
 
-/// A value as it was given. Only the one that wins is evaluated.
+/// A value as it was given. If a variable is set several times, only the last value is evaluated.
 enum Given {
     /// The text of a flag or of an environment variable.
     Text(Source),
@@ -144,7 +144,7 @@ impl Configuration {
     /// Checks that each variable of the root has a value.
     ///
     /// # Errors
-    /// Names those that have none.
+    /// Names the variables without a value.
     pub fn require_values(&self) -> Result<(), Vec<Diagnostic>> {
         let mut errors = Errors::default();
         for (index, Variable { name, span, .. }) in self.text(ROOT).variables.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! Remembers computed values, and forgets exactly those that have read a changed one.
+//! Caches computed values. When a value changes, exactly the values that were computed from it are
+//! dropped.
 
 use crate::error::{Error, Result};
 use crate::expression::shared::PartId;
@@ -13,7 +14,8 @@ pub(super) enum Cell {
     Item(usize, Item),
     /// A part of that item's text, which is the same for all its instances.
     Part(usize, Item, PartId),
-    /// The object of a node, which is filled in. Only that of a remote state is computed.
+    /// The object of a node. The caller fills it in, except for a `terraform_remote_state`, whose
+    /// object is computed.
     Object(usize),
 }
 
@@ -26,8 +28,8 @@ pub(super) struct Cells {
 }
 
 impl Cells {
-    /// Returns the value of a cell. The program has no cycle, so `compute` never asks for the same
-    /// one.
+    /// Returns the value of a cell. The program has no cycle, so `compute` never asks for this cell
+    /// again.
     pub(super) fn get(&self, cell: Cell, compute: impl FnOnce() -> Result<Value>) -> Result<Value> {
         self.note_read(cell);
         if let Some(known) = self.values.borrow().get(&cell) {

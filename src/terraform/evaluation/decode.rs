@@ -38,7 +38,7 @@ impl Config {
             .collect()
     }
 
-    /// Returns the paths of the parts that Terraform too takes to be sensitive.
+    /// Returns the paths of the parts that are sensitive by Terraform's own rules.
     pub fn sensitive_paths(&self) -> impl Iterator<Item = &AttributePath> {
         self.marked
             .iter()
@@ -305,7 +305,7 @@ impl Group<'_> {
     }
 }
 
-/// Returns the value of a type of blocks of which none is written.
+/// Returns the value of a nested block type when the body has no such block.
 fn absent(schema: &NestedBlock) -> Data {
     match schema.nesting {
         Nesting::Single => Data::Null,

@@ -1,8 +1,8 @@
 //! Turns the blocks that an item reaches into edges between instances.
 //!
-//! A node depends on all instances of each block that its text reaches. If a trace shows which
-//! instances of a block or a call its values come from, its edges to the others go. No block is
-//! ever dropped.
+//! A node depends on all instances of each block that its text reaches. If a trace shows that the
+//! node reads only some instances of a block or a module call, the edges to the other instances are
+//! dropped. At least one edge to each block remains.
 
 use super::Evaluation;
 use super::frame::Frame;
@@ -38,7 +38,8 @@ pub(super) struct Search<'a> {
 }
 
 impl Evaluation {
-    /// Returns the edges from the instance of a module to some blocks. `origins` narrows them.
+    /// Returns the edges to the instances of some blocks, as seen from one module instance. With
+    /// `origins`, only the instances that are read get an edge.
     pub(super) fn edges(&self, instance: usize, reach: &[Reached], origins: &[usize]) -> Edges {
         let mut search = Search::new(self, origins);
         let mut nodes = origins.to_vec();
@@ -58,7 +59,7 @@ impl Evaluation {
                 };
                 let found = search.instances(instance, Item::ResourceKeys(index), reached.is_whole);
 
-                // A block without instances still passes the order on.
+                // The dependencies of a block without instances still order its dependents.
                 if found.is_empty() && passed.insert((instance, index)) {
                     open.extend(
                         self.program

@@ -127,7 +127,8 @@ impl Evaluation {
         });
     }
 
-    /// Notes that a block is undecided. Adds an error if there is nothing left to wait for.
+    /// Records that the keys of a block are unknown. That is an error if no missing object could
+    /// decide them.
     fn leave_undecided(
         &mut self,
         instance: usize,
@@ -182,7 +183,7 @@ impl Evaluation {
         Expansion::Undecided(self.tree.undecided.len() - 1)
     }
 
-    /// Returns the address of a block, and the text that gives its keys.
+    /// Returns the address of a block, and its `count`, `for_each` or `enabled` expression.
     fn place_of_keys(&self, instance: usize, item: Item) -> (Address, Span) {
         let text = self.text_of(instance);
         let (address, header) = match item {

@@ -18,8 +18,8 @@ use crate::module::statement::instance_key;
 use crate::value::{Marks, Value};
 use pravo_state::{Step, Time, Type};
 
-/// An item in the instance of a module. For one instance of a block, it is the item of the block's
-/// keys.
+/// An item in the instance of a module. A resource or call is represented by the item for its
+/// `count` or `for_each`.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Owner {
     pub(super) instance: usize,
@@ -89,8 +89,8 @@ impl<'a> Frame<'a> {
         Some(value.map(|value| (value, 1)))
     }
 
-    /// Resolves a resource or a call, with the keys after its name. It computes no other instance
-    /// and no other output than they name. Returns how many of them it took.
+    /// Resolves a resource or a call, with the keys after its name. Only the instance and the
+    /// output that the keys select are computed. Also returns the number of keys that were used.
     fn resolve_block(
         &self,
         whole: Item,

@@ -19,7 +19,7 @@ use pravo_state::{Address, AttributePath, Diagnostic, Name, Position, Type};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// All that a folder declares with the objects so far.
+/// The instances that a folder declares, given the objects that are filled in so far.
 pub struct Outline {
     /// The instances of resources of all categories. Each comes after those that it depends on.
     pub nodes: Vec<Node>,
@@ -82,7 +82,7 @@ pub struct Lifecycle {
 
 /// An instance of a provider configuration.
 pub struct Provider {
-    /// The key that records have for it.
+    /// The `provider_key` in the records of its resources.
     pub key: String,
     /// Its source, with the host.
     pub source: String,
@@ -118,7 +118,7 @@ impl Evaluation {
         self.trace = Some(Trace::default());
         self.try_all_cells(&mut errors);
         for (index, node) in nodes.iter_mut().enumerate() {
-            // The plan of a node reports its errors, if they are still there with known values.
+            // An error that remains with known values is reported when the node is planned.
             let origins = self.origins(index).unwrap_or_default();
             let place = &self.tree.nodes[index];
             node.edges = self.edges_of(place.instance, Item::Resource(place.resource), &origins);
@@ -257,7 +257,7 @@ impl Evaluation {
             _ => return Err(wrong()),
         };
 
-        // The node waits with a block that is undecided.
+        // The block has no instances yet, and the node already depends on it.
         let Some(mut nodes) = self.tree.decided(instance, Item::ResourceKeys(index)) else {
             return Ok(Vec::new());
         };

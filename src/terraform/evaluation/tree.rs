@@ -46,7 +46,7 @@ pub(super) struct ProviderInstance {
     pub(super) block: usize,
     /// The instance of its block, if one is written.
     pub(super) owner: Option<Owner>,
-    /// The key that records have for it.
+    /// The `provider_key` in the records of its resources.
     pub(super) key: String,
 }
 
@@ -60,7 +60,7 @@ pub(super) enum Expansion {
 /// A block whose `count`, `for_each` or `enabled` is not known yet.
 #[derive(Clone, Debug)]
 pub struct Undecided {
-    /// The address that those of its instances begin with.
+    /// The address of the block, without a key.
     pub address: Address,
     /// The position of that argument.
     pub position: Position,
@@ -114,7 +114,7 @@ impl Tree {
         Some(range.start + found.ok()?)
     }
 
-    /// Returns an instance of a module, and those around it up to the root.
+    /// Returns a module instance and its callers, up to the root.
     pub(super) fn ancestors(&self, instance: usize) -> impl Iterator<Item = usize> {
         std::iter::successors(Some(instance), |it| {
             Some(self.instances[*it].caller.as_ref()?.instance)

@@ -17,7 +17,7 @@ use uuid::Uuid;
 /// The cost of `bcrypt` if none is given, or one that is too low.
 const DEFAULT_COST: u32 = 10;
 
-/// The most bytes that `bcrypt` hashes.
+/// The maximum number of bytes that `bcrypt` hashes.
 const MAX_PASSWORD: usize = 72;
 
 pub(super) fn define(table: &mut Table) {

@@ -8,7 +8,7 @@ use num_bigint::BigInt;
 use pravo_state::Type;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-/// The most bits that `cidrsubnets` adds to a prefix.
+/// The maximum number of bits that `cidrsubnets` adds to a prefix.
 const MAX_NEW_BITS: usize = 32;
 
 pub(super) fn define(table: &mut Table) {

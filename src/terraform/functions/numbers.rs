@@ -11,7 +11,7 @@ use num_bigint::{BigInt, Sign};
 use pravo_state::Type;
 use std::cmp::Ordering;
 
-/// The most numbers that `range` makes.
+/// The maximum number of numbers that `range` makes.
 const MAX_RANGE: usize = 1024;
 
 pub(super) fn define(table: &mut Table) {

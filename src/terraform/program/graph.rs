@@ -13,7 +13,7 @@ use crate::module::resource::Category;
 use crate::source::Span;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// The most items that the message about a cycle names.
+/// The maximum number of items that the message about a cycle names.
 const MAX_NAMED: usize = 10;
 
 /// An item of one module in the tree of calls.

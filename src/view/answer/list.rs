@@ -7,7 +7,7 @@ use crate::snapshot::public_values;
 use pravo_engine::Address;
 use serde_json::{Value, json};
 
-/// The most characters of a matching value that a row shows.
+/// The maximum number of characters of a matching value that a row shows.
 const EXCERPT: usize = 80;
 
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {

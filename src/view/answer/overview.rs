@@ -5,7 +5,7 @@ use crate::snapshot::Snapshot;
 use pravo_engine::{Diagnostic, Severity};
 use serde_json::{Value, json};
 
-/// The most problems that are listed.
+/// The maximum number of problems that are listed.
 const MOST_PROBLEMS: usize = 50;
 
 pub(super) fn answer(snapshot: &Snapshot) -> Value {

@@ -9,10 +9,11 @@ use pravo_render::text::counted;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-/// The most boxes in a picture. With an edge between all of them it can still be laid out.
+/// The maximum number of boxes in a picture. With an edge between all of them it can still be laid
+/// out.
 const MOST_BOXES: usize = 40;
 
-/// The most characters in a line of a box.
+/// The maximum number of characters in a line of a box.
 const LONGEST_LABEL: usize = 36;
 
 /// The width on the right of a box for its marks, in pixels.

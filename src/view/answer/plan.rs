@@ -9,7 +9,7 @@ use pravo_render::text::shell_word;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The most addresses that a row names.
+/// The maximum number of addresses that a row names.
 const MOST_NAMED: usize = 20;
 
 pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {

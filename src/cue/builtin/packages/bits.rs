@@ -20,7 +20,7 @@ pub(super) static PACKAGE: Package = Package {
     source: "",
 };
 
-/// The most bits that a shift may produce. A larger result would not fit in memory.
+/// The maximum number of bits that a shift may produce. A larger result would not fit in memory.
 const SHIFT_LIMIT: u64 = 1 << 26;
 
 static MEMBERS: &[Member] = &[

@@ -6,7 +6,7 @@ use crate::builtin::kind::Kind;
 use crate::builtin::registry::{BYTES, INT, LIST, Member, Package, STRING, TO_BYTES, function};
 use crate::text::unicode;
 
-/// The most copies that `Repeat` makes.
+/// The maximum number of copies that `Repeat` makes.
 pub(super) const REPEAT_LIMIT: i64 = 1_000_000;
 
 pub(super) static PACKAGE: Package = Package {

@@ -411,7 +411,7 @@ impl<'a> Decoder<'a> {
     }
 
     fn of_list(&mut self, s: &mut Schema<'a>, key: &str, value: &Value) {
-        /// The most elements that are written one by one.
+        /// The maximum number of elements that are written one by one.
         const MOST: u64 = 100;
         let made = match key {
             "uniqueItems" if !matches!(value.data, Data::Bool(true)) => return,

@@ -11,7 +11,7 @@ use crate::syntax::tree::{ExprId, Tree};
 use crate::text::base64_text;
 use crate::text::quote::quote_go;
 
-/// The most nodes that aliases may expand to.
+/// The maximum number of nodes that aliases may expand to.
 const MAX_ALIAS_NODES: usize = 50_000;
 
 const NO_MERGE: &str = "map merge requires map or sequence of maps as the value";

@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 
 /// Deepest nesting of collections.
 const MAX_DEPTH: usize = 10_000;
-/// The most characters between the start of a key and its colon.
+/// The maximum number of characters between the start of a key and its colon.
 const MAX_KEY: usize = 1024;
 
 /// A place; line and column count characters from zero.

@@ -8,7 +8,7 @@ use crate::eval::model::program::{Decl, Elem, Expr, Op, XId};
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{EnvId, VId};
 
-/// The most expressions that one proof looks at. References can form cycles.
+/// The maximum number of expressions that one proof looks at. References can form cycles.
 const MAX_STEPS: u32 = 200;
 
 struct Proof<'a> {

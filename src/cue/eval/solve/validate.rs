@@ -10,7 +10,7 @@ use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Item, Status, VId};
 use crate::syntax::source::Pos;
 
-/// The most vertices that are evaluated only to be shown in a message.
+/// The maximum number of vertices that are evaluated only to be shown in a message.
 const MAX_SHOWN_VERTICES: usize = 10_000;
 
 /// Selects the errors that a validation reports.

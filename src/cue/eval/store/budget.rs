@@ -5,14 +5,15 @@ use crate::eval::model::error::ErrId;
 /// The limits on the work of an evaluator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// The most steps. A step takes about 100 ns. Running a task or trying an alternative costs
-    /// several.
+    /// The maximum number of steps. A step takes about 100 ns. Running a task or trying an
+    /// alternative costs several.
     pub steps: u64,
-    /// The most bytes of values, strings and working state.
+    /// The maximum number of bytes of values, strings and working state.
     pub bytes: u64,
-    /// The most bytes of stack, which grows when values wait for each other.
+    /// The maximum number of bytes of stack, which grows when values wait for each other.
     pub stack: u64,
-    /// The most labels in a path. Written values are far less deep, and deeper JSON is refused.
+    /// The maximum number of labels in a path. Written values are far less deep, and deeper JSON is
+    /// refused.
     pub depth: u32,
 }
 

@@ -13,7 +13,7 @@ pub struct Counters {
     pub frames: usize,
     /// The number of working states in use, one for each vertex that is being evaluated.
     pub working: usize,
-    /// The most working states that were in use at once.
+    /// The maximum number of working states that were in use at once.
     pub most_working: usize,
     /// The steps that count towards the limit.
     pub steps: u64,

@@ -12,7 +12,7 @@ use crate::eval::model::vertex::{Item, VId};
 use crate::number::Number;
 use crate::syntax::source::Pos;
 
-/// The most positions that are reported for one value.
+/// The maximum number of positions that are reported for one value.
 const MAX_POSITIONS: usize = 1000;
 
 /// A string of at least this many bytes is checked against the limit before it is stored.

@@ -5,10 +5,10 @@ use std::fmt::Write;
 use super::{Report, ReportStyle, position_text};
 use crate::syntax::source::{Pos, Sources};
 
-/// The most messages that are shown for one position.
+/// The maximum number of messages that are shown for one position.
 const MAX_MESSAGES: usize = 3;
 
-/// The most other positions that are shown with them.
+/// The maximum number of other positions that are shown with them.
 const MAX_POSITIONS: usize = 3;
 
 /// Formats errors with one block for each position in the user's own files.

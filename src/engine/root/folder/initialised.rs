@@ -59,7 +59,7 @@ pub(super) struct Initialised {
 /// A place that the folder named before.
 pub(super) struct FormerPlace {
     pub(super) place: Place,
-    /// The start of a sentence that says how that is known.
+    /// The start of the message that says where the old place was found.
     evidence: &'static str,
 }
 
@@ -156,8 +156,8 @@ impl Initialised {
         }
     }
 
-    /// Returns true if the place of a folder without a backend has resources that have not come to
-    /// the present one.
+    /// Returns true if the default local state has resources that were not migrated to the present
+    /// backend.
     fn is_left_behind(
         &self,
         context: &Context,
@@ -295,7 +295,7 @@ impl Context {
             files.own.state = Some(state.clone());
             files.own.dialect = dialect;
 
-            // The texts lack the credentials, which a location has only until it is saved.
+            // The JSON forms are compared, because they leave out the credentials.
             if files.is_doubtful(self) || json::pretty(&files.own) == before {
                 return Ok(());
             }
@@ -319,7 +319,8 @@ pub(super) fn remove_earlier_file(context: &Context) -> Result<(), Error> {
         .map_err(|error| Error::failed(format!("cannot remove {EARLIER_FILE}: {error}")))
 }
 
-/// Moves Terraform's file out of its way, so that it asks for an `init` too. Returns the new path.
+/// Renames Terraform's backend file, so that Terraform asks for an `init` too. Returns the new
+/// path.
 pub(super) fn set_terraform_file_aside(context: &Context) -> Result<String, Error> {
     let path = in_data_directory(context, TERRAFORM_FILE);
     let aside = format!("{path}.before-pravo");

@@ -44,7 +44,8 @@ impl Installed {
         Modules::read(&root, &context.data_directory())
     }
 
-    /// Installs a module among the files of a base, which leaves those of the checkout as they are.
+    /// Installs a module for the base commit of a branch. The modules of the checkout are not
+    /// touched.
     fn install_for(&self, base: &Base, module: &RemoteModule) -> Result<String, String> {
         let context = &self.context;
         let data = context.provider_dir.join(context.data_directory());
@@ -82,7 +83,7 @@ impl Installation for Installed {
         source: &str,
         requirement: &Requirement,
     ) -> Result<Arc<ProviderSchema>, String> {
-        // A base is read with the providers of its branch.
+        // The base commit of a branch is read with the provider versions of the branch.
         let constraint = self
             .context
             .base

@@ -13,7 +13,7 @@ use pravo_store::{ObjectStore, Records};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The most resources that the message about a conflict names.
+/// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
 
 /// Reads a file from the directory or the bucket of a state file.
@@ -58,8 +58,8 @@ pub(super) fn read_if_changed(
     Ok(Some(file))
 }
 
-/// Reads a copy, or else the file of the backend. A copy stands for the version that the backend
-/// has now, which may be encrypted, so it gets that digest.
+/// Reads a pulled copy of the state file, or else the file in the backend. A copy gets the digest
+/// of the file in the backend, which differs from its own if that file is encrypted.
 pub(super) fn read_named(
     context: &Context,
     backend: &Backend,

@@ -6,8 +6,8 @@ use crate::{Ephemeral, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_state::{Address, AttributePath, Block, Data};
 
-/// The most secrets that are collected behind one part of a configuration. The limit keeps the work
-/// linear where each node of a chain adds one.
+/// The maximum number of secrets that are collected behind one part of a configuration. The limit
+/// keeps the work linear where each node of a chain adds one.
 const MAX_ORIGINS: usize = 64;
 
 /// The parts of a configuration that are made from sensitive values.

@@ -12,7 +12,7 @@ use pravo_state::meta::{
 use pravo_state::{BucketLocation, StaticKeys, json};
 use std::path::Path;
 
-/// The name, among those of a place, of a store that is not the usual one of its cloud.
+/// The key under which a place keeps a custom endpoint.
 pub(super) const ENDPOINT: &str = "endpoint";
 
 /// Returns the state file of the default workspace, if pravo can read it, and the names of its
@@ -47,7 +47,7 @@ fn local(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     let directory = settings.text("workspace_dir")?;
     let directory = directory.unwrap_or_else(|| format!("{DEFAULT_FILE}.d"));
 
-    // Another checkout has another root.
+    // The path is kept relative, so that it names the same place in every checkout.
     let from_root = |path: &str| {
         let path = clean(path);
         match Path::new(&path).strip_prefix(settings.host.root()) {
@@ -195,8 +195,8 @@ fn gcs(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     Ok((Tfstate::new(Some(bucket), path, around_workspace), names))
 }
 
-/// Returns the names of a place in a backend that pravo never contacts. Of one that it does not
-/// know, each setting counts unless its name suggests a credential.
+/// Returns the names of a place in a backend that pravo never contacts. For an unknown type of
+/// backend, each setting counts unless its name suggests a credential.
 fn unreadable(settings: &Written<'_>) -> Result<Names, String> {
     let mut names = Names::new();
     for row in settings

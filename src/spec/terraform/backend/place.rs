@@ -88,8 +88,8 @@ impl Place {
         }
     }
 
-    /// Returns a remembered place with what it takes to reach it again. It has lost its secrets,
-    /// and the variable that named its store may have changed. `now` lends its own login.
+    /// Restores the endpoint and the credentials of a remembered place. Secrets are never saved, so
+    /// the credentials are taken from `now`.
     pub fn reachable_from(&self, now: &Self) -> Self {
         let mut place = self.clone();
         let theirs = now.tfstate.as_ref().and_then(|it| it.bucket.as_ref());

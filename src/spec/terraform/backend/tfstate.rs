@@ -91,7 +91,8 @@ impl Tfstate {
             return self.state_named_after(&self.path);
         }
 
-        // Stores and proxies fold such names, so a state could not be listed below them.
+        // Stores and proxies normalise empty path segments and dots, so objects below such a key
+        // could not be listed.
         let names = self.path.split('/').map(|name| match name {
             "" => "%2F".to_owned(),
             "." | ".." => name.replace('.', "%2E"),

@@ -5,7 +5,7 @@ use crate::value::{Data, Value};
 /// The column after which a quoted string is folded at its next space.
 const WIDTH: usize = 80;
 
-/// The most bytes of a key that needs no `?` before it.
+/// The maximum number of bytes of a key that needs no `?` before it.
 const MAX_SIMPLE_KEY: usize = 128;
 
 pub(super) fn document(value: &Value) -> String {

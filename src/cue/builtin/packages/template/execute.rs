@@ -8,7 +8,7 @@ use crate::builtin::quote_go;
 
 /// Deepest nesting of templates.
 const MAX_DEPTH: usize = 10_000;
-/// The most bytes that a template may write.
+/// The maximum number of bytes that a template may write.
 const MAX_OUTPUT: usize = 1 << 30;
 
 /// Runs the template of the text itself.
