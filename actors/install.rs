@@ -40,7 +40,11 @@ pub struct Found {
 }
 
 impl Installer {
-    fn locate(&self, source: &str) -> Result<Located, RunError> {
+    /// Finds the plugin of a provider.
+    ///
+    /// # Errors
+    /// Fails if none is installed in a version that fits.
+    pub fn locate(&self, source: &str) -> Result<Located, RunError> {
         let constraint = self.constraints.get(source).map_or("", String::as_str);
         find(source, constraint, &self.options).map_err(|error| {
             let text = error.to_string();

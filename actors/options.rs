@@ -29,6 +29,8 @@ pub struct Options {
     /// True for a drift check. Every record is read, and reservations of others are ignored because
     /// the plan will not be applied.
     pub drift: bool,
+    /// True to read every record and bring the outputs up to date, but to change no object.
+    pub refresh_only: bool,
     /// True to plan every resource with its provider.
     pub full: bool,
     /// The resources that `-replace` names.
@@ -107,6 +109,7 @@ impl Default for Options {
             destroy: false,
             refresh: Refresh::default(),
             drift: false,
+            refresh_only: false,
             full: false,
             replace: Vec::new(),
             selection: Selection::All,

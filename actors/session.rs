@@ -287,10 +287,10 @@ fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
     let records = &job.loaded.records;
 
     // A plan finds out round by round which nodes exist. A saved plan brings the values that
-    // decided that, and a destroy goes by the records.
+    // decided that, and a destroy or a refresh goes by the records.
     match job.options.deciding_values.take() {
         Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values),
-        None if job.options.destroy => {
+        None if job.options.destroy || job.options.refresh_only => {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new())
         }
         None => ResourceGraph::new(spec, installed, records),

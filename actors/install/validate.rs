@@ -127,6 +127,10 @@ fn checks(
             continue;
         }
         let config = specification.provider_config(&provider.key, &schema.provider)?;
+        if config == Data::Unknown {
+            continue;
+        }
+
         let mut secrets = secrets_at(&config, &specification.provider_secrets(&provider.key));
         secrets.take(&schema.provider.block, &config);
         checks.push(Check {

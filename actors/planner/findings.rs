@@ -43,6 +43,8 @@ pub(super) struct Findings {
     pub(super) deciders: Deciders,
     /// The nodes and records that `-only` or `-except` leave out.
     pub(super) left_out: BTreeSet<Address>,
+    /// Those of them that are selected, but that `-refresh-only` takes as they are recorded.
+    pub(super) as_recorded: BTreeSet<Address>,
     /// The nodes that may have changed, once all have been looked at.
     pub(super) dirty: Option<Vec<usize>>,
     /// Protected records that are forgotten, each with the record that takes over the protection.
@@ -61,6 +63,11 @@ pub(super) struct Spared {
 }
 
 impl Findings {
+    /// Returns the nodes and records that the plan says nothing about.
+    pub(super) fn unselected(&self) -> impl Iterator<Item = &Address> {
+        self.left_out.difference(&self.as_recorded)
+    }
+
     pub(super) fn new(
         now: Time,
         records: Known,
@@ -83,6 +90,7 @@ impl Findings {
             used_by_held: BTreeSet::new(),
             deciders: Deciders::default(),
             left_out: BTreeSet::new(),
+            as_recorded: BTreeSet::new(),
             dirty: None,
             protection_successors: Vec::new(),
             spared: HashMap::new(),

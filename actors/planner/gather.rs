@@ -34,6 +34,7 @@ use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use actix::Addr;
 use pravo_plan::reach::ReadCause;
+use pravo_plan::saved::Selection;
 use pravo_plan::{
     Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
     Seen, reach,
@@ -68,7 +69,7 @@ pub(super) async fn gather(
     }
     let open: Vec<String> = containers.iter().map(|it| open::describe(it)).collect();
 
-    let awaiting_provider = if options.destroy || options.drift {
+    let awaiting_provider = if options.destroy || options.drift || options.refresh_only {
         Vec::new()
     } else {
         awaiting::find(context, findings).await?
@@ -110,6 +111,7 @@ pub(super) async fn gather(
     let mut warnings = open.clone();
     warnings.extend(match &options.branch {
         Some(branch) => branch.warning(),
+        None if options.refresh_only && matches!(options.selection, Selection::All) => None,
         None => announce::partial(findings),
     });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
@@ -242,6 +244,7 @@ fn take_entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usi
 
     let changed = all.indexed().filter(|(_, change)| change.is_change());
     let blast_radius = edges.blast_radius(changed.map(|(index, change)| (index, &change.address)));
+    change::explain_removals(graph, &mut all.changes);
     recorded::note_indirect_users(&findings.records, &mut all.changes);
     (all, blast_radius)
 }

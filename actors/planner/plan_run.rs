@@ -21,6 +21,7 @@ mod moves;
 mod others;
 mod propagate;
 mod refresh_expired;
+mod refresh_only;
 mod requests;
 mod rounds;
 mod select;
@@ -124,6 +125,9 @@ impl<'a> PlanRun<'a> {
         } = self.options;
 
         self.refuse_if_superseded()?;
+        if self.options.refresh_only {
+            return self.plan_refresh_only().await;
+        }
 
         let mut warnings = Vec::new();
         if destroy {
@@ -158,7 +162,7 @@ impl<'a> PlanRun<'a> {
         let mut plan = self.gather_plan(warnings).await?;
 
         // The same goes for "No changes".
-        if covers_all_nodes && !drift && !plan.has_work() {
+        if covers_all_nodes && !drift && !plan.has_changes() && plan.open.is_empty() {
             self.confirm_no_changes().await?;
         }
 

@@ -505,6 +505,7 @@ impl Sketch {
                 extras: NodeExtras {
                     has_provisioners: false,
                     destroy_commands: None,
+                    action_triggers: Vec::new(),
                     inherits_create_first: false,
                     dependents_see: None,
                     awaited: None,

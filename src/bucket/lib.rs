@@ -204,6 +204,27 @@ impl Bucket {
         .await
     }
 
+    /// Returns the keys of all objects, at any depth.
+    ///
+    /// # Errors
+    /// Fails if the bucket can't be listed.
+    pub async fn all_keys(&self) -> Result<Vec<String>, Error> {
+        self.run(async move |store| {
+            let mut keys = Vec::new();
+            let mut open = vec![String::new()];
+            while let Some(prefix) = open.pop() {
+                let (objects, below) = store.requests.list_with_directories(&prefix, None).await?;
+                keys.extend(objects.into_iter().map(|it| it.key));
+                open.extend(below.iter().map(|name| format!("{prefix}{name}/")));
+            }
+
+            // Consoles mark a directory with an empty object.
+            keys.retain(|key| !key.is_empty() && !key.ends_with('/'));
+            Ok(keys)
+        })
+        .await
+    }
+
     /// Returns true if a blob on Azure is leased, which is Terraform's lock there.
     ///
     /// # Errors

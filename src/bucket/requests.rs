@@ -6,7 +6,7 @@ use crate::Options;
 use crate::blobs::Blobs;
 use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
-use crate::s3::S3;
+use crate::s3::{S3, Surroundings};
 use crate::secrets::Secrets;
 use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Service, Tag};
 use pravo_state::meta::Cloud;
@@ -48,7 +48,10 @@ impl Requests {
             Cloud::Aws => {
                 let s3 = S3::new(
                     location.clone(),
-                    options.has_proxy,
+                    Surroundings {
+                        has_proxy: options.has_proxy,
+                        directory: options.directory.clone(),
+                    },
                     meter.clone(),
                     secrets.clone(),
                 );

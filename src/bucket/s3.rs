@@ -3,6 +3,8 @@
 mod client;
 mod failure;
 
+pub(crate) use client::Surroundings;
+
 use crate::failure::{Failure, in_time};
 use crate::lock;
 use crate::meter::Meter;
@@ -19,12 +21,15 @@ use std::sync::Mutex;
 /// The name of the metadata that holds the nonce of a write.
 const NONCE: &str = "pravo-nonce";
 
+/// The maximum size of an object that is read.
+const MAX_BYTES: usize = 4 << 30;
+
 pub(crate) struct S3 {
     pub(crate) endpoint: Option<String>,
     location: BucketLocation,
     /// The client, or what is wrong with the configuration of AWS.
     client: Mutex<Result<Client, String>>,
-    has_proxy: bool,
+    surroundings: Surroundings,
     meter: Meter,
     secrets: Secrets,
 }
@@ -32,16 +37,16 @@ pub(crate) struct S3 {
 impl S3 {
     pub(crate) async fn new(
         location: BucketLocation,
-        has_proxy: bool,
+        surroundings: Surroundings,
         meter: Meter,
         secrets: Secrets,
     ) -> Self {
-        let (client, endpoint) = connect(&location, has_proxy, &meter, &secrets).await;
+        let (client, endpoint) = connect(&location, &surroundings, &meter, &secrets).await;
         Self {
             endpoint,
             location,
             client: Mutex::new(client),
-            has_proxy,
+            surroundings,
             meter,
             secrets,
         }
@@ -56,8 +61,17 @@ impl S3 {
         let answer = match in_time(0, request.send()).await? {
             // Any other 404, as of a missing bucket or a proxy, says nothing of the object.
             Err(error) if error.code() == Some("NoSuchKey") => return Ok(None),
+            Err(error) if status(&error) == Some(403) && self.is_unlisted(key).await => {
+                return Ok(None);
+            }
             answer => answer?,
         };
+        if size(answer.content_length()) > MAX_BYTES {
+            let limit = MAX_BYTES >> 30;
+            return Err(Failure::permanent(format!(
+                "the object is larger than {limit} GiB"
+            )));
+        }
 
         let tag = Tag::answered(answer.e_tag())?;
         let nonce = answer.metadata().and_then(|all| all.get(NONCE)).cloned();
@@ -66,6 +80,14 @@ impl S3 {
             .map_err(|error| Failure::unreachable(&error, "AWS_CA_BUNDLE"))?
             .to_vec();
         Ok(Some(Found { bytes, tag, nonce }))
+    }
+
+    /// Returns true if a listing shows that there is no such object. S3 refuses to read a key that
+    /// a policy does not name, whether it exists or not.
+    async fn is_unlisted(&self, key: &str) -> bool {
+        // The key itself would come first, so one page is enough.
+        let page = self.list(key, None, None).await;
+        page.is_ok_and(|page| page.objects.iter().all(|it| it.key != key))
     }
 
     pub(crate) async fn put(
@@ -184,7 +206,13 @@ impl S3 {
 
     /// Reads the configuration again, since another program may have written new credentials.
     pub(crate) async fn renew_credentials(&self) {
-        let (client, _) = connect(&self.location, self.has_proxy, &self.meter, &self.secrets).await;
+        let (client, _) = connect(
+            &self.location,
+            &self.surroundings,
+            &self.meter,
+            &self.secrets,
+        )
+        .await;
         *lock(&self.client) = client;
     }
 

@@ -82,9 +82,6 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
 fn warn_of_names(context: &Context) {
     // A directory that cannot be read is an error of whatever loads it.
     for name in context.project.misnamed_files().unwrap_or_default() {
-        context.warn(&format!(
-            "{name} is not read, because its name does not end in .cue; rename it if it belongs to \
-             the specification"
-        ));
+        context.warn(&pravo_render::text::misnamed_warning(&name));
     }
 }

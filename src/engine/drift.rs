@@ -69,7 +69,10 @@ impl Project {
         };
         let run = Run::start(&context, session, &options.cancel)?;
         let spelling = run.spelling.clone();
-        let found = run.call(|session| session.drift(options.due))?;
+        let mut found = run.call(|session| session.drift(options.due))?;
+        for warning in &mut found.warnings {
+            *warning = run.wording.text(warning);
+        }
         drop(run);
 
         context.emit(&Event::PlanMade);

@@ -1,5 +1,6 @@
 //! Creates the module file, installs the providers, and writes a CUE package for each.
 
+mod buckets;
 mod dependencies;
 mod packages;
 
@@ -8,6 +9,7 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::root::folder::init::install_called;
+use buckets::ModuleBuckets;
 use packages::Module;
 use pravo_actors::Found;
 use pravo_actors::plugins::LOCK_FILE;
@@ -20,6 +22,7 @@ use pravo_store::State;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The lock file of Terraform and OpenTofu, which has the same format as pravo's.
 pub(crate) const TERRAFORM_LOCK: &str = ".terraform.lock.hcl";
@@ -182,7 +185,7 @@ pub(crate) fn init_cue(context: &Context, arguments: &InitOptions) -> Result<Ini
             .collect(),
         created_module: made,
         wrote: work.wrote,
-        was_incomplete: early,
+        was_incomplete: early && !loads,
         loads,
     })
 }
@@ -223,6 +226,7 @@ pub(crate) fn options(context: &Context, arguments: &InitOptions) -> Options {
     let plugins = installer_for(context, BTreeMap::new()).options;
     let mut options = Options::new(plugins, context.platform.public_variables());
     options.cache = context.platform.path("TF_PLUGIN_CACHE_DIR");
+    options.buckets = Some(Arc::new(ModuleBuckets(context.clone())));
     options.upgrade = arguments.upgrade;
     options.offline = context.platform.variable("PRAVO_OFFLINE").is_some();
     options
@@ -253,8 +257,8 @@ fn look(context: &Context) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::failed(
-        "the directory has no .cue file, so there is nothing to initialise; write one that begins \
-         with \"package NAME\", or name the directory of the specification with -C DIR",
+        "the directory has no .tf or .cue file, so there is nothing to initialise; write one, or \
+         name the directory of the configuration with -C DIR",
     ))
 }
 

@@ -28,6 +28,7 @@ use crate::stored;
 use pravo_actors::{ApplyOptions, Trunk};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
+use pravo_render::text::misnamed_warning;
 use pravo_state::policy::Approved;
 use pravo_state::{Address, Event, Revision};
 use serde_json::Value;
@@ -160,7 +161,7 @@ impl Planned {
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
         let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
             let mut session = options.for_session(time_left, context.wants_seal());
-            session.trunk = (!options.destroy).then(|| Trunk {
+            session.trunk = (!options.destroy && !options.refresh_only).then(|| Trunk {
                 ancestry: context.ancestry(),
                 is_unattended: options.unattended,
                 allows_older: options.allow_older,
@@ -174,11 +175,16 @@ impl Planned {
         plan.warnings = plan
             .warnings
             .into_iter()
-            .map(|it| options.rewritten(it))
+            .map(|it| options.rewritten(run.wording.text(&it)))
             .collect();
+        for name in &mut plan.summary.left {
+            *name = run.wording.text(name);
+        }
 
         let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
         document.saved.before_drift = run.objects_before_drift(document.plan())?;
+        let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();
+        document.saved.notices = misnamed.iter().map(|it| misnamed_warning(it)).collect();
         document.lists_skipped = options.include_skipped;
 
         let mut planned = Self {

@@ -6,6 +6,8 @@
 mod cue;
 pub(crate) mod folder;
 
+pub(crate) use pravo_spec::terraform::Variables;
+
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
@@ -94,13 +96,6 @@ pub(crate) fn kind(is_terraform: bool) -> &'static dyn RootKind {
     } else {
         &cue::Cue
     }
-}
-
-/// Says if an operation needs a value for each variable.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Variables {
-    Required,
-    MayBeUnknown,
 }
 
 /// The use that an operation makes of the state.

@@ -12,6 +12,7 @@
 mod branch;
 mod checkout;
 pub(crate) mod policies;
+mod wording;
 
 pub(crate) use checkout::Checkout;
 
@@ -40,6 +41,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use wording::Wording;
 
 /// The time for which events are batched after one was delivered. Waking a thread for each would
 /// slow the actors.
@@ -77,6 +79,7 @@ pub(crate) struct Run {
     /// The saved plan, if other plans have moved its records.
     plan_with_moved_records: Option<Plan>,
     pub(crate) spelling: Spelling,
+    pub(crate) wording: Wording,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
@@ -171,6 +174,7 @@ impl Run {
         let sources = sources(context, &specification, &loaded.records);
         let (installed, plugins) = installer.installed(sources)?;
 
+        let wording = Wording::new(&spelling, specification.declarations(), &loaded.records);
         let mut plan_with_moved_records = None;
         let mut baseline = Baseline::default();
         if let StartMode::Saved(must_be_current) = mode {
@@ -187,7 +191,9 @@ impl Run {
                 &installed,
             );
             if !reasons.is_empty() {
-                return Err(RunError::stale(true, &reasons).into());
+                let mut error = RunError::stale(true, &reasons);
+                wording.error(&mut error);
+                return Err(error.into());
             }
             options.deciding_values = Some(plan.deciding_values.clone());
             plan_with_moved_records = has_moved_records.then_some(plan);
@@ -236,6 +242,7 @@ impl Run {
             inputs,
             plan_with_moved_records,
             spelling,
+            wording,
             backend,
             is_temporary: opened.is_temporary,
         })
@@ -252,17 +259,22 @@ impl Run {
         &self,
         work: impl FnOnce(&Session) -> Result<T, RunError>,
     ) -> Result<T, Error> {
-        let result = std::thread::scope(|scope| {
+        let mut result = std::thread::scope(|scope| {
             // The sender is dropped when the work returns or panics, and that ends the relay.
             let (_working, ended) = bounded(0);
             let events = &self.events;
             let context = &self.context;
-            scope.spawn(move || relay_events(events, &ended, context));
+            let wording = &self.wording;
+            let emit = move |event| context.emit(&wording.event(event));
+            scope.spawn(move || relay_events(events, &ended, emit));
 
             work(self.session())
         });
 
         self.deliver_events();
+        if let Err(error) = &mut result {
+            self.wording.error(error);
+        }
         Ok(result?)
     }
 
@@ -280,7 +292,12 @@ impl Run {
                 .note_place(self.backend.as_ref(), self.locker.state())?;
         }
 
-        self.call(|session| session.apply_under(options, plan))
+        let mut applied = self.call(|session| session.apply_under(options, plan))?;
+        if let Some(error) = &mut applied.error {
+            self.wording.error(error);
+        }
+        applied.left = applied.left.map(|names| self.wording.text(&names));
+        Ok(applied)
     }
 
     /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own.
@@ -295,7 +312,7 @@ impl Run {
     /// Delivers the events that have arrived.
     fn deliver_events(&self) {
         for event in self.events.try_iter() {
-            self.context.emit(&event);
+            self.context.emit(&self.wording.event(event));
         }
     }
 
@@ -485,11 +502,11 @@ fn with_project_options(context: &Context, options: Options) -> Options {
 
 /// Passes events to the listener until `ended` is closed: the first at once, and the rest in
 /// batches.
-fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, context: &Context) {
+fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, emit: impl Fn(Event)) {
     loop {
         select! {
             recv(events) -> event => match event {
-                Ok(event) => context.emit(&event),
+                Ok(event) => emit(event),
                 Err(_) => return,
             },
             recv(ended) -> _ => return,
@@ -498,7 +515,7 @@ fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, context: &Contex
         // The end of the work cuts this pause short.
         let _ = ended.recv_timeout(EVENT_PAUSE);
         for event in events.try_iter().take(events.len()) {
-            context.emit(&event);
+            emit(event);
         }
     }
 }

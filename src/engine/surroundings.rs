@@ -78,8 +78,9 @@ fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String
         record.mode,
         &record.origin.type_name,
     );
+    let kind = schema.map(|it| it.block.implied_type());
     let typed = schema.and_then(|schema| {
-        let value = record.attributes.data(&schema.block.implied_type()).ok()?;
+        let value = record.attributes.data(kind.as_ref()?).ok()?;
         let mut paths = sensitive(&schema.block, &value);
         let declared = schema.block.attributes.iter().filter(|it| it.sensitive);
         paths.extend(declared.map(|it| AttributePath::attribute(&it.name)));
@@ -101,6 +102,7 @@ fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String
         record: record.clone(),
         value,
         sensitive,
+        kind,
     })
 }
 

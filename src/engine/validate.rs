@@ -4,6 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
+use crate::root::Variables;
 use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
@@ -47,7 +48,7 @@ impl Project {
     pub fn validate_with_report(&self, options: &ValidateOptions) -> Result<Validation, Error> {
         let context = &Context::begin(self);
         let start = Instant::now();
-        let specification = &mut *context.load_any()?;
+        let specification = &mut *context.load_any(Variables::Ignored)?;
         let declared = specification.declarations();
         let counts = declared.counts;
         let mut warnings = check(context, specification)?;

@@ -54,6 +54,16 @@ pub fn parse(text: &str) -> Result<Body, Error> {
     Parser::new(text.strip_prefix('\u{feff}').unwrap_or(text))?.file()
 }
 
+/// Returns the ranges of the comments in a file.
+///
+/// # Errors
+/// See [`parse`].
+pub fn comment_ranges(text: &str) -> Result<Vec<std::ops::Range<usize>>, Error> {
+    let mut parser = Parser::new(text.strip_prefix('\u{feff}').unwrap_or(text))?;
+    parser.file()?;
+    Ok(parser.comment_ranges)
+}
+
 /// Parses one expression, such as the value of `TF_VAR_tags`.
 ///
 /// # Errors

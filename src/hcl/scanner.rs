@@ -29,6 +29,8 @@ pub(crate) struct Parser<'a> {
     comments: Vec<String>,
     /// True if an empty line came before those.
     has_passed_empty_line: bool,
+    /// The ranges of all comments so far.
+    pub(crate) comment_ranges: Vec<Range<usize>>,
 }
 
 impl<'a> Parser<'a> {
@@ -44,6 +46,7 @@ impl<'a> Parser<'a> {
             depth: 0,
             comments: Vec::new(),
             has_passed_empty_line: false,
+            comment_ranges: Vec::new(),
         };
         if text.len() > MAX_BYTES {
             return parser.fail(&format!("the text is larger than {} MiB", MAX_BYTES >> 20));
@@ -186,6 +189,7 @@ impl<'a> Parser<'a> {
             };
             self.comments
                 .extend(comment.split('\n').map(|line| line.trim_end().to_owned()));
+            self.comment_ranges.push(self.offset..self.offset + length);
             self.pass(length);
         }
     }

@@ -8,7 +8,7 @@ use std::path::{Component, Path};
 use zip::ZipArchive;
 
 /// The maximum number of files and the most bytes that a package may have.
-const LIMITS: (usize, u64) = (10_000, 8 << 30);
+pub(crate) const LIMITS: (usize, u64) = (10_000, 8 << 30);
 
 /// Returns the checksum over a whole archive, with its scheme `zh:`.
 pub(crate) fn checksum(file: &mut File) -> io::Result<String> {
@@ -72,52 +72,6 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
     })
 }
 
-/// Unpacks a tar archive into an empty directory. Links are made last, so that nothing is written
-/// through one. The caller has to check where they lead.
-pub(crate) fn untar(from: impl Read, directory: &Path) -> Result<(), String> {
-    let broken = |error: io::Error| format!("it is not a usable archive: {error}");
-    let mut archive = tar::Archive::new(from.take(LIMITS.1));
-    let mut space = LIMITS.1;
-    let mut links = Vec::new();
-
-    for (count, entry) in archive.entries().map_err(broken)?.enumerate() {
-        if count == LIMITS.0 {
-            return Err(format!("it holds more than {} files", LIMITS.0));
-        }
-        let mut entry = entry.map_err(broken)?;
-        let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
-        let path = directory.join(plain_name(&name)?);
-        let mode = entry.header().mode().unwrap_or(0o644);
-
-        let made = match entry.header().entry_type() {
-            tar::EntryType::XGlobalHeader => Ok(()),
-            tar::EntryType::Directory => fs::create_dir_all(&path),
-            tar::EntryType::Regular => store(&mut entry, &path, mode, &mut space).map(drop),
-            tar::EntryType::Symlink => {
-                links.push((
-                    entry
-                        .link_name()
-                        .map_err(broken)?
-                        .unwrap_or_default()
-                        .into_owned(),
-                    path.clone(),
-                ));
-                fs::create_dir_all(path.parent().unwrap_or(directory))
-            }
-            _ => {
-                return Err(format!(
-                    "its entry {name:?} is neither a file nor a directory"
-                ));
-            }
-        };
-        made.map_err(|error| format!("{name}: {error}"))?;
-    }
-    links
-        .into_iter()
-        .try_for_each(|(target, path)| std::os::unix::fs::symlink(target, path))
-        .map_err(broken)
-}
-
 /// Returns the name of an entry without empty steps, if it stays inside its directory.
 pub(crate) fn plain_name(name: &str) -> Result<String, String> {
     let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
@@ -131,7 +85,12 @@ pub(crate) fn plain_name(name: &str) -> Result<String, String> {
 }
 
 /// Writes one file and returns its SHA-256. It is an error if the name exists.
-fn store(from: &mut impl Read, path: &Path, mode: u32, space: &mut u64) -> io::Result<[u8; 32]> {
+pub(crate) fn store(
+    from: &mut impl Read,
+    path: &Path,
+    mode: u32,
+    space: &mut u64,
+) -> io::Result<[u8; 32]> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }

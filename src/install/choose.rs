@@ -182,7 +182,7 @@ impl Installer<'_> {
         };
         let mut services = self.services.borrow_mut();
         services.insert(source.host.clone(), base.clone());
-        Ok(Registry::new(web, base, self.enforced()))
+        Ok(Registry::new(web, &source.host, base, self.enforced()))
     }
 }
 

@@ -96,7 +96,7 @@ impl Installer<'_> {
                     total,
                 });
             };
-            let read = web.download(&offer.address, offer.token, file, &mut progress);
+            let read = web.download(&offer.address, offer.login, file, &mut progress);
             read.map_err(text)
         };
         let Some(wanted) = offer.wanted.iter().find(|sum| sum.starts_with("zh:")) else {

@@ -2,6 +2,7 @@
 
 use crate::choose::Answers;
 use crate::error::SourceError;
+use crate::modules::Buckets;
 use crate::plugin_dir::PluginDir;
 use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, Enforced};
 use crate::tokens::Tokens;
@@ -18,6 +19,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 use url::Url;
 
@@ -30,6 +32,10 @@ pub struct Options {
     pub environment: Vec<(OsString, OsString)>,
     /// The value of `TF_PLUGIN_CACHE_DIR`, a directory that several roots share their plugins in.
     pub cache: Option<PathBuf>,
+    /// The directory in which Terraform has installed the plugins of the same folder.
+    pub installed_by_terraform: Option<PathBuf>,
+    /// The reader of the buckets that hold modules.
+    pub buckets: Option<Arc<dyn Buckets>>,
     /// True to choose versions again, whatever the lock file says.
     pub upgrade: bool,
     /// True if no server may be contacted.
@@ -47,6 +53,8 @@ impl Options {
             plugins,
             environment,
             cache: None,
+            buckets: None,
+            installed_by_terraform: None,
             upgrade: false,
             offline: false,
             pause: Duration::from_secs(1),
@@ -238,7 +246,7 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the package of a version that is on this machine and has a locked checksum: where
-    /// every command finds it, or in the shared directory.
+    /// every command finds it, where Terraform has put it, or in the shared directory.
     fn at_hand(
         &self,
         source: &Source,
@@ -255,6 +263,15 @@ impl<'a> Installer<'a> {
         if let Some(sum) = package.and_then(|package| known(&package.directory)) {
             return Ok(Some((Taken::Found, sum)));
         }
+        if let Some(directory) = &self.options.installed_by_terraform {
+            let package = PluginDir::location(directory, source, version);
+            if let Some(sum) = known(&package) {
+                let copy = self.plugin_dir()?.copy(&package, source, version);
+                copy.map_err(|error| InstallError::file(&package, error))?;
+                return Ok(Some((Taken::Found, sum)));
+            }
+        }
+
         let Some(shared) = self.shared()? else {
             return Ok(None);
         };

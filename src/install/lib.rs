@@ -68,8 +68,8 @@ pub enum Event<'a> {
 pub(crate) struct Offer {
     /// Its URL.
     pub(crate) address: Url,
-    /// True if the host's token may be sent for it too.
-    pub(crate) token: bool,
+    /// The login that may be sent for it.
+    pub(crate) login: tokens::Login<'static>,
     /// Its size in bytes, if the server states it.
     pub(crate) size: Option<u64>,
     /// Checksums of which the package must have one; there may be none.

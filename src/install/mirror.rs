@@ -2,6 +2,7 @@
 
 use crate::Offer;
 use crate::registry::address_in;
+use crate::tokens::Login;
 use crate::web::{Fault, Web, is_safe, shown};
 use pravo_provider::package::platform;
 use pravo_provider::{Source, Version};
@@ -50,7 +51,7 @@ impl<'a> Mirror<'a> {
     /// Returns the versions of a provider; `None` if the mirror does not have it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
         let url = address_in(&self.base, &format!("{source}/index.json"))?;
-        match self.web.json::<Index>(&url) {
+        match self.web.json::<Index>(&url, Login::Token) {
             Err(fault) if fault.is_absent() => Ok(None),
             other => {
                 let versions = other?.1.versions.into_keys();
@@ -66,7 +67,7 @@ impl<'a> Mirror<'a> {
         version: &Version,
     ) -> Result<Option<Offer>, Fault> {
         let url = address_in(&self.base, &format!("{source}/{version}.json"))?;
-        let (from, mut answer): (Url, Archives) = match self.web.json(&url) {
+        let (from, mut answer): (Url, Archives) = match self.web.json(&url, Login::Token) {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?,
         };
@@ -80,7 +81,7 @@ impl<'a> Mirror<'a> {
         }
         Ok(Some(Offer {
             address,
-            token: true,
+            login: Login::Token,
             size: None,
             wanted: archive.hashes.into_iter().collect(),
             known: BTreeSet::new(),

@@ -4,14 +4,20 @@
 //! states. A copy that is there is used. `pravo.modules.lock` pins each call. Its hash is checked
 //! only after a download, since modules write into their own directories.
 
+mod bucket;
+mod checksum;
 pub mod cue;
 mod download;
 mod git;
+mod resolve;
 mod source;
 mod tree;
+mod unpack;
 mod version;
 
-use crate::Installer;
+pub use bucket::{Buckets, Receiver};
+
+use crate::{Event, Installer};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -222,7 +228,8 @@ impl Modules {
         let temporary = tempfile::tempdir_in(&all).map_err(failed)?;
         let new = temporary.path().join("new");
 
-        let source = download::resolve(installer, request, &mut pin.version)?;
+        let resolved = resolve::resolve(installer, request, &mut pin.version)?;
+        let source = &resolved.source;
         let mut earlier = self
             .downloaded
             .iter()
@@ -232,7 +239,16 @@ impl Modules {
                 tree::copy(&all.join(key), &new).map_err(failed)?;
                 pin.commit.clone_from(&self.lock[key].commit);
             }
-            None => pin.commit = download::fetch(installer, &source.package, pin, &new)?,
+            None => pin.commit = download::fetch(installer, &resolved, pin, &new)?,
+        }
+
+        let cut = tree::cut_stray_links(&new).map_err(failed)?;
+        if !cut.is_empty() {
+            installer.emit(Event::Warning(&format!(
+                "{}: these links lead to nothing in the package, so they can't be read: {}",
+                request.source,
+                cut.join(", ")
+            )));
         }
 
         let hash = Some(tree::checked_hash(&new).map_err(|error| error.to_string())?);
@@ -262,7 +278,7 @@ impl Modules {
         write_json(&all.join("modules.json"), &self.manifest)?;
 
         self.downloaded
-            .push((source.package, request.key.to_owned()));
+            .push((resolved.source.package, request.key.to_owned()));
         Ok(dir)
     }
 }

@@ -102,6 +102,24 @@ impl PluginDir {
         }
     }
 
+    /// Installs a package from a directory that may be removed later. Its files are shared by hard
+    /// links where the disk allows that.
+    pub(crate) fn copy(
+        &self,
+        package: &Path,
+        source: &Source,
+        version: &Version,
+    ) -> io::Result<()> {
+        let staging = self.staging(None)?;
+        let copy = staging.path().join("new");
+        copy_files(package, &copy)?;
+        replace(
+            &Self::location(&self.directory, source, version),
+            &copy,
+            &staging,
+        )
+    }
+
     /// Installs a package by a link to where it lies.
     pub(crate) fn link(
         &self,
@@ -118,6 +136,20 @@ impl PluginDir {
             &staging,
         )
     }
+}
+
+fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+    if !from.is_dir() {
+        let file = fs::canonicalize(from)?;
+        return fs::hard_link(&file, to).or_else(|_| fs::copy(&file, to).map(drop));
+    }
+
+    fs::create_dir(to)?;
+    for entry in fs::read_dir(from)? {
+        let name = entry?.file_name();
+        copy_files(&from.join(&name), &to.join(&name))?;
+    }
+    Ok(())
 }
 
 /// Renames something to its destination. Whatever was there is removed with the temporary

@@ -2,6 +2,7 @@
 //! lies and which signed checksums it has.
 
 use crate::signature;
+use crate::tokens::Login;
 use crate::web::{Fault, Web, is_safe, shown};
 use crate::{Event, Offer};
 use pravo_provider::package::platform;
@@ -103,7 +104,7 @@ pub(crate) fn discover(
             Fault::new(&start, problem)
         });
     }
-    let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start);
+    let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start, Login::Token);
     let (from, services) = answer.map_err(|fault| {
         if fault.is_absent() {
             fault.but(format!("is not there: {host} is not a registry"))
@@ -135,6 +136,8 @@ pub(crate) fn discover(
 /// The registry of one host.
 pub(crate) struct Registry<'a> {
     web: &'a Web<'a>,
+    /// The host in the sources of its providers.
+    host: String,
     /// The base URL of the service, which ends in a slash.
     base: Url,
     enforced: Enforced,
@@ -142,15 +145,23 @@ pub(crate) struct Registry<'a> {
 
 impl<'a> Registry<'a> {
     /// The registry whose service is at this address.
-    pub(crate) fn new(web: &'a Web<'a>, mut base: Url, enforced: Enforced) -> Self {
+    pub(crate) fn new(web: &'a Web<'a>, host: &str, mut base: Url, enforced: Enforced) -> Self {
         base.set_fragment(None);
         if !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
         Self {
             web,
+            host: host.to_owned(),
             base,
             enforced,
+        }
+    }
+
+    fn login(&self) -> Login<'_> {
+        Login::Registry {
+            host: &self.host,
+            service: &self.base,
         }
     }
 
@@ -163,7 +174,7 @@ impl<'a> Registry<'a> {
     /// it.
     pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
         let url = self.address(source, "versions")?;
-        let answer: Versions = match self.web.json(&url) {
+        let answer: Versions = match self.web.json(&url, self.login()) {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?.1,
         };
@@ -188,7 +199,7 @@ impl<'a> Registry<'a> {
     ) -> Result<Option<Offer>, Fault> {
         let platform = platform().replace('_', "/");
         let url = self.address(source, &format!("{version}/download/{platform}"))?;
-        let (from, release): (Url, Release) = match self.web.json(&url) {
+        let (from, release): (Url, Release) = match self.web.json(&url, self.login()) {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?,
         };
@@ -196,7 +207,7 @@ impl<'a> Registry<'a> {
             return Err(self.unsupported(source, &from, &release));
         }
         let sums_url = address_in(&from, &release.shasums_url)?;
-        let (_, sums) = self.web.bytes(&sums_url, false)?;
+        let (_, sums) = self.web.bytes(&sums_url, Login::None)?;
         self.authenticate(source, &from, &release, &sums)?;
         let sums = checksums(&String::from_utf8_lossy(&sums));
         let wanted = format!("zh:{}", release.shasum.to_lowercase());
@@ -210,7 +221,7 @@ impl<'a> Registry<'a> {
         }
         let mut offer = Offer {
             address: address_in(&from, &release.download_url)?,
-            token: false,
+            login: Login::None,
             size: None,
             wanted: BTreeSet::from([wanted]),
             known: sums.into_values().collect(),
@@ -255,7 +266,7 @@ impl<'a> Registry<'a> {
         if named.is_empty() {
             return Err(untrusted("the registry names a key but no signature"));
         }
-        let (_, signature) = self.web.bytes(&address_in(from, named)?, false)?;
+        let (_, signature) = self.web.bytes(&address_in(from, named)?, Login::None)?;
         signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))?;
         if signature::is_expired(&keys, &signature, sums) {
             let problem = "the key that signed it has expired";
@@ -274,7 +285,7 @@ impl<'a> Registry<'a> {
     /// The error about a release that pravo can't talk to. It names the newest one that it can.
     fn unsupported(&self, source: &Source, from: &Url, release: &Release) -> Fault {
         let listed = self.address(source, "versions");
-        let listed = listed.and_then(|url| self.web.json::<Versions>(&url));
+        let listed = listed.and_then(|url| self.web.json::<Versions>(&url, self.login()));
         let entries = listed.ok().and_then(|(_, listed)| listed.versions);
         let this = platform();
         let newest = entries

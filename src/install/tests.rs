@@ -7,7 +7,7 @@ mod server;
 mod shop;
 
 use crate::Taken;
-use crate::tokens::Tokens;
+use crate::tokens::{Credential, Login, Tokens};
 use pravo_provider::find::config::{Config, Secret};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivatePkcs8KeyDer;
@@ -29,6 +29,7 @@ pub(crate) fn cue_settings() -> crate::modules::cue::Settings {
         evaluate: |_, text| Ok(serde_json::from_str(&text).unwrap()),
         logins: None,
         docker: Vec::new(),
+        docker_config: None,
     }
 }
 
@@ -550,10 +551,16 @@ fn tokens_come_from_variables_blocks_and_a_program() {
     config.credentials = vec![("block.example.com".into(), Secret("block".into()))];
     config.helper = Some(("store".into(), vec!["-x".into()]));
     let variable = ("TF_TOKEN_my__own_example_com".into(), "variable".into());
+    let with_hyphen = ("TF_TOKEN_a-b_example_com".into(), "hyphen".into());
     let path = ("PATH".into(), "/usr/bin:/bin".into());
-    let tokens = Tokens::new(&config, &[variable, path], &[directory.path().into()]);
+    let tokens = Tokens::new(
+        &config,
+        &[variable, with_hyphen, path],
+        &[directory.path().into()],
+    );
     for (address, token) in [
         ("https://my-own.example.com/a", Some("variable")),
+        ("https://a-b.example.com/a", Some("hyphen")),
         ("https://block.example.com:443/a", Some("block")),
         (
             "https://block.example.com:444/a",
@@ -563,16 +570,21 @@ fn tokens_come_from_variables_blocks_and_a_program() {
         ("https://none.example.com/a", None),
         ("http://block.example.com/a", None),
     ] {
-        let found = tokens.of(&Url::parse(address).unwrap()).unwrap();
+        let found = tokens
+            .of(&Url::parse(address).unwrap(), Login::Token)
+            .unwrap();
         assert_eq!(
-            found.as_ref().map(|token| token.0.as_str()),
-            token,
+            found,
+            token.map(|it| Credential::Bearer(Secret(it.to_owned()))),
             "{address}"
         );
     }
     fs::write(&program, "#!/bin/sh\nexit 3").unwrap();
     let error = tokens
-        .of(&Url::parse("https://new.example.com/").unwrap())
+        .of(
+            &Url::parse("https://new.example.com/").unwrap(),
+            Login::Token,
+        )
         .unwrap_err();
     assert!(
         error.contains("terraform-credentials-store") && error.contains('3'),

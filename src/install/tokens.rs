@@ -1,7 +1,11 @@
-//! Tokens for servers: from the variables `TF_TOKEN_…`, the CLI configuration, or a program that
-//! knows them. A token is given for its own host alone, and only where nobody can listen.
+//! The logins for servers. Tokens come from the variables `TF_TOKEN_…`, the CLI configuration or a
+//! credentials helper, and passwords from `.netrc`. A login goes only to the host that it is for,
+//! and only where nobody can listen.
+
+mod netrc;
 
 use crate::web::{host, is_safe};
+use netrc::Netrc;
 use pravo_provider::find::config::{Config, Secret};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,11 +14,35 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use url::Url;
 
-/// The prefix of the variables with tokens. The host follows, with `_` for `.` and `__` for `-`.
+/// The prefix of the variables with tokens. The host follows, with `_` for `.`. A hyphen stays, or
+/// becomes `__`.
 const VARIABLE: &str = "TF_TOKEN_";
 
-/// The sources of tokens.
+/// Says which login a request may carry.
+#[derive(Clone, Copy)]
+pub(crate) enum Login<'a> {
+    None,
+    /// The token of the host that is asked.
+    Token,
+    /// The token of a registry, which also holds where that says its service is.
+    Registry {
+        host: &'a str,
+        service: &'a Url,
+    },
+    /// The entry of the host in `.netrc`.
+    Netrc,
+}
+
+/// The value of an `Authorization` header.
+#[derive(Debug, PartialEq)]
+pub(crate) enum Credential {
+    Bearer(Secret),
+    Basic(String, Secret),
+}
+
+/// The sources of logins.
 pub(crate) struct Tokens {
+    netrc: Netrc,
     variables: Vec<(String, Secret)>,
     blocks: Vec<(String, Secret)>,
     helper: Option<Helper>,
@@ -39,7 +67,8 @@ impl Tokens {
         directories: &[PathBuf],
     ) -> Self {
         let variables = environment.iter().filter_map(|(name, value)| {
-            let host = name.to_str()?.strip_prefix(VARIABLE)?.to_lowercase();
+            let host = name.to_str()?.strip_prefix(VARIABLE)?;
+            let host = normal(&host.replace("__", "-").replace('_', "."));
             let token = value.to_str().filter(|token| !token.is_empty())?;
             Some((host, Secret(token.to_owned())))
         });
@@ -55,6 +84,7 @@ impl Tokens {
             }
         });
         Self {
+            netrc: Netrc::read(environment),
             variables: variables.collect(),
             blocks: blocks.collect(),
             helper,
@@ -62,29 +92,45 @@ impl Tokens {
         }
     }
 
-    /// Returns the token for the host of a URL. No token is sent without TLS, except to this
-    /// machine.
+    /// Returns the login for a request. None is sent without TLS, except to this machine.
     ///
     /// # Errors
     /// Fails if the credentials helper does.
-    pub(crate) fn of(&self, url: &Url) -> Result<Option<Secret>, String> {
-        let Some(host) = host(url).filter(|_| is_safe(url)) else {
+    pub(crate) fn of(&self, url: &Url, login: Login<'_>) -> Result<Option<Credential>, String> {
+        let Some(asked) = host(url).filter(|_| is_safe(url)) else {
             return Ok(None);
         };
-        let variable = host.replace('-', "__").replace('.', "_");
-        let variable = self.variables.iter().find(|(name, _)| *name == variable);
-        let block = || self.blocks.iter().find(|(name, _)| *name == host);
+
+        let token = match login {
+            Login::None => None,
+            Login::Netrc => return Ok(self.netrc.login(url)),
+            Login::Registry { host, service } if url.origin() == service.origin() => {
+                match self.token(host)? {
+                    Some(token) => Some(token),
+                    None => self.token(&asked)?,
+                }
+            }
+            Login::Token | Login::Registry { .. } => self.token(&asked)?,
+        };
+        Ok(token.map(Credential::Bearer))
+    }
+
+    fn token(&self, host: &str) -> Result<Option<Secret>, String> {
+        let variable = self.variables.iter().find(|(name, _)| name == host);
+        let block = || self.blocks.iter().find(|(name, _)| name == host);
         if let Some((_, token)) = variable.or_else(block) {
             return Ok(Some(token.clone()));
         }
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
-        if let Some(answer) = self.answers.borrow().get(&host) {
+        if let Some(answer) = self.answers.borrow().get(host) {
             return Ok(answer.clone());
         }
-        let answer = helper.ask(&host)?;
-        self.answers.borrow_mut().insert(host, answer.clone());
+        let answer = helper.ask(host)?;
+        self.answers
+            .borrow_mut()
+            .insert(host.to_owned(), answer.clone());
         Ok(answer)
     }
 }

@@ -2,7 +2,7 @@
 //! retries if a server is busy or a connection breaks.
 
 use crate::Event;
-use crate::tokens::Tokens;
+use crate::tokens::{Credential, Login, Tokens};
 use reqwest::StatusCode;
 use reqwest::blocking::{Client, Response};
 use reqwest::header::{CONTENT_RANGE, DATE, HeaderMap, LOCATION, RANGE, RETRY_AFTER};
@@ -154,6 +154,23 @@ impl<'a> Web<'a> {
         })
     }
 
+    /// Runs a download with the login in `.netrc`. If the server refuses it and a token is known,
+    /// it is run again with that. A signed address must not get a token at once.
+    pub(crate) fn with_either_login<T>(
+        &self,
+        url: &Url,
+        token: Login<'_>,
+        mut download: impl FnMut(Login<'_>) -> Result<T, Fault>,
+    ) -> Result<T, Fault> {
+        match download(Login::Netrc) {
+            Err(Fault {
+                status: Some(401 | 403 | 404),
+                ..
+            }) if matches!(self.tokens.of(url, token), Ok(Some(_))) => download(token),
+            other => other,
+        }
+    }
+
     /// Emits an event.
     pub(crate) fn emit(&self, event: Event<'_>) {
         (self.listener)(event);
@@ -161,17 +178,21 @@ impl<'a> Web<'a> {
 
     /// Reads a document of JSON. Returns as well the address that it came from in the end: what the
     /// document names is relative to that.
-    pub(crate) fn json<T: DeserializeOwned>(&self, url: &Url) -> Result<(Url, T), Fault> {
-        let (url, bytes) = self.bytes(url, true)?;
+    pub(crate) fn json<T: DeserializeOwned>(
+        &self,
+        url: &Url,
+        login: Login<'_>,
+    ) -> Result<(Url, T), Fault> {
+        let (url, bytes) = self.bytes(url, login)?;
         let document = serde_json::from_slice(&bytes).map_err(|error| {
             Fault::new(&url, format!("returned an unexpected response: {error}"))
         })?;
         Ok((url, document))
     }
 
-    /// Reads a document whole, with the token of its host or without any.
-    pub(crate) fn bytes(&self, url: &Url, token: bool) -> Result<(Url, Vec<u8>), Fault> {
-        let (url, _, bytes) = self.document(url, token)?;
+    /// Reads a document whole.
+    pub(crate) fn bytes(&self, url: &Url, login: Login<'_>) -> Result<(Url, Vec<u8>), Fault> {
+        let (url, _, bytes) = self.document(url, login)?;
         Ok((url, bytes))
     }
 
@@ -179,10 +200,10 @@ impl<'a> Web<'a> {
     pub(crate) fn document(
         &self,
         url: &Url,
-        token: bool,
+        login: Login<'_>,
     ) -> Result<(Url, HeaderMap, Vec<u8>), Fault> {
         let read = || {
-            let (url, response) = self.open(url, token, HeaderMap::new())?;
+            let (url, response) = self.open(url, login, HeaderMap::new())?;
             let headers = response.headers().clone();
             let mut bytes = Vec::new();
             let read = response.take(DOCUMENT + 1).read_to_end(&mut bytes);
@@ -207,7 +228,7 @@ impl<'a> Web<'a> {
     pub(crate) fn download(
         &self,
         url: &Url,
-        token: bool,
+        login: Login<'_>,
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<(), Fault> {
@@ -215,7 +236,7 @@ impl<'a> Web<'a> {
         loop {
             let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
-            let Err(fault) = self.piece(url, token, file, before, progress) else {
+            let Err(fault) = self.piece(url, login, file, before, progress) else {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
@@ -229,7 +250,7 @@ impl<'a> Web<'a> {
     fn piece(
         &self,
         url: &Url,
-        token: bool,
+        login: Login<'_>,
         file: &mut File,
         mut have: u64,
         progress: &mut dyn FnMut(u64, Option<u64>),
@@ -241,7 +262,7 @@ impl<'a> Web<'a> {
         {
             headers.insert(RANGE, range);
         }
-        let (url, mut response) = match self.open(url, token, headers) {
+        let (url, mut response) = match self.open(url, login, headers) {
             Err(fault) if fault.status == Some(416) => {
                 // The existing bytes are not the start of the server's file.
                 file.set_len(0).map_err(failed)?;
@@ -276,19 +297,23 @@ impl<'a> Web<'a> {
     }
 
     /// Sends one request and follows its redirects. Any status but success is an error.
-    fn open(&self, url: &Url, token: bool, headers: HeaderMap) -> Result<(Url, Response), Fault> {
+    fn open(
+        &self,
+        url: &Url,
+        login: Login<'_>,
+        headers: HeaderMap,
+    ) -> Result<(Url, Response), Fault> {
         let mut url = url.clone();
         for _ in 0..=REDIRECTS {
             let mut request = self.client.get(url.clone()).headers(headers.clone());
-            let known = if token {
-                self.tokens
-                    .of(&url)
-                    .map_err(|problem| Fault::new(&url, problem))?
-            } else {
-                None
-            };
-            if let Some(token) = &known {
-                request = request.bearer_auth(&token.0);
+            let credential = self.tokens.of(&url, login);
+            let credential = credential.map_err(|problem| Fault::new(&url, problem))?;
+            match &credential {
+                Some(Credential::Bearer(token)) => request = request.bearer_auth(&token.0),
+                Some(Credential::Basic(user, password)) => {
+                    request = request.basic_auth(user, Some(&password.0));
+                }
+                None => {}
             }
             let response = request
                 .send()
@@ -302,13 +327,14 @@ impl<'a> Web<'a> {
                 return if response.status().is_success() {
                     Ok((url, response))
                 } else {
-                    Err(refused(&url, &response, token, known.is_some()))
+                    Err(refused(&url, &response, login, credential.is_some()))
                 };
             };
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
-            // Anything that is read without a token has a signed checksum, so its transport need
+            // Anything that is read without a login has a signed checksum, so its transport need
             // not be safe.
-            let next = next.filter(|next| is_safe(next) || (!token && next.scheme() == "http"));
+            let needs_tls = is_safe(&url) && !matches!(login, Login::None);
+            let next = next.filter(|next| is_safe(next) || !needs_tls && next.scheme() == "http");
             url = next.ok_or_else(|| Fault::new(&url, "sends on to an address without TLS"))?;
         }
         Err(Fault::new(
@@ -378,17 +404,25 @@ fn start(response: &Response) -> Option<u64> {
 }
 
 /// Builds the error for an unsuccessful status.
-fn refused(url: &Url, response: &Response, token: bool, known: bool) -> Fault {
+fn refused(url: &Url, response: &Response, login: Login<'_>, known: bool) -> Fault {
     let status = response.status();
     let again = match status.as_u16() {
         429 | 503 => Again::Busy(retry_after(response.headers())),
         408 | 500..=599 => Again::Busy(None),
         _ => Again::Never,
     };
-    let host = host(url).unwrap_or_default();
-    let advice = match (status.as_u16(), token, known) {
-        (401 | 403, true, true) => format!("; is the token for {host} still valid?"),
-        (401 | 403, true, false) => format!(
+    let host = match login {
+        Login::Registry { host, service } if service.origin() == url.origin() => host.to_owned(),
+        _ => host(url).unwrap_or_default(),
+    };
+    let advice = match (status.as_u16(), login, known) {
+        (401 | 403, Login::None, _) => String::new(),
+        (401 | 403, Login::Netrc, true) => {
+            format!("; is the login for {host} in .netrc still valid?")
+        }
+        (401 | 403, Login::Netrc, false) => format!("; if it needs a login, add {host} to .netrc"),
+        (401 | 403, _, true) => format!("; is the token for {host} still valid?"),
+        (401 | 403, _, false) => format!(
             "; no token is known for {host}: write a block credentials \"{host}\" into the CLI \
              configuration"
         ),

@@ -156,6 +156,9 @@ pub struct ChangeExtras {
     /// the answer, but neither locks nor writes the record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unused: bool,
+    /// True if the plan does not show such an answer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hidden: bool,
     /// The commands that its provisioners run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub commands: Vec<PlannedCommand>,
@@ -179,6 +182,7 @@ impl Usual for ChangeExtras {
         indirect_users: Vec::new(),
         created: None,
         unused: false,
+        hidden: false,
         commands: Vec::new(),
         warnings: Vec::new(),
         applied: None,
@@ -285,6 +289,9 @@ impl Change {
             Action::Replace if self.reasons.contains(&Reason::ReplacementRequested) => {
                 "will be replaced, as requested"
             }
+            Action::Replace if self.is_tainted() && self.order != Order::LeaveOld => {
+                "is tainted, so it must be replaced"
+            }
             Action::Replace if self.order == Order::LeaveOld => {
                 "must be replaced; the old object stays"
             }
@@ -293,10 +300,21 @@ impl Change {
             }
             Action::Replace => "must be replaced",
             Action::Delete if destroy => "will be destroyed",
-            Action::Delete => "will be destroyed (not in the specification)",
+            Action::Delete => {
+                let cause = self.reasons.iter().find_map(|reason| match reason {
+                    Reason::Undeclared(cause) => Some(&**cause),
+                    _ => None,
+                });
+                let cause = cause.unwrap_or("not in the specification");
+                return Some(format!("will be destroyed ({cause})"));
+            }
+            Action::Read if self.extras.hidden => return None,
             Action::Read => match self.read {
                 Some(ReadKind::Differs) => "was read and differs from its record",
                 Some(ReadKind::First) => "was read",
+                _ if !self.awaited_changes().is_empty() => {
+                    "will be read (it depends on a resource with pending changes)"
+                }
                 _ => "will be read (configuration depends on values known after apply)",
             },
             Action::Forget if self.gone => "will be forgotten; its provider found no object",
@@ -317,6 +335,11 @@ impl Change {
             _ => None,
         });
         found.unwrap_or_default()
+    }
+
+    /// Returns true if its object is replaced because its create did not finish.
+    pub fn is_tainted(&self) -> bool {
+        self.reasons.contains(&Reason::Tainted)
     }
 
     /// Returns true if `replace_triggered_by` causes its replacement.

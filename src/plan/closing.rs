@@ -64,6 +64,19 @@ pub struct Summary {
     pub open: bool,
     /// True if refreshing was turned off.
     pub refresh_off: bool,
+    /// True for a plan of `-refresh-only`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub refresh_only: bool,
+    /// The imports that count as changes, until an apply has confirmed them.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub to_import: usize,
+    /// The moves that count as changes.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub to_move: usize,
+}
+
+fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 impl Summary {
@@ -91,6 +104,10 @@ impl Summary {
 
     /// Returns `Plan: N to add, N to change, N to destroy.`
     pub fn plan_line(&self) -> String {
+        let import = match self.to_import {
+            0 => String::new(),
+            n => format!("{n} to import, "),
+        };
         let forget = match self.forget {
             0 => String::new(),
             n => format!(", {n} to forget"),
@@ -100,7 +117,7 @@ impl Summary {
             n => format!(" {n} left for the next apply."),
         };
         format!(
-            "Plan: {} to add, {} to change, {} to destroy{forget}.{left}",
+            "Plan: {import}{} to add, {} to change, {} to destroy{forget}.{left}",
             self.add, self.change, self.destroy
         )
     }
@@ -116,6 +133,12 @@ impl Summary {
         match self.not_read {
             _ if self.in_flight > 0 => {
                 "No changes for now, but another apply is still at work.".to_owned()
+            }
+            _ if self.refresh_only && self.drifted > 0 => {
+                "The records now hold what was changed outside pravo. No output changes.".to_owned()
+            }
+            _ if self.refresh_only => {
+                "No changes. Your infrastructure still matches the state.".to_owned()
             }
             _ if self.left_out > 0 => "No changes in the selected part.".to_owned(),
             _ if self.open => "No changes. Which other resources exist is known only after an \

@@ -262,7 +262,11 @@ impl Plan {
     /// Returns true if the infrastructure differs from the specification, so that
     /// `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
-        self.has_changes() || !self.open.is_empty()
+        let summary = &self.summary;
+        self.has_changes()
+            || !self.open.is_empty()
+            || summary.to_import + summary.to_move > 0
+            || summary.refresh_only && summary.drifted > 0
     }
 
     /// Returns the address of a change, spelt as in the language of the root.

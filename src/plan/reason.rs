@@ -26,6 +26,8 @@ pub enum Reason {
     New,
     /// There is a record and no declaration.
     NotInSpecification,
+    /// The cause of that, if Terraform's text still has its block or moves it.
+    Undeclared(Box<str>),
     /// The configuration hash differs: recorded, now.
     SpecificationChanged(Box<str>, Box<str>),
     /// The configuration holds unknown parts that come from these nodes.
@@ -42,6 +44,8 @@ pub enum Reason {
     Full,
     /// The user asked for the replacement.
     ReplacementRequested,
+    /// Its create failed or was cut short.
+    Tainted,
     /// The object was imported with this id, and no apply has written its record since. The id is
     /// empty if it is a secret.
     Imported(String),
@@ -166,6 +170,8 @@ impl Reason {
         match self {
             Self::New => f.write_str("not in the state: a new resource"),
             Self::NotInSpecification => f.write_str("not in the specification"),
+            Self::Undeclared(cause) => f.write_str(cause),
+            Self::Tainted => f.write_str("it is tainted, because its create did not finish"),
             Self::SpecificationChanged(was, now) => specification(f, was, now),
             Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", spelt(nodes)),
             Self::ChangesPending(nodes) => write!(f, "{CHANGES_PENDING} {}", spelt(nodes)),

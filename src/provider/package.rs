@@ -41,6 +41,14 @@ impl Package {
         }
     }
 
+    /// Returns the checksum of its files.
+    ///
+    /// # Errors
+    /// See [`checksum`].
+    pub fn checksum(&self) -> io::Result<String> {
+        cached_checksum(&self.directory, self.cache.as_deref())
+    }
+
     /// Compares the files with the checksums. If none has a known scheme, any content is accepted.
     ///
     /// # Errors
@@ -52,7 +60,7 @@ impl Package {
                 return Ok(());
             }
             let directory = self.directory.display();
-            match cached_checksum(&self.directory, self.cache.as_deref()) {
+            match self.checksum() {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
                     "the files in {directory} are not those whose checksum pravo.lock.hcl holds; run \

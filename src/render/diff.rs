@@ -5,7 +5,7 @@
 
 use super::lines::{self, Lists};
 use super::text;
-use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
+use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Syntax, Type};
 use std::collections::BTreeSet;
 
 /// Attributes that tell which object a change is about, so they are shown even if unchanged.
@@ -161,6 +161,8 @@ pub(crate) struct Differ {
     pub(crate) hide_equal: bool,
     /// If true, unchanged parts are shown however long or empty they are.
     pub(crate) verbose: bool,
+    /// The language that names the function around JSON in a string.
+    pub(crate) syntax: Syntax,
     /// The names on the way to values that are never shown, whatever the schema says.
     hidden: BTreeSet<Vec<String>>,
 }
@@ -238,6 +240,7 @@ impl Differ {
             replace,
             hide_equal: false,
             verbose: false,
+            syntax: Syntax::default(),
             hidden: BTreeSet::new(),
         }
     }

@@ -51,9 +51,10 @@ pub struct Style {
 
 impl Style {
     /// Returns a differ in this style; `replace` names the paths that force a replacement.
-    fn differ(self, replace: BTreeSet<String>) -> Differ {
+    fn differ(self, syntax: Syntax, replace: BTreeSet<String>) -> Differ {
         let mut differ = Differ::new(replace);
         differ.verbose = self.verbose;
+        differ.syntax = syntax;
         differ
     }
 }
@@ -141,7 +142,7 @@ fn push_change(out: &mut String, change: &Change, kind: PlanKind, style: Style) 
         push_command(out, command);
     }
 
-    push_body(out, change, &labels, style);
+    push_body(out, change, &labels, syntax, style);
     for setting in change.lifecycle() {
         let glyph = paint.glyph("  ~");
         out.push_str(&format!("{glyph} {labels} {lifecycle}: {setting}\n"));
@@ -175,7 +176,7 @@ fn push_deposed(out: &mut String, change: &Change, subject: &str, labels: &str, 
 }
 
 /// Writes the diff of a change, if it has one.
-fn push_body(out: &mut String, change: &Change, labels: &str, style: Style) {
+fn push_body(out: &mut String, change: &Change, labels: &str, syntax: Syntax, style: Style) {
     let paint = style.paint;
     let glyph = paint.glyph(glyph(change));
 
@@ -190,17 +191,17 @@ fn push_body(out: &mut String, change: &Change, labels: &str, style: Style) {
     }
 
     out.push_str(&format!("{glyph} {labels} {{\n"));
-    push_lines(out, &attribute_lines(change, style), paint);
+    push_lines(out, &attribute_lines(change, syntax, style), paint);
     out.push_str("    }\n");
 }
 
 /// Compares the object before a change with the one after it.
-fn attribute_lines(change: &Change, style: Style) -> Vec<Line> {
+fn attribute_lines(change: &Change, syntax: Syntax, style: Style) -> Vec<Line> {
     let extras = &change.extras;
     let forcing_paths = extras.requires_replace.iter().map(ToString::to_string);
 
     // A value that is sensitive on either side is hidden on both.
-    let mut differ = style.differ(forcing_paths.collect());
+    let mut differ = style.differ(syntax, forcing_paths.collect());
     differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
     differ.hide_equal = change.action == Action::Read;
 
@@ -260,7 +261,7 @@ fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
     };
 
     let head = format!("{} ", cue_labels(&change.addr));
-    let mut differ = style.differ(BTreeSet::new());
+    let mut differ = style.differ(Syntax::default(), BTreeSet::new());
     differ.value(pair, top_level_slot("", &head));
 
     push_lines(out, &differ.lines, style.paint);
@@ -285,7 +286,7 @@ fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
     let longest = plan.outputs.keys().map(|name| name.chars().count()).max();
     let width = longest.unwrap_or(0) + 2;
 
-    let mut differ = style.differ(BTreeSet::new());
+    let mut differ = style.differ(plan.header.syntax, BTreeSet::new());
     for (name, change) in &plan.outputs {
         let head = format!("{:<width$}", format!("{name}:"));
         let pair = Pair {

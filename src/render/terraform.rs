@@ -8,6 +8,7 @@ mod changes;
 mod configuration;
 mod outputs;
 mod resource;
+mod sets;
 mod tree;
 mod values;
 
@@ -35,6 +36,8 @@ pub struct Unchanged {
     pub value: Data,
     /// The paths of those values.
     pub sensitive: Vec<AttributePath>,
+    /// The type of its object, if its schema is installed.
+    pub kind: Option<Type>,
 }
 
 /// The facts that this format has and a plan does not hold.

@@ -163,5 +163,13 @@ pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Returns the warning about a file that looks like CUE, but is not loaded.
+pub fn misnamed_warning(name: &str) -> String {
+    format!(
+        "{name} is not read, because its name does not end in .cue; rename it if it belongs to the \
+         specification"
+    )
+}
+
 #[cfg(test)]
 mod tests;

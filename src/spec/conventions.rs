@@ -24,6 +24,10 @@ pub struct Conventions {
     pub age_covers_data_sources: bool,
     /// True if `-replace` may name a module or a block, and so all that is in it.
     pub replaces_groups: bool,
+    /// True if a plan leaves out a data source whose new answer nothing uses.
+    pub hides_unused_answers: bool,
+    /// True if a move or an import counts as a change, although the plan itself records it.
+    pub counts_moves_and_imports: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -47,6 +51,8 @@ impl Conventions {
         warns_of_rotation: true,
         age_covers_data_sources: true,
         replaces_groups: true,
+        hides_unused_answers: false,
+        counts_moves_and_imports: false,
         syntax: Syntax::Cue,
     };
 
@@ -66,6 +72,8 @@ impl Conventions {
         warns_of_rotation: false,
         age_covers_data_sources: false,
         replaces_groups: false,
+        hides_unused_answers: true,
+        counts_moves_and_imports: true,
         syntax: Syntax::Terraform,
     };
 }

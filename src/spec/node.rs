@@ -5,6 +5,7 @@ mod reads;
 pub use reads::AttributeReads;
 
 use crate::{Age, Lifecycle, NodeView, Position};
+use pravo_state::command::ActionTrigger;
 use pravo_state::{Address, Data, Mode, Name, Rare, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -46,6 +47,8 @@ pub struct NodeExtras {
     /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
     /// `$settings.modules`, and empty in a folder.
     pub destroy_commands: Option<String>,
+    /// The `action_trigger` blocks in Terraform that may fire.
+    pub action_triggers: Vec<ActionTrigger>,
     /// True if it is replaced as with `create_before_destroy`, whichever nodes depend on it.
     pub inherits_create_first: bool,
     /// Says how references to it are resolved, if that differs from the convention of the root.
@@ -61,6 +64,7 @@ impl Usual for NodeExtras {
         may_fail: false,
         has_provisioners: false,
         destroy_commands: None,
+        action_triggers: Vec::new(),
         inherits_create_first: false,
         dependents_see: None,
     };

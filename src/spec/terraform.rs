@@ -44,10 +44,21 @@ pub struct Options {
     pub inputs: Inputs,
     /// The settings of its backend that an `init` was given.
     pub completion: Option<Completion>,
-    /// If false, a variable without a value is unknown, and not an error.
-    pub needs_values: bool,
+    /// The use that is made of its variables.
+    pub variables: Variables,
     /// If true, a wrong local or output is an error only when it is read.
     pub is_lenient: bool,
+}
+
+/// The use that an operation makes of the variables of a folder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Variables {
+    /// Each needs a value.
+    Required,
+    /// One without a value is unknown.
+    MayBeUnknown,
+    /// All are unknown, and each block is checked once, as in `tofu validate`.
+    Ignored,
 }
 
 /// A loaded and evaluated folder.
@@ -98,9 +109,11 @@ impl Folder {
         let host = Arc::new(Watched::new(Arc::clone(&own.host)));
         let root = Configuration::read_root(host.clone(), own.inputs.clone())?;
         host.keep_only_configuration();
-        if own.needs_values {
-            root.require_values()?;
-        }
+        let root = match own.variables {
+            Variables::Required => root.require_values().map(|()| root)?,
+            Variables::MayBeUnknown => root,
+            Variables::Ignored => root.for_validation(),
+        };
 
         let declared = settings::declare(&root, &*host, options, own)?;
         let configuration = root.with_modules(&mut |it| own.installation.module_directory(it))?;

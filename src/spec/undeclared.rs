@@ -47,6 +47,21 @@ impl Undeclared {
         })
     }
 
+    /// Says why a recorded resource is not declared, unless its block is simply gone.
+    /// `has_resources` returns true for an address below which any is declared.
+    pub fn reason(
+        &self,
+        address: &Address,
+        type_name: &str,
+        has_resources: &dyn Fn(&Address) -> bool,
+    ) -> Option<String> {
+        self.around(address).find_map(|(call, inner)| {
+            let name = InstanceName::parse(&inner, Mode::Managed, type_name)?;
+            let in_call = |module: &Address| has_resources(&call.address.join(module));
+            call.moves.why_undeclared(&name, &in_call)
+        })
+    }
+
     /// Returns true if a block may have commands for the destruction of an address.
     pub fn may_have_commands(&self, address: &Address) -> bool {
         self.around(address).next().is_some()

@@ -1,5 +1,6 @@
-//! The commands of `local-exec` provisioners, as a plan shows them.
+//! What Terraform runs beside a change: the commands of `local-exec` provisioners, and actions.
 
+use crate::Position;
 use serde::{Deserialize, Serialize};
 
 /// The moment at which a command runs.
@@ -22,4 +23,15 @@ pub struct PlannedCommand {
     pub text: String,
     /// True if no part of the text waits for the apply.
     pub known: bool,
+}
+
+/// An `action_trigger` block. pravo runs no actions, so it refuses a plan that would fire one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActionTrigger {
+    /// True if it fires when its resource is created or replaced.
+    pub on_create: bool,
+    /// True if it fires when its resource is updated.
+    pub on_update: bool,
+    /// The position of the block.
+    pub position: Position,
 }

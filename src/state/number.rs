@@ -59,11 +59,6 @@ impl Number {
     pub fn as_f64(&self) -> f64 {
         self.0.parse().expect("canonical text is a decimal")
     }
-
-    /// Returns true if the number has no fraction.
-    pub fn is_integer(&self) -> bool {
-        !self.0.contains('.')
-    }
 }
 
 /// Formats `0.DIGITS` multiplied by ten to the power of `point`.

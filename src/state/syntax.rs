@@ -101,6 +101,24 @@ impl Syntax {
         }
     }
 
+    /// Returns the function that encodes a value as JSON.
+    pub fn json_encoder(self) -> &'static str {
+        match self {
+            Self::Cue => "json.Marshal",
+            Self::Terraform => "jsonencode",
+        }
+    }
+
+    /// Returns an example of how a resource is declared at an address.
+    pub fn declaration(self, address: &Address) -> String {
+        match self {
+            Self::Cue => {
+                format!("with its type first, such as {address}: $aws.#Resource.aws_instance")
+            }
+            Self::Terraform => "in a resource block first".to_owned(),
+        }
+    }
+
     /// Returns the lifecycle setting that keeps an object from being destroyed.
     pub fn keeping(self) -> &'static str {
         match self {

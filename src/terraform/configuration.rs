@@ -10,19 +10,22 @@ mod inputs;
 pub use backend::Backend;
 pub use inputs::{Assignment, Inputs};
 
+use crate::convert::require;
 use crate::dialect::Rules;
 use crate::error::{Error, Errors, Result};
 use crate::functions::files::clean;
 use crate::host::{Host, RemoteModule, Requirement};
+use crate::later;
 use crate::limits::{MAX_CALLS, MAX_MODULE_DEPTH};
 use crate::module::call::Call;
 use crate::module::names::Item;
 use crate::module::statement::Segment;
 use crate::module::{Module, files};
 use crate::moves::Moves;
+use crate::syntax::Expression;
 use crate::value::Value;
 use constants::Constants;
-use pravo_state::{Diagnostic, Position};
+use pravo_state::{Diagnostic, Position, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -36,13 +39,16 @@ type Locate<'a> = dyn FnMut(&RemoteModule) -> Result<String, String> + 'a;
 pub struct Configuration {
     pub(crate) host: Arc<dyn Host>,
     pub(crate) inputs: Inputs,
-    /// The value that each variable of the root was given.
-    values: Vec<Option<Value>>,
+    /// The value that each variable of the root was given. A wrong one is an error only where it
+    /// is needed.
+    values: Vec<Option<Result<Value>>>,
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
     /// The key of the module in `$settings.modules`, if CUE calls it.
     called_as: Option<String>,
+    /// True if each block is checked once, for any values of the variables.
+    pub(crate) is_validating: bool,
 }
 
 /// A module at one place in the tree of calls.
@@ -60,7 +66,7 @@ impl Configuration {
     /// Reads the root alone, which is enough to find its state.
     ///
     /// # Errors
-    /// Returns each mistake in its files and in the values of its variables.
+    /// Returns each mistake in its files, and in those that give its variables their values.
     pub fn read_root(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, Vec<Diagnostic>> {
         let mut errors = Errors::default();
         let files = files::configuration(&*host, ".", Rules::of(inputs.dialect))?;
@@ -91,7 +97,11 @@ impl Configuration {
         let root = read_called(&*host, &directory, &files)?;
 
         let configuration = Self {
-            values: root.variables.iter().map(|it| Some(it.unknown())).collect(),
+            values: root
+                .variables
+                .iter()
+                .map(|it| Some(Ok(it.unknown())))
+                .collect(),
             called_as: Some(module.key.clone()),
             ..Self::of(host, inputs, root)
         };
@@ -112,7 +122,24 @@ impl Configuration {
             modules: vec![root],
             warnings: Vec::new(),
             called_as: None,
+            is_validating: false,
         }
+    }
+
+    /// Has it evaluated as `tofu validate` does: each block once, with the variables of every
+    /// module unknown.
+    #[must_use]
+    pub fn for_validation(self) -> Self {
+        Self {
+            is_validating: true,
+            ..self
+        }
+    }
+
+    /// Returns the value of a flag in a module, if its variables and locals decide it.
+    pub(crate) fn constant_flag(&self, module: usize, flag: &Expression) -> Option<bool> {
+        let value = Constants::new(self, module).known(flag).ok()?;
+        require(&value, &Type::Bool).ok()?.as_bool()
     }
 
     /// Returns true if the root is a module that another language calls.
@@ -349,7 +376,13 @@ fn read_called(
     let mut errors = Errors::default();
     let module = Module::read(host, directory, files, &mut errors);
     for import in &module.imports {
-        errors.add(import.span.invalid("only the root may have import blocks"));
+        if let Some(error) = later::refusal("a called module", "import") {
+            errors.add(
+                error
+                    .at(import.span.clone())
+                    .with_help("move the block to the root"),
+            );
+        }
     }
     errors.check()?;
     Ok(module)

@@ -28,7 +28,7 @@ impl Rules {
                 reads_tofu_files: true,
                 negates_with_bang: true,
                 templates_keep_types: true,
-                lacking_functions: &[],
+                lacking_functions: &["convert"],
             },
             Dialect::Terraform => Self {
                 removed_destroys: true,

@@ -18,15 +18,18 @@ mod expand;
 mod frame;
 mod imports;
 mod items;
+mod lifecycle;
 mod outline;
 mod provider_functions;
 mod remote_state;
 mod tree;
+mod validation;
 
 pub use commands::{Command, Process, Provisioned};
 pub use decode::Config;
 pub use edges::Edges;
-pub use outline::{Lifecycle, Node, Outline, Output, Provider};
+pub use lifecycle::Lifecycle;
+pub use outline::{Node, Outline, Output, Provider};
 pub use tree::Undecided;
 
 use crate::configuration::{Configuration, ROOT};
@@ -222,7 +225,8 @@ impl Evaluation {
         })
     }
 
-    /// Returns the configuration of a provider instance.
+    /// Returns the configuration of a provider instance. In a validation an empty one is unknown,
+    /// because a caller may pass another.
     ///
     /// # Errors
     /// Fails if a value is wrong.
@@ -230,6 +234,9 @@ impl Evaluation {
         let instance = &self.tree.providers[provider];
         let block = &self.program.providers[instance.block];
         let schema = &self.program.schemas[&block.name.source].provider.block;
+        if self.is_validating() && block.content.is_empty() {
+            return Ok(Config::unknown());
+        }
 
         let frame = instance.owner.clone().map(|owner| Frame::new(self, owner));
         let mut evaluator = Evaluator::new(frame.as_ref().map(|it| it as _));

@@ -12,6 +12,7 @@ pub(crate) mod shared;
 mod template;
 pub(crate) mod trace;
 
+pub(crate) use call::unknown_functions;
 pub(crate) use loops::pairs;
 
 use crate::codes;

@@ -1,5 +1,6 @@
 //! The traits through which an evaluation reaches the world.
 
+use crate::module::resource::Category;
 use pravo_state::{Data, Entries, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
@@ -27,11 +28,21 @@ pub trait Host: Send + Sync {
     /// Returns the absolute path of the directory in which the command was started.
     fn start_directory(&self) -> String;
 
+    /// Passes on a file piece by piece. It may stop once that was more than `limit` bytes.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read.
+    fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()>;
+
     /// Reads a file. It may stop once it has more than `limit` bytes.
     ///
     /// # Errors
     /// Fails if the file can't be read.
-    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>>;
+    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        self.stream(path, limit, &mut |piece| bytes.extend_from_slice(piece))?;
+        Ok(bytes)
+    }
 
     /// Returns what a path leads to.
     ///
@@ -76,6 +87,11 @@ pub trait Installation: Send + Sync {
         source: &str,
         requirement: &Requirement,
     ) -> Result<Arc<ProviderSchema>, String>;
+
+    /// Returns the names of all types of a category that a provider has, for a suggestion.
+    fn type_names(&self, _source: &str, _category: Category) -> Vec<String> {
+        Vec::new()
+    }
 
     /// Calls a function of a provider whose schema was asked for.
     ///

@@ -1,4 +1,4 @@
-//! Evaluates Terraform's language, with the results of OpenTofu 1.11.
+//! Evaluates Terraform's language, as of Terraform 1.15 and OpenTofu 1.12.
 //!
 //! A folder goes through three stages: a [`Configuration`] has its text, `program` checks that
 //! against the schemas of its providers, and an [`Evaluation`] gives its instances and their
@@ -29,6 +29,7 @@ pub mod evaluation;
 mod expression;
 mod functions;
 mod host;
+mod later;
 mod limits;
 mod module;
 mod moves;

@@ -6,9 +6,6 @@ use crate::error::{Error, Result};
 /// The maximum number of bytes of text in one value, and in a file that is read.
 pub const MAX_BYTES: usize = 64 << 20;
 
-/// The maximum number of bytes in a file that is only hashed, such as the archive of a program.
-pub(crate) const MAX_HASHED_BYTES: usize = 1 << 30;
-
 /// The maximum number of elements in one value, at all levels together.
 pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
 

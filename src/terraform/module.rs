@@ -1,8 +1,9 @@
 //! Reads the blocks of one directory. Only constants are evaluated, and no schema is needed.
 
+pub(crate) mod action;
 pub(crate) mod call;
 pub(crate) mod condition;
-mod constraint;
+pub(crate) mod constraint;
 pub(crate) mod files;
 pub(crate) mod names;
 mod overrides;
@@ -15,9 +16,10 @@ pub(crate) mod variable;
 use crate::error::{Errors, Result};
 use crate::host::Host;
 use crate::source::Span;
-use crate::syntax::{Block, Expression, is_identifier};
+use crate::syntax::{Block, Body, Expression, is_identifier};
 use call::Call;
 use condition::Condition;
+use constraint::Constraint;
 use names::{Item, Names};
 use provider::{Provider, RequiredProvider};
 use resource::Resource;
@@ -53,6 +55,7 @@ pub(crate) struct Output {
     pub(crate) name: String,
     pub(crate) span: Span,
     pub(crate) value: Expression,
+    pub(crate) constraint: Option<Constraint>,
     pub(crate) description: String,
     pub(crate) is_sensitive: bool,
     pub(crate) is_ephemeral: bool,
@@ -112,6 +115,9 @@ impl Module {
             "provider" => self.add_provider(Provider::read(block)?)?,
             "locals" => self.add_locals(block)?,
             "terraform" => self.add_settings(block)?,
+            "language" => self.add_language(block)?,
+            // No action is ever run. A plan that would trigger one is refused.
+            "action" => {}
             "import" => self.imports.push(Import::read(block)?),
             "moved" => self.moved.push(Moved::read(block)?),
             "removed" => self.removed.push(Removed::read(block)?),
@@ -171,13 +177,10 @@ impl Module {
     /// Reads a `terraform` block.
     fn add_settings(&mut self, block: Block) -> Result<()> {
         let mut body = block.body;
-        if let Some(version) = body.take("required_version") {
-            self.required_versions
-                .push((version.text()?, version.span()));
-        }
-        if let Some(experiment) = body.take_addresses("experiments")?.first() {
-            return Err(experiment.span().unsupported("experiments"));
-        }
+        body.refuse_later_features("terraform")?;
+        self.require_version(body.take("required_version"))?;
+        check_edition(body.take("language"), "TF2021")?;
+        refuse_experiments(&mut body)?;
         if let Some(encryption) = body.take_block("encryption")? {
             self.encryption = Some(encryption.span);
         }
@@ -209,6 +212,44 @@ impl Module {
         body.take_blocks("provider_meta", 1)?;
         body.finish()
     }
+
+    /// Reads OpenTofu's `language` block.
+    fn add_language(&mut self, block: Block) -> Result<()> {
+        let mut body = block.body;
+        check_edition(body.take("edition"), "tofu2024")?;
+        refuse_experiments(&mut body)?;
+
+        // Its other arguments are meant for other tools.
+        for mut tools in body.take_blocks("compatible_with", 0)? {
+            self.require_version(tools.body.take("opentofu"))?;
+        }
+        body.finish()
+    }
+
+    fn require_version(&mut self, constraint: Option<Expression>) -> Result<()> {
+        if let Some(constraint) = constraint {
+            self.required_versions
+                .push((constraint.text()?, constraint.span()));
+        }
+        Ok(())
+    }
+}
+
+/// Fails unless an edition of the language is the only one that there is.
+fn check_edition(edition: Option<Expression>, only: &str) -> Result<()> {
+    match edition {
+        Some(other) if other.keyword() != Some(only) => Err(other
+            .span()
+            .unsupported(&format!("editions of the language other than {only}"))),
+        _ => Ok(()),
+    }
+}
+
+fn refuse_experiments(body: &mut Body) -> Result<()> {
+    match body.take_addresses("experiments")?.first() {
+        Some(experiment) => Err(experiment.span().unsupported("experiments")),
+        None => Ok(()),
+    }
 }
 
 impl Output {
@@ -220,6 +261,7 @@ impl Output {
             name: block.labels.concat(),
             span: block.span,
             value,
+            constraint: Constraint::take(&mut body)?,
             description: body.take_text("description")?.unwrap_or_default(),
             is_sensitive: body.take_flag("sensitive")?.unwrap_or(false),
             is_ephemeral: body.take_flag("ephemeral")?.unwrap_or(false),

@@ -3,7 +3,7 @@
 
 use crate::configuration::Configuration;
 use crate::error::{Error, Result};
-use crate::module::resource::{Category, Repeat};
+use crate::module::resource::{Category, Lifecycle, Repeat};
 use crate::module::statement::{Segment, constant_address};
 use crate::source::Source;
 use crate::syntax::Expression;
@@ -36,9 +36,20 @@ pub(crate) struct Rule {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Declared {
+    repetition: Repetition,
     /// The key that a single instance had before, and the one that it gets.
     implied_move: Option<(Option<Step>, Option<Step>)>,
-    lifecycle: RecordedLifecycle,
+    /// The settings for an instance that it no longer has, unless they depend on the instance.
+    lifecycle: Option<RecordedLifecycle>,
+}
+
+/// The argument that says which instances a block has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Repetition {
+    Once,
+    Enabled,
+    Count,
+    ForEach,
 }
 
 /// The future of a record.
@@ -53,7 +64,7 @@ pub struct Fate {
 impl Moves {
     pub(crate) fn of(configuration: &Configuration) -> Result<Self> {
         let mut moves = Self::default();
-        for called in &configuration.modules {
+        for (module, called) in configuration.modules.iter().enumerate() {
             let prefix = called.prefix();
             for resource in called
                 .text
@@ -61,19 +72,11 @@ impl Moves {
                 .iter()
                 .filter(|it| it.category == Category::Managed)
             {
-                let lifecycle = RecordedLifecycle {
-                    prevent_destroy: resource.lifecycle.prevent_destroy,
-                    create_before_destroy: resource.lifecycle.create_before_destroy,
-                    forget: false,
-                };
+                let lifecycle = lifecycle_of(configuration, module, &resource.lifecycle);
                 moves.declare(format!("{prefix}{resource}"), &resource.repeat, lifecycle);
             }
             for call in &called.text.calls {
-                moves.declare(
-                    format!("{prefix}module.{}", call.name),
-                    &call.repeat,
-                    RecordedLifecycle::default(),
-                );
+                moves.declare(format!("{prefix}module.{}", call.name), &call.repeat, None);
             }
         }
 
@@ -106,16 +109,18 @@ impl Moves {
         Ok(moves)
     }
 
-    fn declare(&mut self, block: String, repeat: &Repeat, lifecycle: RecordedLifecycle) {
+    fn declare(&mut self, block: String, repeat: &Repeat, lifecycle: Option<RecordedLifecycle>) {
         let first = Some(Step::Index(0));
-        let implied_move = match repeat {
-            Repeat::Once | Repeat::Enabled(_) => Some((first, None)),
-            Repeat::Count(_) => Some((None, first)),
-            Repeat::ForEach(_) => None,
+        let (repetition, implied_move) = match repeat {
+            Repeat::Once => (Repetition::Once, Some((first, None))),
+            Repeat::Enabled(_) => (Repetition::Enabled, Some((first, None))),
+            Repeat::Count(_) => (Repetition::Count, Some((None, first))),
+            Repeat::ForEach(_) => (Repetition::ForEach, None),
         };
         self.blocks.insert(
             block,
             Declared {
+                repetition,
                 implied_move,
                 lifecycle,
             },
@@ -171,13 +176,7 @@ impl Moves {
 
     /// Returns the future of the resource that is recorded under a name.
     pub fn fate(&self, name: &InstanceName) -> Fate {
-        let mut address = segments(name);
-        let mut used = Vec::new();
-        while let Some(rule) = self.rule_for(&address, &used) {
-            rule.apply(&mut address);
-            used.push(rule.place);
-        }
-
+        let mut address = self.after_moves(name);
         let mut lifecycle = None;
         for end in 0..address.len() {
             let block = without_keys(&address[..=end]);
@@ -197,13 +196,64 @@ impl Moves {
                 address[end].key.clone_from(new);
             }
             if !address[end].is_module() {
-                lifecycle = Some(declared.lifecycle);
+                lifecycle = declared.lifecycle;
             }
         }
         Fate {
             address: record_address(&address),
             lifecycle,
         }
+    }
+
+    /// Returns the address that the `moved` blocks give a resource.
+    fn after_moves(&self, name: &InstanceName) -> Vec<Segment> {
+        let mut address = segments(name);
+        let mut used = Vec::new();
+        while let Some(rule) = self.rule_for(&address, &used) {
+            rule.apply(&mut address);
+            used.push(rule.place);
+        }
+        address
+    }
+
+    /// Says why a recorded resource is not declared, unless its block is simply gone.
+    /// `has_resources` returns true for the instance of a module in which any is declared.
+    pub fn why_undeclared(
+        &self,
+        name: &InstanceName,
+        has_resources: &dyn Fn(&Address) -> bool,
+    ) -> Option<String> {
+        let address = self.after_moves(name);
+        let Some(block) = self.blocks.get(&without_keys(&address)) else {
+            return (address != segments(name)).then(|| {
+                let target = instance_name(&address);
+                format!("it has moved to {target}, which is not in the configuration")
+            });
+        };
+
+        for end in 1..address.len() {
+            let call = &address[..end];
+            let repetition = self.blocks.get(&without_keys(call))?.repetition;
+            let may_be_gone = repetition != Repetition::Once || call[end - 1].key.is_some();
+            if may_be_gone && !has_resources(&record_address(call)) {
+                return Some(format!("{} has no resources any more", instance_name(call)));
+            }
+        }
+
+        Some(match (block.repetition, &address.last()?.key) {
+            (Repetition::Count, Some(Step::Index(index))) => {
+                format!("the index {index} is out of range for count")
+            }
+            (Repetition::ForEach, Some(Step::Field(key))) => {
+                format!("the key {key:?} is not in for_each")
+            }
+            (Repetition::Count, None) => "count is 0".to_owned(),
+            (Repetition::Count, _) => "its block has count now".to_owned(),
+            (Repetition::ForEach, _) => "its block has for_each now".to_owned(),
+            (_, Some(_)) => "its block has no count or for_each any more".to_owned(),
+            (Repetition::Enabled, None) => "enabled is false".to_owned(),
+            (Repetition::Once, None) => return None,
+        })
     }
 
     /// Returns true if a managed resource has a block, whatever its keys are.
@@ -258,6 +308,24 @@ impl Rule {
     }
 }
 
+/// Returns the settings that hold for all instances of a block. If `prevent_destroy` may differ
+/// between them, their records decide.
+fn lifecycle_of(
+    configuration: &Configuration,
+    module: usize,
+    written: &Lifecycle,
+) -> Option<RecordedLifecycle> {
+    let is_protected = match &written.prevent_destroy {
+        Some(flag) => configuration.constant_flag(module, flag),
+        None => Some(false),
+    };
+    (is_protected.is_some() || written.forgets).then(|| RecordedLifecycle {
+        prevent_destroy: is_protected.unwrap_or(false),
+        create_before_destroy: written.create_before_destroy,
+        forget: written.forgets,
+    })
+}
+
 pub(crate) fn without_keys(address: &[Segment]) -> String {
     Vec::from_iter(address.iter().map(Segment::block)).join(".")
 }
@@ -279,15 +347,21 @@ pub(crate) fn segments(name: &InstanceName) -> Vec<Segment> {
 
 /// Returns the address of a record, or the one that the records of a module begin with.
 pub(crate) fn record_address(address: &[Segment]) -> Address {
-    let Some((last, calls)) = address.split_last() else {
-        return Address::from_steps(&[]);
-    };
+    match address {
+        [] => Address::from_steps(&[]),
+        _ => instance_name(address).record_address(),
+    }
+}
+
+/// Returns the name of a resource or a call. The address must not be empty.
+fn instance_name(address: &[Segment]) -> InstanceName {
+    let (last, calls) = address.split_last().expect("an address has a segment");
     let (mode, kind) = match last.kind.strip_prefix("data.") {
         Some(kind) => (Mode::Data, kind),
         None => (Mode::Managed, last.kind.as_str()),
     };
 
-    let name = InstanceName {
+    InstanceName {
         modules: calls
             .iter()
             .map(|it| (it.name.clone(), it.key.clone()))
@@ -296,8 +370,7 @@ pub(crate) fn record_address(address: &[Segment]) -> Address {
         kind: kind.to_owned(),
         name: last.name.clone(),
         key: last.key.clone(),
-    };
-    name.record_address()
+    }
 }
 
 /// Reads an address in Terraform's spelling, such as `module.site["eu"].aws_vpc.main`.

@@ -23,7 +23,9 @@ use crate::moves::Moves;
 use content::Content;
 use graph::{Graph, Symbol};
 use pravo_state::schema::Misplaced;
-use pravo_state::{Attribute, AttributeKind, Block, Diagnostic, ProviderSchema, Type};
+use pravo_state::{
+    Attribute, AttributeKind, AttributePath, Block, Diagnostic, PathStep, ProviderSchema, Type,
+};
 use providers::{Choice, ProviderBlock};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -48,6 +50,8 @@ pub(crate) struct Linked {
     pub(crate) schema: Arc<Typed>,
     pub(crate) content: Content,
     pub(crate) provider: Choice,
+    /// The paths in `ignore_changes` that have an effect.
+    pub(crate) ignored: Vec<AttributePath>,
     /// The indexes of the root's `import` blocks that name it.
     pub(crate) imports: Vec<usize>,
 }
@@ -166,10 +170,10 @@ impl Program {
         };
         types.insert(key, Arc::clone(&schema));
 
+        let mut ignored = Vec::new();
         for (path, span) in &resource.lifecycle.ignored {
-            if let Err(why @ (Misplaced::Missing | Misplaced::InSet)) = schema.block.locate(path) {
-                return Err(span.invalid(format!("ignore_changes: {path}: {why}")));
-            }
+            let wrong = |why| span.invalid(format!("ignore_changes: {path}: {why}"));
+            ignored.extend(ignored_part(&schema.block, path).map_err(wrong)?);
         }
 
         let content = Content::read_complete(resource.body.clone(), &schema.block);
@@ -179,6 +183,7 @@ impl Program {
             schema,
             content,
             provider,
+            ignored,
             imports: Vec::new(),
         })
     }
@@ -202,7 +207,14 @@ impl Program {
             None => Err(resource
                 .span
                 .invalid(format!("the provider {source} has no {noun} {kind}"))
-                .with_help("\"pravo schema WORD\" searches its types")),
+                .with_help("\"pravo schema WORD\" searches its types")
+                .suggesting(
+                    kind,
+                    self.installation
+                        .type_names(source, resource.category)
+                        .iter()
+                        .map(String::as_str),
+                )),
         }
     }
 
@@ -233,6 +245,24 @@ impl Program {
         }
         Ok(())
     }
+}
+
+/// Returns the part that an entry of `ignore_changes` stands for. OpenTofu allows a key in quotes
+/// after a list: at the end of the path it means the whole list, and elsewhere nothing.
+fn ignored_part(schema: &Block, path: &AttributePath) -> Result<Option<AttributePath>, Misplaced> {
+    let why = match schema.locate(path) {
+        Err(why @ (Misplaced::Missing | Misplaced::InSet)) => why,
+        _ => return Ok(Some(path.clone())),
+    };
+
+    for (at, step) in path.0.iter().enumerate() {
+        let list = AttributePath(path.0[..at].to_vec());
+        let is_list = schema.locate(&list.then(PathStep::Index(0))).is_ok();
+        if is_list && matches!(step, PathStep::Key(_)) {
+            return Ok((at + 1 == path.0.len()).then_some(list));
+        }
+    }
+    Err(why)
 }
 
 fn remote_state_schema() -> Typed {

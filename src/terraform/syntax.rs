@@ -9,6 +9,7 @@ mod json;
 use crate::convert::require;
 use crate::error::{Error, Result};
 use crate::expression::constant;
+use crate::later;
 use crate::source::{Source, Span};
 use crate::value::Value;
 use pravo_hcl::{Expr, Item, Kind};
@@ -132,6 +133,28 @@ impl Body {
             .extract_if(.., |it| it.value.is_json && it.name == name)
         {
             self.blocks.extend(json::blocks(&property, labels)?);
+        }
+        Ok(())
+    }
+
+    /// Moves up what stands in the block `_`. It holds the names that would mean something to
+    /// Terraform itself.
+    pub(crate) fn unescape(&mut self) -> Result<()> {
+        if let Some(escaped) = self.take_block("_")? {
+            self.arguments.extend(escaped.body.arguments);
+            self.blocks.extend(escaped.body.blocks);
+        }
+        Ok(())
+    }
+
+    /// Fails if this body of a block uses a feature of a later release.
+    pub(crate) fn refuse_later_features(&self, block: &str) -> Result<()> {
+        let arguments = self.arguments.iter().map(|it| (&it.name, &it.span));
+        let blocks = self.blocks.iter().map(|it| (&it.name, &it.span));
+        for (name, span) in arguments.chain(blocks) {
+            if let Some(error) = later::refusal(block, name) {
+                return Err(error.at(span.clone()));
+            }
         }
         Ok(())
     }

@@ -76,13 +76,9 @@ impl Host for Memory {
         self.root()
     }
 
-    fn read(&self, path: &str, _: usize) -> io::Result<Vec<u8>> {
-        Ok(self
-            .0
-            .get(path)
-            .ok_or(io::ErrorKind::NotFound)?
-            .clone()
-            .into())
+    fn stream(&self, path: &str, _: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {
+        take(self.0.get(path).ok_or(io::ErrorKind::NotFound)?.as_bytes());
+        Ok(())
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {

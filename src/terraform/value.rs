@@ -475,12 +475,14 @@ impl Value {
             .with_marks(Marks::default())
     }
 
-    /// Returns a key or a path for a message, unless it is a secret.
+    /// Returns a simple value for a message, unless it is a secret. Of any other it names the type.
     pub(crate) fn quoted(&self) -> String {
         match &self.data {
             _ if !self.all_marks().is_empty() => "(sensitive value)".to_owned(),
             Data::String(text) => quote_go(text),
             Data::Number(number) => number.to_string(),
+            Data::Bool(flag) => flag.to_string(),
+            _ if self.is_null() => "null".to_owned(),
             _ => types::noun(&self.kind()).to_owned(),
         }
     }

@@ -5,6 +5,7 @@
 
 mod agent;
 mod approvals;
+mod backend_settings;
 mod bucket;
 mod clouds;
 mod copies;

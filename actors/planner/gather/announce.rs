@@ -116,7 +116,7 @@ pub(super) fn awaiting_provider(awaiting: &[Address]) -> Option<String> {
 
 /// Returns a warning if `-only` or `-except` left something out.
 pub(super) fn partial(findings: &Findings) -> Option<String> {
-    let names: Vec<&str> = findings.left_out.iter().map(Address::as_str).collect();
+    let names: Vec<&str> = findings.unselected().map(Address::as_str).collect();
     (!names.is_empty()).then(|| {
         format!(
             "this plan is partial; it leaves out these, which may have changes: {}",

@@ -5,8 +5,10 @@ use super::sensitive;
 use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
 use crate::planner::findings::Findings;
-use pravo_plan::{Action, Change, ChangeExtras, Order, PlannedState};
+use pravo_plan::{Action, Change, ChangeExtras, Order, PlannedState, Reason};
 use pravo_state::{Address, Record};
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Returns the change of a declared node.
@@ -37,12 +39,17 @@ pub(crate) fn declared_change(
     };
     let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
 
+    let mut reasons = entry.reasons;
+    if entry.action == Action::Replace && record.is_some_and(|it| it.tainted) {
+        reasons.insert(0, Reason::Tainted);
+    }
+
     let change = Change {
         mode: node.decl.mode,
         type_name: node.decl.resource_type.type_name.clone(),
         action: entry.action,
         provider: node.decl.resource_type.provider_key.clone(),
-        reasons: entry.reasons,
+        reasons,
         before: entry.before,
         after: entry.after,
         schema: Arc::clone(&node.typed.block),
@@ -131,6 +138,33 @@ pub(super) fn removed_change(
         address,
     };
     (change, entry.planned_state)
+}
+
+/// Adds to each removal the reason why Terraform's text no longer declares it.
+pub(super) fn explain_removals(graph: &ResourceGraph, changes: &mut [Change]) {
+    let declared = LazyCell::new(|| {
+        BTreeSet::from_iter(graph.nodes.iter().map(|it| it.decl.address.as_str()))
+    });
+    let has_resources = |module: &Address| {
+        let module = module.as_str();
+        [format!("{module}."), format!("{module}[")]
+            .iter()
+            .any(|start| {
+                let next = declared.range(start.as_str()..).next();
+                next.is_some_and(|it| it.starts_with(start))
+            })
+    };
+
+    for change in changes {
+        if change.reasons.contains(&Reason::NotInSpecification) {
+            let cause = graph
+                .undeclared
+                .reason(&change.address, &change.type_name, &has_resources);
+            change
+                .reasons
+                .extend(cause.map(|it| Reason::Undeclared(it.into())));
+        }
+    }
 }
 
 /// Lists the deposed objects of a node that are destroyed, each by its `id`.

@@ -1,12 +1,14 @@
-//! Adds the commands of provisioners to a plan, and refuses them unless they are allowed.
+//! Adds the commands of provisioners to a plan, and refuses them unless they are allowed. It also
+//! refuses a plan that would trigger an action.
 
 use super::Entries;
 use crate::evaluator::EvaluateCommands;
 use crate::known::Known;
 use crate::planner::context::RunContext;
-use crate::run::RunError;
+use crate::run::{ErrorKind, RunError};
 use pravo_plan::{Action, Change, Order};
-use pravo_state::command::When;
+use pravo_state::Diagnostic;
+use pravo_state::command::{ActionTrigger, When};
 use std::sync::Arc;
 
 /// Returns a warning that names the objects whose commands are no longer there to run.
@@ -18,6 +20,10 @@ pub(super) async fn add(
     let graph = &context.graph;
     let mut without_commands = Vec::new();
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
+        if let Some(index) = index {
+            refuse_actions(change, &graph.nodes[*index].decl.extras.action_triggers)?;
+        }
+
         let record = records.get(&change.address);
         let had_commands = record.is_some_and(|it| it.extras.destroy_commands.is_some());
         let may_have_any = match index {
@@ -68,6 +74,25 @@ pub(super) async fn add(
             pravo_plan::some_of(&names)
         )
     }))
+}
+
+fn refuse_actions(change: &Change, triggers: &[ActionTrigger]) -> Result<(), RunError> {
+    let fires = |trigger: &&ActionTrigger| match change.action {
+        Action::Create | Action::Replace => trigger.on_create,
+        Action::Update => trigger.on_update,
+        _ => false,
+    };
+    let Some(trigger) = triggers.iter().find(fires) else {
+        return Ok(());
+    };
+
+    let mut error = Diagnostic::error(format!(
+        "{}: its change would trigger an action, and pravo does not support actions yet",
+        change.address
+    ));
+    error.add_position(trigger.position.clone());
+    error.add_help("take the action_trigger out or make its condition false, and run the action by other means");
+    Err(RunError::of(ErrorKind::Failed, error))
 }
 
 /// Fails if a change would run a command, and the user has not allowed that.

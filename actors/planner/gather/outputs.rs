@@ -110,7 +110,7 @@ fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {
     output
         .dependencies
         .iter()
-        .any(|it| findings.left_out.contains(it))
+        .any(|it| findings.left_out.contains(it) && !findings.as_recorded.contains(it))
 }
 
 /// Keeps the outputs that wait for an open container from being deleted, and returns those of them

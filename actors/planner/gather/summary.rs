@@ -20,11 +20,17 @@ pub(super) fn count(
 ) -> Summary {
     let mut summary = Summary {
         refresh_off: input.refresh == Refresh::Nothing,
+        refresh_only: input.refresh_only,
         ..Summary::default()
     };
     for change in changes {
         summary.count(change);
         summary.moved += usize::from(change.moved_from().is_some());
+    }
+    if graph.conventions.counts_moves_and_imports {
+        let is_import = |it: &&Change| it.extras.imported.is_some() && !it.removed;
+        summary.to_import = changes.iter().filter(is_import).count();
+        summary.to_move = summary.moved;
     }
     let mut undeclared = 0;
 
@@ -57,7 +63,7 @@ pub(super) fn count(
         graph.nodes.len() + undeclared
     };
     let is_counted = |address: &&Address| !input.destroy || findings.records.get(address).is_some();
-    summary.left_out = findings.left_out.iter().filter(is_counted).count();
+    summary.left_out = findings.unselected().filter(is_counted).count();
     summary.held = held;
     let selected = summary.total.saturating_sub(summary.left_out + held);
     summary.planned = if input.full { selected } else { changes.len() };

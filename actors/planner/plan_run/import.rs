@@ -75,8 +75,8 @@ impl PlanRun<'_> {
                 "may be declared only after an apply; apply the other changes first".to_owned()
             }
             None => format!(
-                "is not declared; declare it with its type first, such as {address}: \
-                 $aws.#Resource.aws_instance"
+                "is not declared; declare it {}",
+                graph.conventions.syntax.declaration(address)
             ),
             Some(index) if graph.nodes[index].decl.mode == Mode::Data => {
                 "is a data source; only resources are imported".to_owned()

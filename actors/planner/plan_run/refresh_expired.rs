@@ -66,7 +66,7 @@ impl PlanRun<'_> {
     }
 
     /// Reports the records that a read has marked, in this run or an earlier one.
-    fn marks(&self, due: usize) -> Report {
+    pub(super) fn marks(&self, due: usize) -> Report {
         let (records, reads) = (&self.findings.records, &self.findings.reads);
         let resources = Vec::from_iter(
             records
@@ -119,7 +119,16 @@ impl PlanRun<'_> {
                 .is_older(stored.refreshed_at, self.findings.now)
         });
         due.sort_by_key(|stored| stored.refreshed_at);
-        for stored in due.iter().take(limit) {
+        self.read_all(due.iter().take(limit).copied()).await?;
+        Ok(self.marks(due.len() - self.findings.reads.len()))
+    }
+
+    /// Reads records from their providers, and plans nothing.
+    pub(super) async fn read_all(
+        &mut self,
+        records: impl Iterator<Item = &Versioned<Record>>,
+    ) -> Result<(), RunError> {
+        for stored in records {
             match self.read_of(stored).await {
                 Ok(work) => self.active.plan_record(Role::Record, Box::new(work)),
                 Err(error) => self.errors.push((LAST, error)),
@@ -127,8 +136,7 @@ impl PlanRun<'_> {
             self.receive_records(ActiveNodes::has_capacity).await?;
         }
         self.receive_records(ActiveNodes::is_idle).await?;
-        self.fail_on_node_errors()?;
-        Ok(self.marks(due.len() - self.findings.reads.len()))
+        self.fail_on_node_errors()
     }
 
     /// Returns the refresh of a record through the instance that wrote it, whatever is declared at

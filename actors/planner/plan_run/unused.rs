@@ -10,12 +10,14 @@ use std::collections::BTreeMap;
 impl PlanRun<'_> {
     /// Marks the data sources whose answers differ only in what nothing uses.
     pub(super) async fn mark_unused_answers(&self, plan: &mut Plan) -> Result<(), RunError> {
+        let graph = &self.context.graph;
+        let is_hidden = graph.conventions.hides_unused_answers;
         let may_be_applied = self.options.save || self.options.apply_follows;
-        if !may_be_applied || self.options.refresh == Refresh::All {
+        let is_recorded = self.options.refresh == Refresh::All;
+        if !is_hidden && (!may_be_applied || is_recorded) {
             return Ok(());
         }
 
-        let graph = &self.context.graph;
         let mut reads: BTreeMap<_, _> = plan
             .changes
             .iter_mut()
@@ -37,7 +39,9 @@ impl PlanRun<'_> {
             .await??
         {
             if let Some(change) = reads.get_mut(&index) {
-                change.extras.unused = true;
+                change.extras.unused = !is_recorded;
+                change.extras.hidden = is_hidden;
+                plan.summary.read -= usize::from(is_hidden);
             }
         }
         Ok(())

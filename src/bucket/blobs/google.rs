@@ -66,11 +66,16 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
     // The error of a download is plain text without a code. Emulators say only "Not Found".
     let message = &refusal.message;
     let is_about_object = message.starts_with("No such object") || message == "Not Found";
+
+    // A policy of the organisation refuses a write with the status and the code of a lost race.
+    let is_about_policy = ["constraint", "polic"]
+        .iter()
+        .any(|it| message.contains(it));
     let is_about_condition = refusal.code == "conditionNotMet" || message.contains("condition");
 
     let advice = match refusal.status {
         404 if is_about_object && !is_listing => return Verdict::Missing,
-        412 if is_about_condition => return Verdict::LostRace,
+        412 if is_about_condition && !is_about_policy => return Verdict::LostRace,
         409 | 410 => return Verdict::Failed(Cause::Temporary, "try again later"),
         401 => {
             return Verdict::Failed(

@@ -1,8 +1,9 @@
 //! Builds the client of the SDK from the settings and the configuration of AWS, and meters it.
 
+mod account;
 mod connections;
 mod credentials;
-mod encryption;
+mod headers;
 mod profiles;
 mod role;
 
@@ -23,35 +24,50 @@ use aws_sdk_s3::config::{
 use aws_sdk_s3::error::BoxError;
 use aws_types::service_config::ServiceConfigKey;
 use connections::Connections;
-use encryption::EncryptionHeaders;
+use headers::WriteHeaders;
 use pravo_state::BucketLocation;
 use profiles::Profiles;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The timeout of a `credential_process`, which may ask for a second factor. It is just below
 /// the time limit of a request.
 const CREDENTIALS_TIMEOUT: Duration = Duration::from_secs(29);
 
+/// The facts about the process that a client needs.
+pub(crate) struct Surroundings {
+    /// True if the environment names a proxy for requests without TLS.
+    pub(crate) has_proxy: bool,
+    /// The directory from which the paths in the settings start.
+    pub(crate) directory: PathBuf,
+}
+
 /// Creates a client, or returns what is wrong with the AWS configuration. Also returns its
 /// endpoint, which may come from the environment.
 pub(crate) async fn connect(
     location: &BucketLocation,
-    has_proxy: bool,
+    surroundings: &Surroundings,
     meter: &Meter,
     secrets: &Secrets,
 ) -> (Result<Client, String>, Option<String>) {
-    let profiles = Profiles::load(location.profile.clone()).await;
-    let connections = match profiles.ca_bundle() {
-        Some(bundle) => match Connections::trusting(&bundle) {
-            Ok(connections) => connections,
-            Err(problem) => return (Err(problem), location.endpoint.clone()),
-        },
-        None => Connections::default(),
+    let settings = &location.settings;
+    let profiles = Profiles::load(location, &surroundings.directory).await;
+    let connections = match Connections::new(location, profiles.ca_bundle().as_deref(), secrets) {
+        Ok(connections) => connections,
+        Err(problem) => return (Err(problem), location.endpoint.clone()),
     };
+    let has_proxy = surroundings.has_proxy || connections.has_own_proxy();
+
     let mut loader = aws_config::defaults(BehaviorVersion::latest())
         .region(profiles.region(location.region.clone()))
         .profile_files(profiles.files.clone())
         .http_client(connections);
+    if settings.get("use_fips_endpoint") == Some("true") {
+        loader = loader.use_fips(true);
+    }
+    if settings.get("use_dualstack_endpoint") == Some("true") {
+        loader = loader.use_dual_stack(true);
+    }
     if let Some(profile) = &location.profile {
         loader = loader.profile_name(profile);
     }
@@ -68,10 +84,8 @@ pub(crate) async fn connect(
         .force_path_style(location.path_style)
         // A retry by the SDK would report a write whose response was lost as a lost race.
         .retry_config(RetryConfig::disabled())
-        .interceptor(meter.clone());
-    if let Some(encryption) = &location.encryption {
-        config = config.interceptor(EncryptionHeaders(encryption.clone()));
-    }
+        .interceptor(meter.clone())
+        .interceptor(WriteHeaders::of(location));
     if let Some(endpoint) = &endpoint {
         // Many other stores refuse the newer checksums of AWS. The signature covers the body.
         config = config

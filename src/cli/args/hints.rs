@@ -2,7 +2,7 @@
 //! unimplemented flags.
 
 /// Flags of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_FLAGS: [(&[&str], &str); 14] = [
+const PEER_FLAGS: [(&[&str], &str); 13] = [
     (
         &["var", "vars"],
         "give the field @tag(NAME) and set it with -t NAME=VALUE",
@@ -31,10 +31,6 @@ const PEER_FLAGS: [(&[&str], &str); 14] = [
     (
         &["auto-approve"],
         "leave it out: only apply, destroy and state rm ask for a confirmation",
-    ),
-    (
-        &["refresh-only"],
-        "\"pravo drift\" compares the records with the infrastructure and keeps what it read",
     ),
     (
         &[

@@ -7,7 +7,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// The flags of `apply` that mean nothing for a saved plan.
-const FOR_NEW_PLANS: [&str; 6] = ["base", "destroy", "full", "replace", "refresh", "reserve"];
+const FOR_NEW_PLANS: [&str; 7] = [
+    "base",
+    "destroy",
+    "full",
+    "replace",
+    "refresh",
+    "refresh_only",
+    "reserve",
+];
 
 /// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
@@ -27,6 +35,9 @@ pub(crate) struct Scope {
     /// Destroy everything that the state records
     #[arg(long)]
     pub(crate) destroy: bool,
+    /// Only read the infrastructure and bring the outputs up to date; change no object
+    #[arg(long)]
+    refresh_only: bool,
     /// Ask the providers about every resource, also about those that did not change
     #[arg(long)]
     full: bool,
@@ -285,6 +296,7 @@ impl Scope {
     /// Returns the options of the engine.
     pub(crate) fn options(&self, project: &Project, planning: &Planning) -> PlanOptions {
         let mut options = planning.options(project, self.destroy);
+        options.refresh_only = self.refresh_only;
         options.full = self.full;
         options.replace = joined(&self.replace);
         options.selection = self.part.selection();

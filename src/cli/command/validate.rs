@@ -1,4 +1,5 @@
-//! `pravo validate`: evaluation and discovery, without the state. Only `-providers` starts plugins.
+//! `pravo validate`: evaluation and discovery, without the state. In CUE, only `-providers` starts
+//! plugins.
 
 use crate::args::Validate;
 use crate::context::Context;
@@ -8,7 +9,7 @@ use pravo_engine::ValidateOptions;
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &Validate) -> Result<Code, Failure> {
     let mut options = ValidateOptions::default();
-    options.ask_providers = arguments.providers;
+    options.ask_providers = arguments.providers || context.global.is_terraform;
     let validation = context.project.validate_with_report(&options)?;
     context.reporter.validation(&validation);
     Ok(Code::Done)

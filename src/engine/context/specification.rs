@@ -52,8 +52,8 @@ impl Context {
     }
 
     /// Like [`Context::load`], for a root in any language.
-    pub(crate) fn load_any(&self) -> Result<Box<dyn Language>, Error> {
-        let mut options = self.kind.load_options(self, Variables::MayBeUnknown)?;
+    pub(crate) fn load_any(&self, variables: Variables) -> Result<Box<dyn Language>, Error> {
+        let mut options = self.kind.load_options(self, variables)?;
         options.environment = options.environment.without_outputs();
         Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
     }

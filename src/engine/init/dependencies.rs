@@ -56,5 +56,6 @@ fn settings(platform: &Platform) -> Settings {
         },
         logins: below("CUE_CONFIG_DIR", "logins.json").or(usual_logins),
         docker: docker.into_iter().flatten().collect(),
+        docker_config: platform.variable("DOCKER_AUTH_CONFIG"),
     }
 }

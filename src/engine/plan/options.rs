@@ -17,6 +17,9 @@ pub struct PlanOptions {
     pub destroy: bool,
     /// Selects the records that are read from their providers, as `-refresh` does.
     pub refresh: Refresh,
+    /// If true, reads every record and brings the outputs up to date, but changes no object, as
+    /// `-refresh-only` does.
+    pub refresh_only: bool,
     /// If true, asks the providers about every resource, as `-full` does.
     pub full: bool,
     /// The resources to destroy and create again.
@@ -59,6 +62,7 @@ impl Default for PlanOptions {
         Self {
             destroy: false,
             refresh: Refresh::default(),
+            refresh_only: false,
             full: false,
             replace: Vec::new(),
             selection: Selection::All,
@@ -84,6 +88,17 @@ impl PlanOptions {
         if self.base.is_some() && (self.destroy || is_selected || self.sequence.is_some()) {
             return Err(Error::failed(
                 "-base does not go with -only, -except, -destroy or -sequence",
+            ));
+        }
+
+        let asks_for_changes = self.destroy || self.full || !self.replace.is_empty();
+        let is_of_commit = self.base.is_some() || self.sequence.is_some();
+        if self.refresh_only
+            && (asks_for_changes || is_of_commit || self.refresh == Refresh::Nothing)
+        {
+            return Err(Error::failed(
+                "-refresh-only does not go with -destroy, -full, -replace, -base, -sequence or \
+                 -refresh=false",
             ));
         }
         check_sequence(self.sequence, self.destroy, &self.selection)
@@ -116,7 +131,12 @@ impl PlanOptions {
 
         Options {
             destroy: self.destroy,
-            refresh: self.refresh,
+            refresh: if self.refresh_only {
+                Refresh::All
+            } else {
+                self.refresh
+            },
+            refresh_only: self.refresh_only,
             full: self.full,
             replace: self.replace.clone(),
             selection: self.selection.clone(),

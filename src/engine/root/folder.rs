@@ -35,11 +35,15 @@ use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The release of OpenTofu whose language pravo evaluates.
-const LANGUAGE: &str = "1.11.5";
+/// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
+const LANGUAGES: RangeInclusive<u32> = 11..=15;
+
+/// No release has had more patches than this.
+const MAX_PATCH: u32 = 20;
 
 /// A plain Terraform folder.
 pub(super) struct TerraformFolder;
@@ -104,7 +108,10 @@ impl RootKind for TerraformFolder {
     }
 
     fn declared_nodes(&self, context: &Context) -> Result<Vec<Arc<NodeDecl>>, Error> {
-        Ok(context.load_any()?.declarations().nodes)
+        Ok(context
+            .load_any(Variables::MayBeUnknown)?
+            .declarations()
+            .nodes)
     }
 
     fn records_in(&self, context: &Context, state: &State, paths: &[Address]) -> Vec<Address> {
@@ -157,7 +164,7 @@ impl Context {
             installation: Arc::new(Installed::new(self)),
             inputs: self.folder_inputs()?,
             completion: files.completion(),
-            needs_values: variables == Variables::Required,
+            variables,
             is_lenient: false,
         })
     }
@@ -249,17 +256,20 @@ impl Context {
 
 /// Returns a warning for each `required_version` that the language of pravo does not meet.
 fn version_warnings(configuration: &Configuration) -> Vec<Diagnostic> {
+    let patches = |minor| (0..=MAX_PATCH).map(move |patch| format!("1.{minor}.{patch}"));
+    let releases = LANGUAGES.flat_map(patches);
+    let releases = Vec::from_iter(releases.filter_map(|it| Version::parse(&it)));
+
     let mut unmet = configuration.required_versions();
     unmet.retain(|text, _| {
-        Constraint::parse(text)
-            .ok()
-            .zip(Version::parse(LANGUAGE))
-            .is_none_or(|(wanted, own)| !wanted.allows(&own))
+        !Constraint::parse(text).is_ok_and(|wanted| releases.iter().any(|it| wanted.allows(it)))
     });
 
     let warning = |(text, position)| {
         Diagnostic::warning(format!(
-            "required_version is {text:?}, and pravo has the language of OpenTofu {LANGUAGE}"
+            "required_version is {text:?}, and pravo has the language of releases 1.{} to 1.{}",
+            LANGUAGES.start(),
+            LANGUAGES.end()
         ))
         .at(Some(&position))
     };

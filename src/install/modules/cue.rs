@@ -27,6 +27,8 @@ pub struct Settings {
     pub logins: Option<PathBuf>,
     /// The files that `docker login` and its kin write. The first one that exists is read.
     pub docker: Vec<PathBuf>,
+    /// The value of `DOCKER_AUTH_CONFIG`, which counts before those files.
+    pub docker_config: Option<String>,
 }
 
 /// A module to install.

@@ -2,10 +2,15 @@
 
 use super::not_as_locked;
 use super::source::take_parameter;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use pravo_state::diagnostic::shell_word;
 use std::ffi::OsString;
 use std::fs;
+use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
+use tempfile::NamedTempFile;
 use url::Url;
 
 /// The variables by which a hook would make git work on the user's own repository.
@@ -21,6 +26,8 @@ struct Git<'a> {
     url: Url,
     directory: &'a Path,
     environment: &'a [(OsString, OsString)],
+    /// The private key of `sshkey`.
+    key: Option<NamedTempFile>,
 }
 
 /// Puts the files of a commit into a new directory, and returns that commit. A branch stays at the
@@ -31,28 +38,28 @@ pub(super) fn check_out(
     directory: &Path,
     environment: &[(OsString, OsString)],
 ) -> Result<String, String> {
-    let mut git = Git {
-        url: url.clone(),
+    let mut url = url.clone();
+    let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());
+    let written = take("ref");
+    let depth = take("depth").filter(|it| it.parse().is_ok_and(|it: u32| it > 0));
+    let key = take("sshkey").map(|it| key_file(&it)).transpose()?;
+    let git = Git {
+        url,
         directory,
         environment,
+        key,
     };
-    let name = take_parameter(&mut git.url, "ref").unwrap_or_else(|| "HEAD".to_owned());
-    // The locked commit may lie further back than that.
-    take_parameter(&mut git.url, "depth");
-    if let Some((other, _)) = git.url.query_pairs().next() {
-        return Err(format!("pravo does not support the parameter {other}"));
-    }
 
     fs::create_dir(directory).map_err(|error| error.to_string())?;
-    git.run(&[
-        "clone",
-        "--quiet",
-        "--no-checkout",
-        "--",
-        git.url.as_str(),
-        ".",
-    ])?;
+    let is_shallow = depth.is_some_and(|it| git.clone_shallow(&it, written.as_deref(), locked));
+    if !is_shallow {
+        fs::remove_dir_all(directory)
+            .and_then(|()| fs::create_dir(directory))
+            .map_err(|error| error.to_string())?;
+        git.clone_with(&[])?;
+    }
 
+    let name = written.unwrap_or_else(|| "HEAD".to_owned());
     let commit = match (git.commit_of(&format!("refs/tags/{name}")), locked) {
         (Some(tagged), Some(locked)) if tagged != locked => {
             return Err(not_as_locked(&format!(
@@ -77,7 +84,41 @@ pub(super) fn check_out(
     Ok(commit)
 }
 
+/// Writes the value of `sshkey` into a file that only its owner can read.
+fn key_file(encoded: &str) -> Result<NamedTempFile, String> {
+    // A plus sign that was not escaped in the URL has become a space.
+    let key = STANDARD.decode(encoded.replace(' ', "+"));
+    let key = key.map_err(|_| "sshkey: want a private key in Base64")?;
+
+    let written = NamedTempFile::new().and_then(|mut file| file.write_all(&key).map(|()| file));
+    written.map_err(|error| format!("cannot store the sshkey: {error}"))
+}
+
 impl Git<'_> {
+    fn clone_with(&self, flags: &[&str]) -> Result<String, String> {
+        let start = ["clone", "--quiet", "--no-checkout"];
+        self.run(&[&start, flags, &["--", self.url.as_str(), "."]].concat())
+    }
+
+    /// Clones the last commits of a branch or a tag. Returns false if that is not enough, because
+    /// the ref is a commit, or the locked commit lies further back.
+    fn clone_shallow(&self, depth: &str, name: Option<&str>, locked: Option<&str>) -> bool {
+        let depth = format!("--depth={depth}");
+        let branch = name.map(|it| format!("--branch={it}"));
+        let flags = Vec::from_iter([&depth].into_iter().chain(&branch).map(String::as_str));
+        self.clone_with(&flags).is_ok() && locked.is_none_or(|it| self.commit_of(it).is_some())
+    }
+
+    /// Returns the command by which git reaches a server with the key, if there is one.
+    fn ssh_command(&self) -> Option<(&str, String)> {
+        const VARIABLE: &str = "GIT_SSH_COMMAND";
+
+        let key = shell_word(&self.key.as_ref()?.path().to_string_lossy());
+        let own = self.environment.iter().find(|(name, _)| name == VARIABLE);
+        let ssh = own.map_or("ssh".into(), |(_, command)| command.to_string_lossy());
+        Some((VARIABLE, format!("{ssh} -i {key}")))
+    }
+
     fn commit_of(&self, name: &str) -> Option<String> {
         if name.starts_with('-') {
             return None;
@@ -103,6 +144,7 @@ impl Git<'_> {
             .current_dir(self.directory)
             .env_clear()
             .envs(variables.cloned())
+            .envs(self.ssh_command())
             .stdin(Stdio::null())
             .output()
             .map_err(|error| format!("cannot run git: {error}"))?;
@@ -118,6 +160,9 @@ impl Git<'_> {
             Some(self.url.username()).filter(|it| !it.is_empty() && self.url.scheme() != "ssh");
         if let Some(secret) = self.url.password().or(user) {
             said = said.replace(secret, "(sensitive)");
+        }
+        if let Some(query) = self.url.query().filter(|it| !it.is_empty()) {
+            said = said.replace(query, "(sensitive)");
         }
         Err(format!("git {} failed: {said}", arguments[0]))
     }

@@ -2,7 +2,9 @@
 
 use crate::archive::plain_name;
 use pravo_provider::Source as Provider;
+use pravo_state::meta::Cloud;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::fmt;
 use url::Url;
 
@@ -24,7 +26,11 @@ pub(super) enum Package {
     Git(Url),
     /// An archive, or a page that names another source.
     Http(Url),
-    /// A kind such as `s3` or `hg`, which only Terraform can download.
+    /// An archive or a directory in a bucket of S3 or Google.
+    Bucket(Cloud, Url),
+    /// An archive or a directory on this machine.
+    File(Url),
+    /// A kind such as `hg` or `oci`, which only Terraform can download.
     Other(String, Url),
 }
 
@@ -52,7 +58,9 @@ impl Source {
         };
         let package = match &Vec::from_iter(text.split('/'))[..] {
             _ if after_scheme > 0 => Package::of_url(forced, url(text)?)?,
-            ["", ..] if forced == Some("git") => Package::Git(url(&format!("file://{text}"))?),
+            ["", ..] if forced.is_some() => {
+                Package::of_url(forced, url(&format!("file://{text}"))?)?
+            }
             [first, ..] if first.contains('@') && first.contains(':') => Package::of_url(
                 Some("git"),
                 url(&format!("ssh://{}", text.replacen(':', "/", 1)))?,
@@ -74,6 +82,13 @@ impl Source {
                     host: provider_of(host.first().copied())?.host,
                     path: format!("{namespace}/{name}/{system}"),
                 }
+            }
+            [host, path @ ..] if host.ends_with(".amazonaws.com") && !path.is_empty() => {
+                Package::Bucket(Cloud::Aws, url(&s3_url(host, &path.join("/")))?)
+            }
+            [host, path @ ..] if host.ends_with(".googleapis.com") && !path.is_empty() => {
+                let text = format!("https://www.googleapis.com/{}", path.join("/"));
+                Package::Bucket(Cloud::Google, url(&text)?)
             }
             _ => return Err(
                 "the source is neither in a registry nor a URL; a local path begins with ./ or ../"
@@ -103,7 +118,11 @@ impl Source {
     fn masked_parameters(&self) -> impl Iterator<Item = &str> {
         let query = match &self.package {
             Package::Registry { .. } => None,
-            Package::Git(url) | Package::Http(url) | Package::Other(_, url) => url.query(),
+            Package::Git(url)
+            | Package::Http(url)
+            | Package::Bucket(_, url)
+            | Package::File(url)
+            | Package::Other(_, url) => url.query(),
         };
         let pairs = query.unwrap_or_default().split('&');
         pairs.filter(|pair| is_secret(pair.split('=').next().unwrap_or_default()))
@@ -120,7 +139,7 @@ impl Source {
             },
         ) = (&self.package, &other.package)
         else {
-            return self.to_string() == other.to_string();
+            return self.normal_form() == other.normal_form();
         };
 
         let providers = provider_of(Some(host))
@@ -129,6 +148,15 @@ impl Source {
         providers.is_some_and(|(one, other)| one.same(&other))
             && path.eq_ignore_ascii_case(other_path)
             && self.subdirectory == other.subdirectory
+    }
+
+    /// Returns its text without the query, and its parameters sorted and decoded. Terraform
+    /// rewrites the query of some sources when it records them.
+    fn normal_form(&self) -> (String, BTreeSet<(String, String)>) {
+        let text = self.to_string();
+        let (start, query) = text.split_once('?').unwrap_or((&text, ""));
+        let parameters = url::form_urlencoded::parse(query.as_bytes()).into_owned();
+        (start.to_owned(), parameters.collect())
     }
 }
 
@@ -140,11 +168,27 @@ impl Package {
         }
 
         Ok(match (forced.unwrap_or(url.scheme()), url.scheme()) {
-            ("git", "https" | "http" | "ssh" | "git" | "file") => Self::Git(url),
-            ("git", scheme) => return Err(format!("pravo does not use git with {scheme}")),
+            // These two helpers of git run a command, or use the files of the process.
+            ("git", scheme @ ("ext" | "fd")) => {
+                return Err(format!("pravo does not use git with {scheme}"));
+            }
+            ("git", _) => Self::Git(url),
             ("https" | "http", _) => Self::Http(url),
+            ("s3", _) => Self::Bucket(Cloud::Aws, url),
+            ("gcs", _) => Self::Bucket(Cloud::Google, url),
+            ("file", _) => Self::File(url),
             (kind, _) => Self::Other(kind.to_owned(), url),
         })
+    }
+}
+
+/// Spells out the short form of an object in S3, with the bucket in the path as Terraform has it.
+fn s3_url(host: &str, path: &str) -> String {
+    match host.split_once('.') {
+        Some((bucket, service)) if service.starts_with("s3") => {
+            format!("https://{service}/{bucket}/{path}")
+        }
+        _ => format!("https://{host}/{path}"),
     }
 }
 
@@ -198,17 +242,25 @@ impl fmt::Display for Source {
         let (kind, mut url) = match self.package.clone() {
             Package::Registry { host, path } => return write!(f, "{host}/{path}{inner}"),
             Package::Git(url) => ("git::".to_owned(), url),
-            Package::Http(url) => (String::new(), url),
+            Package::Http(url) | Package::File(url) => (String::new(), url),
+            Package::Bucket(Cloud::Google, url) => ("gcs::".to_owned(), url),
+            Package::Bucket(_, url) => ("s3::".to_owned(), url),
             Package::Other(kind, url) => (kind + "::", url),
         };
 
         keep_parameters(&mut url, |key| !is_secret(key));
+        let query = url.query().map(|it| format!("?{it}")).unwrap_or_default();
+        if url.cannot_be_a_base() {
+            return write!(f, "{kind}{}:{}{inner}{query}", url.scheme(), url.path());
+        }
+
         let user = match url.username() {
-            name if url.scheme() == "ssh" && !name.is_empty() => format!("{name}@"),
+            name if matches!(url.scheme(), "ssh" | "codecommit") && !name.is_empty() => {
+                format!("{name}@")
+            }
             _ => String::new(),
         };
         let host = crate::web::host(&url).unwrap_or_default();
-        let query = url.query().map(|it| format!("?{it}")).unwrap_or_default();
         write!(
             f,
             "{kind}{}://{user}{host}{}{inner}{query}",

@@ -5,6 +5,28 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// The target of a link that was cut. Nothing has this name.
+const NOWHERE: &str = "not-in-the-package";
+
+/// Makes each link that leads to nothing in the package lead nowhere, and returns their names. They
+/// are not removed, so that a module which needs one fails instead of losing a file.
+pub(super) fn cut_stray_links(directory: &Path) -> io::Result<Vec<String>> {
+    let directory = directory.canonicalize()?;
+    let mut stray = Vec::new();
+    for (name, about) in entries(&directory)? {
+        let path = directory.join(&name);
+        if about.is_symlink() && !is_harmless(&directory, &path, &fs::read_link(&path)?) {
+            stray.push(name);
+        }
+    }
+
+    for name in &stray {
+        fs::remove_file(directory.join(name))?;
+        std::os::unix::fs::symlink(NOWHERE, directory.join(name))?;
+    }
+    Ok(stray.iter().map(|it| it.display().to_string()).collect())
+}
+
 /// Returns the hash of all files and links. Fails if a link does not lead to something in the
 /// package.
 pub(super) fn checked_hash(directory: &Path) -> io::Result<String> {
@@ -16,7 +38,7 @@ pub(super) fn checked_hash(directory: &Path) -> io::Result<String> {
         let shown = name.display().to_string();
         if about.is_symlink() {
             let target = fs::read_link(&path)?;
-            if !stays_inside(&directory, &path, &target) {
+            if !is_harmless(&directory, &path, &target) {
                 return Err(io::Error::other(format!(
                     "its link {shown:?} leads to nothing in the package"
                 )));
@@ -33,8 +55,11 @@ pub(super) fn checked_hash(directory: &Path) -> io::Result<String> {
 }
 
 /// Every step has to stay inside, because the directory gets another name and other neighbours.
-fn stays_inside(directory: &Path, link: &Path, target: &Path) -> bool {
+fn is_harmless(directory: &Path, link: &Path, target: &Path) -> bool {
     let start = link.parent().unwrap_or(directory);
+    if target == Path::new(NOWHERE) && start.join(target).symlink_metadata().is_err() {
+        return true;
+    }
     target.ancestors().all(|steps| {
         start
             .join(steps)
@@ -64,32 +89,34 @@ pub(super) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the path of a directory in a package, with a slash before each step. `*` stands for the
-/// only entry.
+/// Returns the path of a directory in a package, with a slash before each step. A pattern has to
+/// match exactly one.
 pub(super) fn subdirectory(package: &Path, pattern: &str) -> Result<String, String> {
-    let missing = || format!("it has no directory {}", pattern.trim_matches('/'));
-    let mut path = package.to_owned();
-    let mut text = String::new();
-
+    let mut found = vec![String::new()];
     for step in pattern.split('/').filter(|it| !it.is_empty()) {
-        let names = Vec::from_iter(
-            fs::read_dir(&path)
+        let wanted = glob::Pattern::new(step).ok();
+        let matches =
+            |name: &String| name == step || wanted.as_ref().is_some_and(|it| it.matches(name));
+
+        let mut below = Vec::new();
+        for parent in found {
+            let entries = fs::read_dir(package.join(parent.trim_start_matches('/')));
+            let directories = entries
                 .into_iter()
                 .flatten()
                 .flatten()
-                .map(|it| it.file_name()),
-        );
-        let name = match &names[..] {
-            [only] if step == "*" => only.to_str().ok_or_else(missing)?,
-            _ => step,
-        };
-        path.push(name);
-        text = format!("{text}/{name}");
+                .filter(|it| it.path().is_dir());
+            let names = directories.filter_map(|it| it.file_name().into_string().ok());
+            below.extend(names.filter(matches).map(|name| format!("{parent}/{name}")));
+        }
+        found = below;
     }
-    if path.is_dir() {
-        Ok(text)
-    } else {
-        Err(missing())
+
+    let pattern = pattern.trim_matches('/');
+    match <[String; 1]>::try_from(found) {
+        Ok([only]) => Ok(only),
+        Err(none) if none.is_empty() => Err(format!("it has no directory {pattern}")),
+        Err(_) => Err(format!("several of its directories match {pattern}")),
     }
 }
 

@@ -79,6 +79,14 @@ fn registry(suffix: Arc<Mutex<&'static str>>) -> (Server, Root) {
                     ("top/part/main.tf", "part"),
                 ]))
             }
+            ["page?terraform-get=1"] => {
+                Reply::good(r#"<meta content="./header" name="terraform-get" />"#)
+            }
+            ["header?terraform-get=1"] => {
+                Reply::status(204).with("x-terraform-get", "/9/a.zip//t*")
+            }
+            ["loop?terraform-get=1"] => Reply::status(204).with("x-terraform-get", "/loop"),
+            ["local?terraform-get=1"] => Reply::status(204).with("x-terraform-get", "file:///etc"),
             ["outside.zip"] => Reply::good(archive(&[("../main.tf", "")])),
             _ => Reply::status(404),
         }
@@ -144,11 +152,117 @@ fn a_wrong_source_is_refused_with_its_cause() {
         ("SERVER/1/a.zip//other", None, "no directory other"),
         ("SERVER/1/a.zip?checksum=sha256:00", None, "checksum"),
         ("SERVER/outside.zip", None, "../main.tf"),
+        ("SERVER/loop", None, "more than 10 pages"),
+        ("SERVER/local", None, "a file of this machine"),
         ("hg::SERVER/net", None, "can't download from hg"),
     ] {
         let source = source.replace("SERVER", &format!("http://127.0.0.1:{}", server.port));
         let error = root.get(&source, version).unwrap_err();
         assert!(error.contains(cause), "{source}: {error}");
+    }
+}
+
+#[test]
+fn pages_lead_to_a_package() {
+    let (server, root) = registry(Arc::default());
+    let source = format!("http://127.0.0.1:{}/page", server.port);
+    assert_eq!(root.get(&source, None).unwrap(), "9");
+    assert_eq!(root.get(&format!("{source}//part"), None).unwrap(), "part");
+}
+
+#[test]
+fn each_login_goes_only_where_it_is_for() {
+    let files = Server::start(None, |_| Reply::good(archive(&[("main.tf", "private")])));
+    let location = format!("http://localhost:{}/a.zip", files.port);
+    let service = Server::start(None, move |request| match request.path.rsplit('/').next() {
+        Some("versions") => Reply::good(r#"{"modules": [{"versions": [{"version": "1.0.0"}]}]}"#),
+        _ => Reply::status(204).with("x-terraform-get", &location),
+    });
+
+    let config = r#"
+        host "modules.localhost" { services = { "modules.v1" = "http://127.0.0.1:PORT/m" } }
+        credentials "modules.localhost" { token = "sesame" }
+    "#;
+    let mut root = Root::new(service.port, config);
+    let netrc = "machine localhost login me password pw\ndefault login all password any";
+    fs::write(root.path("netrc"), netrc).unwrap();
+    let variable = ("NETRC".into(), root.path("netrc").into());
+    root.options.environment.push(variable);
+    assert_eq!(root.get(NET, None).unwrap(), "private");
+
+    let logins = |server: &Server| {
+        let asked = server.asked();
+        Vec::from_iter(
+            asked
+                .iter()
+                .map(|it| it.header("authorization").unwrap_or("").to_owned()),
+        )
+    };
+    assert_eq!(logins(&service), ["Bearer sesame", "Bearer sesame"]);
+    assert_eq!(logins(&files), ["Basic bWU6cHc="]);
+}
+
+#[test]
+fn a_tar_archive_may_have_odd_entries() {
+    let mut builder =
+        tar::Builder::new(bzip2::write::BzEncoder::new(Vec::new(), Default::default()));
+    for (name, kind, content) in [
+        ("other.tf", tar::EntryType::Regular, "old"),
+        ("other.tf", tar::EntryType::Regular, "text"),
+        ("main.tf", tar::EntryType::Link, "other.tf"),
+        ("local.tfvars", tar::EntryType::Symlink, "../ignored"),
+        ("pipe", tar::EntryType::Fifo, ""),
+    ] {
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(kind);
+        if kind.is_symlink() || kind.is_hard_link() {
+            header.set_size(0);
+            builder.append_link(&mut header, name, content).unwrap();
+        } else {
+            header.set_size(content.len() as u64);
+            builder
+                .append_data(&mut header, name, content.as_bytes())
+                .unwrap();
+        }
+    }
+
+    let root = Root::new(0, "");
+    let packed = builder.into_inner().unwrap().finish().unwrap();
+    fs::write(root.path("a.tar.bz2"), &packed).unwrap();
+    let source = format!(
+        "file://{}?checksum=md5:{:x}",
+        root.path("a.tar.bz2").display(),
+        <md5::Md5 as md5::Digest>::digest(&packed)
+    );
+    assert_eq!(root.get(&source, None).unwrap(), "text");
+}
+
+#[test]
+fn a_copy_of_terraform_is_found_under_its_normal_form() {
+    for (written, recorded) in [
+        (
+            "git@host:a/net.git?ref=n/v1&depth=1",
+            "git::ssh://git@host/a/net.git?depth=1&ref=n%2Fv1",
+        ),
+        (
+            "b.s3-eu-west-1.amazonaws.com/net.zip",
+            "s3::https://s3-eu-west-1.amazonaws.com/b/net.zip",
+        ),
+        (
+            "www.googleapis.com/storage/v1/b/net.zip",
+            "gcs::https://www.googleapis.com/storage/v1/b/net.zip",
+        ),
+        (
+            "git::codecommit::eu-west-1://net",
+            "git::codecommit::eu-west-1://net",
+        ),
+    ] {
+        let root = Root::new(0, "");
+        let copy = json!({"Key": "net", "Source": recorded, "Dir": ".terraform/modules"});
+        fs::create_dir_all(root.path("root/.terraform/modules")).unwrap();
+        let manifest = json!({"Modules": [copy]}).to_string();
+        fs::write(root.path("root/.terraform/modules/modules.json"), manifest).unwrap();
+        root.modules().find(call(written, None)).expect(written);
     }
 }
 
@@ -214,8 +328,27 @@ fn git_keeps_a_branch_at_its_locked_commit() {
 
 #[test]
 #[ignore = "needs git"]
-fn git_refuses_a_link_that_leaves_the_package() {
+fn git_cuts_a_link_that_leaves_the_package() {
     let root = Root::new(0, "");
-    let source = root.commit(&format!("ln -s {} main.tf", root.path("rc").display()));
-    assert!(root.get(&source, None).unwrap_err().contains("its link"));
+    let outside = root.path("rc");
+    let source = root.commit(&format!(
+        "printf one > main.tf; ln -s {} more.tf",
+        outside.display()
+    ));
+    assert_eq!(root.get(&source, None).unwrap(), "one");
+
+    let link = root.path("root/.terraform/modules/net/more.tf");
+    assert!(outside.exists() && link.is_symlink() && !link.exists());
+}
+
+#[test]
+#[ignore = "needs git"]
+fn git_finds_a_locked_commit_beyond_its_depth() {
+    let root = Root::new(0, "");
+    let source = root.commit("printf one > main.tf") + "?depth=1&ref=";
+    assert_eq!(root.get(&source, None).unwrap(), "one");
+
+    root.commit("printf two > main.tf");
+    root.remove_copies();
+    assert_eq!(root.get(&source, None).unwrap(), "one");
 }

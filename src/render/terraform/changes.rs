@@ -171,6 +171,7 @@ fn reason(change: &Change) -> Option<&'static str> {
         .reasons
         .iter()
         .find_map(|reason| match (change.action, reason) {
+            (Action::Replace, Reason::Tainted) => Some("replace_because_tainted"),
             (Action::Replace, Reason::ReplacementRequested) => Some("replace_by_request"),
             (Action::Replace, Reason::Triggered(_)) => Some("replace_by_triggers"),
             (Action::Replace, Reason::RequiresReplace(_)) => Some("replace_because_cannot_update"),

@@ -73,7 +73,10 @@ impl<'a> Resource<'a> {
     }
 
     pub(super) fn unchanged(unchanged: &'a Unchanged, redact: bool) -> Self {
-        let side = || Side::new(Some(&unchanged.value), unchanged.sensitive.clone(), redact);
+        let side = || {
+            Side::new(Some(&unchanged.value), unchanged.sensitive.clone(), redact)
+                .of_type(unchanged.kind.clone())
+        };
         let record = &unchanged.record;
         Self {
             address: &record.addr,

@@ -1,6 +1,6 @@
 //! Values in Terraform's JSON, and the marks that say which parts are unknown or sensitive.
 
-use pravo_state::{AttributePath, Data, PathStep};
+use pravo_state::{AttributePath, Block, Data, PathStep, Type};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -8,6 +8,8 @@ use serde_json::{Value, json};
 #[derive(Default)]
 pub(super) struct Side<'a> {
     data: Option<&'a Data>,
+    /// The type of the object, if its schema is at hand.
+    kind: Option<Type>,
     sensitive: Vec<AttributePath>,
     redact: bool,
 }
@@ -16,6 +18,7 @@ impl<'a> Side<'a> {
     pub(super) fn new(data: Option<&'a Data>, sensitive: Vec<AttributePath>, redact: bool) -> Self {
         Self {
             data,
+            kind: None,
             sensitive,
             redact,
         }
@@ -36,7 +39,19 @@ impl<'a> Side<'a> {
         // Terraform also marks a sensitive attribute that is not set.
         let declared = change.schema.attributes.iter().filter(|it| it.sensitive);
         paths.extend(declared.map(|it| AttributePath::attribute(&it.name)));
-        Self::new(data, paths, redact)
+        Self::new(data, paths, redact).of_type(data.map(|_| change.schema.implied_type()))
+    }
+
+    /// Has the sets of the object listed in OpenTofu's order.
+    pub(super) fn of_type(self, kind: Option<Type>) -> Self {
+        Self { kind, ..self }
+    }
+
+    fn in_order(&self, mut json: Value) -> Value {
+        if let Some((data, kind)) = self.data.zip(self.kind.as_ref()) {
+            super::sets::reorder(&mut json, data, kind);
+        }
+        json
     }
 
     /// Returns true if any part of an attribute or nested block is sensitive.
@@ -51,7 +66,7 @@ impl<'a> Side<'a> {
     /// Returns the known parts.
     pub(super) fn value(&self) -> Value {
         let hidden = self.hidden();
-        self.data.map_or(Value::Null, |data| known(data, &hidden))
+        self.in_order(self.data.map_or(Value::Null, |data| known(data, &hidden)))
     }
 
     /// Returns the steps of a path up to the part that is left out, whose keys may be secrets.
@@ -71,7 +86,7 @@ impl<'a> Side<'a> {
     /// Returns the marks of the parts that are left out.
     fn hidden(&self) -> Value {
         if self.redact {
-            self.sensitive()
+            self.sensitive_as_stored()
         } else {
             Value::Null
         }
@@ -79,6 +94,10 @@ impl<'a> Side<'a> {
 
     /// Returns the marks of the sensitive parts.
     pub(super) fn sensitive(&self) -> Value {
+        self.in_order(self.sensitive_as_stored())
+    }
+
+    fn sensitive_as_stored(&self) -> Value {
         let mut marks = self
             .data
             .map_or(false.into(), |data| marks(data, &|_| false));
@@ -107,7 +126,9 @@ pub(super) struct Change {
 impl Change {
     pub(super) fn new(actions: &[&'static str], before: &Side<'_>, after: &Side<'_>) -> Self {
         let after_unknown = match after.data {
-            Some(data) if !data.is_wholly_known() => unknown_marks(data, &after.hidden()),
+            Some(data) if !data.is_wholly_known() => {
+                after.in_order(unknown_marks(data, &after.hidden()))
+            }
             _ => json!({}),
         };
         Self {

@@ -208,8 +208,7 @@ impl<'a> Failure<'a> {
 
     fn advice(&self, pos: Pos, code: &str) -> Option<String> {
         let Some((source, offset)) = self.files.text(pos) else {
-            let text =
-                "the directory has no .cue file; -C DIR names the directory of the specification";
+            let text = "the directory has no .tf or .cue file; -C DIR names the directory of the configuration";
             return pravo_load::heads(&Disk::default(), self.root)
                 .is_empty()
                 .then(|| text.to_owned());

@@ -6,7 +6,7 @@ use crate::{
     NodeDecl, NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
     Undecided, Undeclared,
 };
-use pravo_state::{Address, Mode, Step};
+use pravo_state::{Address, Diagnostic, Mode, Step};
 use pravo_terraform::Category;
 use pravo_terraform::evaluation::{Edges, Node, Outline};
 use rustc_hash::FxHashMap;
@@ -67,7 +67,7 @@ impl Folder {
             warnings: configuration
                 .warnings()
                 .iter()
-                .map(|it| it.summary.clone())
+                .map(with_position)
                 .chain(outline.warnings.iter().cloned())
                 .collect(),
             outputs: outputs.collect(),
@@ -264,6 +264,7 @@ pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) ->
         may_fail: node.is_in_check,
         has_provisioners: node.has_provisioners,
         destroy_commands: node.has_destroy_commands.then(String::new),
+        action_triggers: node.lifecycle.action_triggers.clone(),
         inherits_create_first: node.inherits_create_first,
         ..NodeExtras::default()
     };
@@ -300,7 +301,7 @@ fn lifecycle(node: &Node) -> Lifecycle {
     let ignores_all = written.ignored.iter().any(|path| path.0.is_empty());
     Lifecycle {
         prevent_destroy: Some(written.prevent_destroy),
-        destroy: Some(true),
+        destroy: Some(!written.forgets),
         create_before_destroy: Some(written.create_before_destroy),
         ignored: if ignores_all {
             Ignored::All
@@ -309,5 +310,13 @@ fn lifecycle(node: &Node) -> Lifecycle {
         },
         triggers: Vec::new(),
         watched: written.triggers.clone(),
+    }
+}
+
+/// Returns the text of a warning after its position, if it has one.
+fn with_position(warning: &Diagnostic) -> String {
+    match &warning.position {
+        Some(position) => format!("{position}: {}", warning.summary),
+        None => warning.summary.clone(),
     }
 }

@@ -3,8 +3,9 @@
 //! Later reads are not noted: their paths come from nodes, so an apply may write these files.
 
 use pravo_state::Time;
-use pravo_state::hash::sha256_hex;
+use pravo_state::hash::hex;
 use pravo_terraform::{FileKind, Host, is_configuration_file};
+use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -43,7 +44,7 @@ impl Watched {
 
     /// An absolute path outside of the root is left out. Such a file, a token for example, belongs
     /// to the machine and not to the checkout.
-    fn note(&self, path: &str, prefix: &str, content: &[u8]) {
+    fn note(&self, path: &str, prefix: &str, content: Sha256) {
         let path = Path::new(path);
         let path = path.strip_prefix(self.inner.root()).unwrap_or(path);
         if let Some(digests) = &mut *self.digests()
@@ -51,7 +52,7 @@ impl Watched {
         {
             digests
                 .entry(format!("{prefix}{}", path.display()))
-                .or_insert_with(|| sha256_hex(content));
+                .or_insert_with(|| hex(&content.finalize()));
         }
     }
 }
@@ -65,10 +66,18 @@ impl Host for Watched {
         self.inner.start_directory()
     }
 
-    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
-        self.inner
-            .read(path, limit)
-            .inspect(|bytes| self.note(path, "", bytes))
+    fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {
+        if self.digests().is_none() {
+            return self.inner.stream(path, limit, take);
+        }
+
+        let mut content = Sha256::new();
+        self.inner.stream(path, limit, &mut |piece| {
+            content.update(piece);
+            take(piece);
+        })?;
+        self.note(path, "", content);
+        Ok(())
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {
@@ -80,7 +89,7 @@ impl Host for Watched {
     }
 
     fn note_found(&self, path: &str) {
-        self.note(path, "the name ", &[]);
+        self.note(path, "the name ", Sha256::new());
     }
 
     fn variable(&self, name: &str) -> Option<String> {

@@ -4,7 +4,7 @@
 //! refused. pravo never contacts the other backends, so only the settings that say which state is
 //! meant have a row. A setting in a nested object is named by its path, such as `endpoints.s3`.
 
-use SettingKind::{Flag, Secret, Text};
+use SettingKind::{Flag, List, Map, Secret, Text};
 
 /// A setting of a backend.
 #[derive(Clone, Copy)]
@@ -30,6 +30,10 @@ pub enum SettingKind {
     Flag,
     /// A string that must not be shown or saved.
     Secret,
+    /// A list or a set of strings.
+    List,
+    /// A map of strings.
+    Map,
 }
 
 /// Says if pravo uses, ignores or refuses a [`Setting`].
@@ -66,13 +70,10 @@ pub fn settings_of(backend: &str) -> Option<&'static [Setting]> {
 
 const LOCAL: &[Setting] = &[place("path"), place("workspace_dir")];
 
-const USE_PROFILE: &str = "leave it out, and use a profile or the variables of AWS";
-const USE_PROXY: &str = "leave it out, and set HTTPS_PROXY, HTTP_PROXY or NO_PROXY";
-const USE_ENDPOINT: &str = "leave it out, and name the endpoint in endpoints.s3";
 const USE_SECRET: &str = "use a client secret or OIDC";
 const USE_SEAL: &str = "use a key that the store manages, or seal the state";
 const USE_ACCOUNT_URL: &str = "set AZURE_STORAGE_SERVICE_ENDPOINT to the URL of the account";
-const LEAVE_OUT: &str = "leave it out";
+const USE_VARIABLE: &str = "set the variable of the same name, with AWS_ before it";
 
 /// The SDK of AWS reads the variables for credentials, the region and certificates itself.
 const S3: &[Setting] = &[
@@ -96,9 +97,45 @@ const S3: &[Setting] = &[
     access("assume_role.external_id", Text),
     access("assume_role.duration", Text),
     access("assume_role.policy", Text),
+    access("assume_role.policy_arns", List),
+    access("assume_role.source_identity", Text),
+    access("assume_role.tags", Map),
+    access("assume_role.transitive_tag_keys", List),
     access("role_arn", Text),
     access("session_name", Text),
     access("external_id", Text),
+    access("assume_role_duration_seconds", Text),
+    access("assume_role_policy", Text),
+    access("assume_role_policy_arns", List),
+    access("assume_role_tags", Map),
+    access("assume_role_transitive_tag_keys", List),
+    access("assume_role_with_web_identity.role_arn", Text).or(&["AWS_ROLE_ARN"]),
+    access("assume_role_with_web_identity.session_name", Text).or(&["AWS_ROLE_SESSION_NAME"]),
+    access("assume_role_with_web_identity.duration", Text),
+    access("assume_role_with_web_identity.policy", Text),
+    access("assume_role_with_web_identity.policy_arns", List),
+    access("assume_role_with_web_identity.web_identity_token", Secret)
+        .or(&["AWS_WEB_IDENTITY_TOKEN"]),
+    access(
+        "assume_role_with_web_identity.web_identity_token_file",
+        Text,
+    )
+    .or(&["AWS_WEB_IDENTITY_TOKEN_FILE"]),
+    access("token", Secret),
+    access("sts_region", Text),
+    access("shared_credentials_file", Text),
+    access("shared_credentials_files", List),
+    access("shared_config_files", List).or(&["AWS_SHARED_CONFIG_FILE"]),
+    access("allowed_account_ids", List),
+    access("forbidden_account_ids", List),
+    access("acl", Text),
+    access("state_tags", Map),
+    access("custom_ca_bundle", Text),
+    access("http_proxy", Secret),
+    access("https_proxy", Secret),
+    access("no_proxy", Text),
+    access("use_dualstack_endpoint", Flag),
+    access("use_fips_endpoint", Flag),
     unneeded("dynamodb_table"),
     unneeded("dynamodb_endpoint"),
     unneeded("endpoints.dynamodb"),
@@ -113,36 +150,13 @@ const S3: &[Setting] = &[
     unneeded("skip_region_validation"),
     unneeded("skip_requesting_account_id"),
     unneeded("skip_s3_checksum"),
-    refused("acl", "leave it out, or set it to private"),
-    refused("state_tags", LEAVE_OUT),
+    // pravo checks the certificate anyway, and its error says how to trust a private one.
+    unneeded("insecure"),
+    unneeded("use_legacy_workflow"),
     refused("sse_customer_key", USE_SEAL).or(&["AWS_SSE_CUSTOMER_KEY"]),
-    refused("token", USE_PROFILE),
-    refused("sts_region", USE_PROFILE),
-    refused("endpoints.sso", USE_PROFILE),
-    refused("shared_credentials_file", USE_PROFILE),
-    refused("shared_credentials_files", USE_PROFILE),
-    refused("shared_config_files", "set AWS_CONFIG_FILE instead").or(&["AWS_SHARED_CONFIG_FILE"]),
-    refused("assume_role.policy_arns", LEAVE_OUT),
-    refused("assume_role.source_identity", LEAVE_OUT),
-    refused("assume_role.tags", LEAVE_OUT),
-    refused("assume_role.transitive_tag_keys", LEAVE_OUT),
-    refused("assume_role_duration_seconds", "use assume_role.duration"),
-    refused("assume_role_policy", "use assume_role.policy"),
-    refused("assume_role_policy_arns", LEAVE_OUT),
-    refused("assume_role_tags", LEAVE_OUT),
-    refused("assume_role_transitive_tag_keys", LEAVE_OUT),
-    refused("assume_role_with_web_identity", USE_PROFILE),
-    refused("allowed_account_ids", LEAVE_OUT),
-    refused("forbidden_account_ids", LEAVE_OUT),
-    refused("custom_ca_bundle", "set AWS_CA_BUNDLE instead"),
-    refused("insecure", "leave it out, and set AWS_CA_BUNDLE"),
-    refused("ec2_metadata_service_endpoint", USE_PROFILE),
-    refused("ec2_metadata_service_endpoint_mode", USE_PROFILE),
-    refused("http_proxy", USE_PROXY),
-    refused("https_proxy", USE_PROXY),
-    refused("no_proxy", USE_PROXY),
-    refused("use_dualstack_endpoint", USE_ENDPOINT),
-    refused("use_fips_endpoint", USE_ENDPOINT),
+    refused("endpoints.sso", "set AWS_ENDPOINT_URL_SSO instead"),
+    refused("ec2_metadata_service_endpoint", USE_VARIABLE),
+    refused("ec2_metadata_service_endpoint_mode", USE_VARIABLE),
 ];
 
 /// The variables of client certificates and of `metadata_host` are refused only by a login that
@@ -164,7 +178,8 @@ const AZURE: &[Setting] = &[
     access("client_secret_file_path", Text).or(&["ARM_CLIENT_SECRET_FILE_PATH"]),
     access("use_oidc", Flag).or(&["ARM_USE_OIDC"]),
     access("oidc_token", Secret).or(&["ARM_OIDC_TOKEN"]),
-    access("oidc_token_file_path", Text).or(&["ARM_OIDC_TOKEN_FILE_PATH"]),
+    access("oidc_token_file_path", Text)
+        .or(&["ARM_OIDC_TOKEN_FILE_PATH", "AZURE_FEDERATED_TOKEN_FILE"]),
     access("oidc_request_url", Text).or(&[
         "ARM_OIDC_REQUEST_URL",
         "ACTIONS_ID_TOKEN_REQUEST_URL",
@@ -178,7 +193,10 @@ const AZURE: &[Setting] = &[
     access("ado_pipeline_service_connection_id", Text).or(&[
         "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
         "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
+        "AZURESUBSCRIPTION_SERVICE_CONNECTION_ID",
     ]),
+    // This is OpenTofu's name for the same setting.
+    access("ado_service_connection_id", Text),
     access("use_aks_workload_identity", Flag).or(&["ARM_USE_AKS_WORKLOAD_IDENTITY"]),
     access("use_msi", Flag).or(&["ARM_USE_MSI"]),
     access("msi_endpoint", Text).or(&["ARM_MSI_ENDPOINT", "MSI_ENDPOINT"]),
@@ -189,12 +207,8 @@ const AZURE: &[Setting] = &[
     refused("client_certificate", USE_SECRET),
     refused("client_certificate_password", USE_SECRET),
     refused("client_certificate_path", USE_SECRET),
-    refused(
-        "ado_service_connection_id",
-        "set ARM_OIDC_AZURE_SERVICE_CONNECTION_ID instead",
-    ),
     refused("metadata_host", USE_ACCOUNT_URL),
-    refused("lookup_blob_endpoint", USE_ACCOUNT_URL),
+    refused("lookup_blob_endpoint", USE_ACCOUNT_URL).or(&["ARM_USE_DNS_ZONE_ENDPOINT"]),
     refused("customer_provided_key", USE_SEAL).or(&["ARM_CUSTOMER_PROVIDED_KEY"]),
     // OpenTofu reads the misspelt name.
     refused("encryption_scope", USE_SEAL).or(&["ARM_ENCRYPTION_SCOPE", "ARM_ENCYRPTION_SCOPE"]),
@@ -215,7 +229,7 @@ const GOOGLE: &[Setting] = &[
         "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
     ]),
     access("kms_encryption_key", Text).or(&["GOOGLE_KMS_ENCRYPTION_KEY"]),
-    refused("impersonate_service_account_delegates", LEAVE_OUT),
+    access("impersonate_service_account_delegates", List),
     refused("encryption_key", USE_SEAL).or(&["GOOGLE_ENCRYPTION_KEY"]),
     refused("universe_domain", "use storage_custom_endpoint")
         .or(&["GOOGLE_BACKEND_UNIVERSE_DOMAIN"]),

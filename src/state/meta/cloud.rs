@@ -2,7 +2,7 @@
 //!
 //! The settings have the names and the variables of Terraform's backends.
 
-use super::backends::SettingKind::{Flag, Secret, Text};
+use super::backends::SettingKind::{Flag, List, Map, Secret, Text};
 use super::backends::{Purpose, Setting, settings_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -31,7 +31,8 @@ impl Cloud {
         }
     }
 
-    /// Returns the optional settings of its logins. Those of AWS are fields of the location.
+    /// Returns the optional settings of its logins that `$settings.state` has too. Those of AWS are
+    /// fields of the location.
     pub fn settings(self) -> impl Iterator<Item = &'static Setting> {
         let all = match self {
             Self::Aws => None,
@@ -40,7 +41,7 @@ impl Cloud {
         };
         all.into_iter()
             .flatten()
-            .filter(|setting| setting.purpose == Purpose::Access)
+            .filter(|setting| setting.purpose == Purpose::Access && setting.kind != List)
     }
 
     /// Returns the one of these settings that has a name.
@@ -49,7 +50,8 @@ impl Cloud {
     }
 }
 
-/// The settings that a specification gives, as text. Secrets are never serialised or printed.
+/// The settings that a specification gives, as text, which for a list or a map is JSON.
+/// Secrets are never serialised or printed.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CloudSettings {
     plain: BTreeMap<String, String>,
@@ -62,7 +64,7 @@ impl CloudSettings {
     pub fn insert(&mut self, setting: &Setting, value: String) {
         let values = match setting.kind {
             Secret => &mut self.secret,
-            Text | Flag => &mut self.plain,
+            Text | Flag | List | Map => &mut self.plain,
         };
         values.insert(setting.name.to_owned(), value);
     }
@@ -73,6 +75,16 @@ impl CloudSettings {
             .get(name)
             .or(self.secret.get(name))
             .map(String::as_str)
+    }
+
+    /// Returns a list, which is empty if it is not set.
+    pub fn list(&self, name: &str) -> Vec<String> {
+        serde_json::from_str(self.get(name).unwrap_or_default()).unwrap_or_default()
+    }
+
+    /// Returns a map, which is empty if it is not set.
+    pub fn map(&self, name: &str) -> BTreeMap<String, String> {
+        serde_json::from_str(self.get(name).unwrap_or_default()).unwrap_or_default()
     }
 
     /// Takes over the secrets of other settings, unless these have their own.

@@ -2,6 +2,7 @@
 
 use super::{Cloud, CloudSettings};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -23,7 +24,7 @@ pub struct BucketLocation {
     /// The storage account on Azure, and empty elsewhere.
     #[serde(default)]
     pub account: String,
-    /// The optional settings of Azure or Google.
+    /// The optional settings that have no field here, by their names in Terraform's backend.
     #[serde(default)]
     pub settings: CloudSettings,
     /// The name of the bucket or container.
@@ -34,6 +35,9 @@ pub struct BucketLocation {
     pub region: Option<String>,
     /// The URL of the store, if it is not the usual one.
     pub endpoint: Option<String>,
+    /// The URL of the token service of AWS, if it is not the usual one.
+    #[serde(default)]
+    pub sts_endpoint: Option<String>,
     /// True to put the bucket name into the path of a URL instead of its host.
     pub path_style: bool,
     /// A profile in the AWS configuration.
@@ -44,6 +48,9 @@ pub struct BucketLocation {
     /// A role to assume with the other credentials.
     #[serde(default)]
     pub assume_role: Option<AssumeRole>,
+    /// A role to assume with the token of a web identity, in place of other credentials.
+    #[serde(default)]
+    pub web_identity: Option<AssumeRole>,
     /// Keys from the specification. They are never serialised.
     #[serde(skip)]
     pub keys: Option<StaticKeys>,
@@ -71,8 +78,18 @@ pub struct AssumeRole {
     pub duration: Option<u64>,
     /// An IAM policy that restricts the session.
     pub policy: Option<String>,
-    /// The URL of the token service, if it is not the usual one.
-    pub endpoint: Option<String>,
+    /// The ARNs of managed policies that restrict it.
+    #[serde(default)]
+    pub policy_arns: Vec<String>,
+    /// The tags of the session.
+    #[serde(default)]
+    pub tags: BTreeMap<String, String>,
+    /// The keys of the tags that further sessions inherit.
+    #[serde(default)]
+    pub transitive_tag_keys: Vec<String>,
+    /// The person or job behind the session.
+    #[serde(default)]
+    pub source_identity: Option<String>,
 }
 
 /// An access key and its secret.
@@ -82,6 +99,8 @@ pub struct StaticKeys {
     pub access: String,
     /// The secret key.
     pub secret: String,
+    /// The token of the session, if the keys are temporary.
+    pub token: Option<String>,
 }
 
 impl StateLocation {

@@ -67,6 +67,19 @@ impl ProviderName {
         if name.key() == key { name } else { default }
     }
 
+    /// Returns the name by which a configuration refers to it, such as `module.m.aws.west["k"]`.
+    pub fn as_written(&self) -> String {
+        let mut name = String::from_iter(self.modules.iter().map(|call| format!("module.{call}.")));
+        name += self.source.rsplit('/').next().unwrap_or_default();
+        if let Some(alias) = &self.alias {
+            name += &format!(".{alias}");
+        }
+        if let Some(key) = &self.each {
+            name += &format!("[{key:?}]");
+        }
+        name
+    }
+
     /// Returns the key that records have for it, such as `aws`, `aws_west` or
     /// `module.m.aws_west.k`.
     pub fn key(&self) -> String {

@@ -128,11 +128,6 @@ impl OpenTransaction {
         self.stored.value.failed.clone_from(failed);
     }
 
-    /// Names the plan that is applied: id or digest.
-    pub fn set_plan(&mut self, plan: impl Into<String>) {
-        self.stored.value.plan = Some(plan.into());
-    }
-
     /// Adds an error message, which must already be masked.
     pub fn add_error(&mut self, text: &str) {
         let error = self.stored.value.error.get_or_insert_default();

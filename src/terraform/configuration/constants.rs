@@ -89,7 +89,7 @@ impl<'a> Constants<'a> {
             .call_of(self.module)
             .zip(self.caller.as_deref())
         else {
-            return Ok(self.configuration.root_value(index));
+            return self.configuration.root_value(index);
         };
 
         let variable = &self.configuration.text(self.module).variables[index];

@@ -11,7 +11,7 @@ use crate::syntax::Expression;
 use crate::value::{Value, equals};
 use pravo_state::meta::Dialect;
 use pravo_state::{Data, Diagnostic, Time, Type};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -56,12 +56,11 @@ enum Given {
 
 impl Configuration {
     /// Assigns values from the environment, the `.tfvars` files and the flags. The later one wins.
-    pub(super) fn assign_variables(&mut self) -> Result<(), Vec<Diagnostic>> {
+    pub(super) fn assign_variables(&mut self) -> Result<()> {
         let root = Arc::clone(&self.modules[ROOT].text);
         let from_files = self.collect(&self.automatic_files()?)?;
         let from_flags = self.collect(&self.inputs.assignments.clone())?;
 
-        let mut errors = Errors::default();
         for variable in &root.variables {
             let name = format!("TF_VAR_{}", variable.name);
             let from_environment = self
@@ -75,13 +74,13 @@ impl Configuration {
 
             let value = match &self.inputs.planned_values {
                 Some(planned) if !variable.marks.ephemeral => {
-                    as_planned(variable, planned.get(&variable.name), from_flag).map(Some)
+                    Some(as_planned(variable, planned.get(&variable.name), from_flag))
                 }
-                _ => given.map(|it| it.value_for(variable)).transpose(),
+                _ => given.map(|it| it.value_for(variable)),
             };
-            self.values.push(errors.keep(value).flatten());
+            self.values.push(value);
         }
-        errors.check()
+        Ok(())
     }
 
     fn automatic_files(&self) -> Result<Vec<Assignment>> {
@@ -112,7 +111,12 @@ impl Configuration {
                     );
                 }
                 Assignment::File(path) => {
+                    let mut names = HashSet::new();
                     for argument in files::parse(&*self.host, path)?.into_arguments()? {
+                        if !names.insert(argument.name.clone()) {
+                            let message = format!("{} is already set in this file", argument.name);
+                            return Err(argument.span.invalid(message));
+                        }
                         if let Err(error) = self.check_declared(&argument.name) {
                             self.warnings.push(error.about(path).into_warning());
                         }
@@ -135,20 +139,21 @@ impl Configuration {
     }
 
     /// Returns the value of a variable of the root, which is unknown if it has none.
-    pub(crate) fn root_value(&self, index: usize) -> Value {
+    pub(crate) fn root_value(&self, index: usize) -> Result<Value> {
         self.values[index]
             .clone()
-            .unwrap_or_else(|| self.text(ROOT).variables[index].fallback())
+            .unwrap_or_else(|| Ok(self.text(ROOT).variables[index].fallback()))
     }
 
     /// Checks that each variable of the root has a value.
     ///
     /// # Errors
-    /// Names the variables without a value.
+    /// Names the variables without a value, and those with a wrong one.
     pub fn require_values(&self) -> Result<(), Vec<Diagnostic>> {
         let mut errors = Errors::default();
         for (index, Variable { name, span, .. }) in self.text(ROOT).variables.iter().enumerate() {
-            if self.root_value(index).is_unknown() {
+            let value = errors.keep(self.root_value(index));
+            if value.is_some_and(|it| it.is_unknown()) {
                 let help = format!(
                     "give it one with -var {name}=VALUE, with TF_VAR_{name} or in terraform.tfvars"
                 );
@@ -167,7 +172,7 @@ impl Configuration {
         variables
             .filter(|(_, variable)| !variable.marks.ephemeral)
             .filter_map(|(index, variable)| {
-                let value = crate::data::to_plain(&self.root_value(index)).ok()?;
+                let value = to_plain(&self.root_value(index).ok()?).ok()?;
                 value
                     .is_wholly_known()
                     .then(|| (variable.name.clone(), value))
@@ -185,7 +190,7 @@ impl Configuration {
             if let Some(value) = value
                 && !variable.marks.ephemeral
             {
-                let data = to_data(value, &Type::Dynamic)
+                let data = to_data(&value.clone()?, &Type::Dynamic)
                     .map_err(|error| error.at(variable.span.clone()))?;
                 given.insert(variable.name.clone(), data);
             }
@@ -195,7 +200,7 @@ impl Configuration {
 
     /// Returns the values of the root's sensitive and ephemeral variables.
     pub fn secrets(&self) -> Vec<Data> {
-        let values = (0..self.values.len()).map(|index| self.root_value(index));
+        let values = (0..self.values.len()).filter_map(|index| self.root_value(index).ok());
         values
             .filter(|it| !it.marks().is_empty())
             .filter_map(|it| to_plain(&it).ok())

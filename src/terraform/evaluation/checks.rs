@@ -3,7 +3,7 @@
 use super::frame::Frame;
 use super::{Edges, Evaluation};
 use crate::configuration::ROOT;
-use crate::error::{Errors, Result};
+use crate::error::{Error, Errors, Result};
 use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::module::resource::Category;
@@ -15,7 +15,7 @@ impl Evaluation {
     /// blocks.
     ///
     /// # Errors
-    /// Returns the other conditions that are false.
+    /// Returns the other conditions that are false, and all that can't be evaluated.
     pub fn check(&self) -> Result<Vec<Diagnostic>, Vec<Diagnostic>> {
         let mut errors = Errors::default();
         let mut warnings = Vec::new();
@@ -24,14 +24,11 @@ impl Evaluation {
             match item {
                 Item::Check(index) => {
                     let frame = Frame::of_item(self, instance, item);
-                    let failures = self.text_of(instance).checks[index]
-                        .iter()
-                        .filter_map(|it| it.check(&frame).err());
-                    warnings.extend(failures.map(|error| {
-                        error
-                            .inside(|| self.describe(instance, item))
-                            .into_warning()
-                    }));
+                    let named = |error: Error| error.inside(|| self.describe(instance, item));
+                    for assertion in &self.text_of(instance).checks[index] {
+                        let violation = errors.keep(assertion.violation(&frame).map_err(named));
+                        warnings.extend(violation.flatten().map(|it| named(it).into_warning()));
+                    }
                 }
                 Item::Resource(index) => {
                     let resource = &self.text_of(instance).resources[index];
@@ -77,6 +74,10 @@ impl Evaluation {
         node: usize,
         conditions: impl IntoIterator<Item = &'a Condition>,
     ) -> Result<()> {
+        if self.is_validating() {
+            return Ok(());
+        }
+
         for condition in conditions {
             condition
                 .check(&Frame::of_node(self, node))
@@ -142,6 +143,7 @@ impl Evaluation {
             match item {
                 // A plan evaluates those that it covers anyway.
                 Item::Output(_) if self.is_outermost(instance) => false,
+                _ if self.is_validating() => false,
                 _ if self.doubtful.contains(&(instance, item)) => true,
                 Item::Check(_) => true,
                 Item::Resource(index) => text.resources[index].conditions().next().is_some(),
@@ -157,7 +159,7 @@ impl Evaluation {
     }
 
     /// Returns the items of all instances of modules, each after those that it uses.
-    fn all_items(&self) -> impl Iterator<Item = (usize, Item)> {
+    pub(super) fn all_items(&self) -> impl Iterator<Item = (usize, Item)> {
         let symbols = self.program.graph.order.iter();
         symbols.flat_map(|symbol| {
             self.tree.by_module[symbol.module]

@@ -30,6 +30,13 @@ pub(super) enum Ephemerals {
 }
 
 impl Config {
+    pub(super) fn unknown() -> Self {
+        Self {
+            data: Data::Unknown,
+            marked: Vec::new(),
+        }
+    }
+
     /// Returns the parts that must not be shown, each with its path.
     pub fn secrets(&self) -> Vec<(AttributePath, Data)> {
         self.marked

@@ -68,6 +68,9 @@ impl Evaluation {
             Repeat::Count(_) => count_keys(&self.item(instance, item)?),
             Repeat::ForEach(_) => each_keys(&self.item(instance, item)?),
         }?;
+        if self.is_validating() {
+            return Ok(Some(vec![None]));
+        }
 
         check_count(
             self.tree.nodes.len() + self.tree.instances.len() + keys.as_ref().map_or(0, Vec::len),
@@ -133,7 +136,7 @@ impl Evaluation {
         &mut self,
         instance: usize,
         item: Item,
-        failure: Option<Error>,
+        mut failure: Option<Error>,
         errors: &mut Errors,
     ) -> Expansion {
         let edges = self.edges_of(instance, item, &[]);
@@ -159,7 +162,15 @@ impl Evaluation {
                     .nodes
                     .iter()
                     .any(|it| self.resource_of(*it).category == Category::RemoteState);
-        if let Some(objects) = objects.filter(|_| edges.undecided.is_empty() && !waits_for_caller) {
+        if let Some(error) = failure.take_if(|_| self.is_validating()) {
+            errors.add(
+                error
+                    .inside(|| self.describe(instance, item))
+                    .at(span.clone()),
+            );
+        } else if let Some(objects) =
+            objects.filter(|_| edges.undecided.is_empty() && !waits_for_caller)
+        {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())
                     && (self.configuration().is_called()
@@ -222,9 +233,11 @@ impl Evaluation {
             if provider.has_keys {
                 let known = each_keys(&self.item(instance, symbol.item)?)
                     .map_err(|error| error.at(span.clone()))?;
-                keys = known.ok_or_else(|| {
-                    span.invalid("the for_each of a provider has to be known before a plan")
-                })?;
+                if !self.is_validating() {
+                    keys = known.ok_or_else(|| {
+                        span.invalid("the for_each of a provider has to be known before a plan")
+                    })?;
+                }
             }
 
             for key in keys {

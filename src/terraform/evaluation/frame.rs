@@ -80,7 +80,12 @@ impl<'a> Frame<'a> {
         }
 
         let owner = self.owner.as_ref()?;
-        let value = match (root, keys.first()?.as_str()?, owner.key.as_ref()?) {
+        let name = keys.first()?.as_str()?;
+        if self.evaluation.is_validating() {
+            return Some(Ok((self.evaluation.any_key(owner, root, name)?, 1)));
+        }
+
+        let value = match (root, name, owner.key.as_ref()?) {
             ("count", "index", Step::Index(index)) => Ok((*index).into()),
             ("each", "key", Step::Field(key)) => Ok(key.as_str().into()),
             ("each", "value", Step::Field(_)) => self.evaluation.each_value(owner),
@@ -202,14 +207,18 @@ impl Scope for Frame<'_> {
             .names
             .find(root, keys)
             .map_err(Error::fatal)?;
-        let is_validation = matches!(
-            self.owner,
-            Some(Owner {
-                item: Item::Variable(_),
-                ..
-            })
-        );
+        let own = self.owner.as_ref().map(|it| it.item);
+        let is_validation = matches!(own, Some(Item::Variable(_)));
         let item = |item| evaluation.item(self.instance, item);
+
+        // The rules of a variable still see the value that it is given.
+        if evaluation.is_validating()
+            && let Target::Item(read) = target
+            && own != Some(read)
+            && let Some(value) = evaluation.any_value(self.instance, read)
+        {
+            return Ok((value, taken));
+        }
 
         let (value, further) = match target {
             Target::Item(whole @ Item::Resource(index)) => {

@@ -5,7 +5,7 @@ use super::frame::Frame;
 use crate::configuration::ROOT;
 use crate::convert::require;
 use crate::data::to_plain;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::expression::{Evaluator, pairs};
 use crate::module::names::Item;
 use crate::module::statement::{Import, Segment, instance_key};
@@ -65,15 +65,28 @@ fn target<'a>(
         });
     }
 
-    let id = require(&evaluator.evaluate(&import.id)?, &Type::String)
+    let id = checked_id(import, &evaluator.evaluate(&import.id)?)
         .map_err(|error| error.at(import.id.span()))?;
-    if id.marks().sensitive || id.marks().ephemeral || id.as_str() == Some("") {
-        return Err(import
-            .id
-            .span()
-            .invalid("an ID can't be empty, sensitive or ephemeral"));
-    }
     Ok(Some((record_address(&segments), id)))
+}
+
+/// Converts the `id` or the `identity` of an import.
+fn checked_id(import: &Import, value: &Value) -> Result<Value> {
+    let id = if !import.is_by_identity {
+        require(value, &Type::String)?
+    } else if !value.is_null() && (value.is_mapping() || value.is_untyped()) {
+        value.clone()
+    } else {
+        return Err(value.instead_of("an object"));
+    };
+
+    let marks = id.all_marks();
+    if marks.sensitive || marks.ephemeral || id.as_str() == Some("") {
+        return Err(Error::invalid(
+            "an ID can't be empty, sensitive or ephemeral",
+        ));
+    }
+    Ok(id)
 }
 
 impl Evaluation {
@@ -113,6 +126,9 @@ impl Evaluation {
     pub(super) fn imports(&self) -> Result<(FxHashSet<usize>, Vec<Option<String>>)> {
         let mut nodes = FxHashSet::default();
         let mut waiting = Vec::new();
+        if self.is_validating() {
+            return Ok((nodes, waiting));
+        }
 
         for (index, import) in self.text_of(ROOT).imports.iter().enumerate() {
             let ids = match self.item(ROOT, Item::Import(index)) {

@@ -32,6 +32,9 @@ impl Evaluation {
             Item::Given(index) if instance == ROOT && self.configuration().is_called() => {
                 Ok(self.input(index))
             }
+            Item::Given(index) if instance == ROOT && self.is_validating() => {
+                Ok(text.variables[index].unknown())
+            }
             Item::Given(index) => self.given(instance, index),
             Item::Variable(index) => {
                 for validation in &text.variables[index].validations {
@@ -41,7 +44,7 @@ impl Evaluation {
             }
             Item::Local(index) => evaluate(&text.locals[index], &frame),
             Item::Output(index) => {
-                output(&text.outputs[index], &frame, self.is_outermost(instance))
+                self.output_value(&text.outputs[index], &frame, self.is_outermost(instance))
             }
             Item::ResourceKeys(_) | Item::CallKeys(_) => {
                 keys(self.repeat(instance, item).expression(), &frame)
@@ -61,7 +64,7 @@ impl Evaluation {
             .call_of(called.module)
             .zip(called.caller.clone())
         else {
-            return Ok(self.configuration().root_value(index));
+            return self.configuration().root_value(index);
         };
         let variable = &self.text_of(instance).variables[index];
         let Some(argument) = call.arguments.get(&variable.name) else {
@@ -73,6 +76,43 @@ impl Evaluation {
             .accept(&given)
             .map_err(|error| error.at(argument.value.span()))?;
         Ok(self.made_from(accepted, given))
+    }
+
+    fn output_value(&self, output: &Output, frame: &Frame<'_>, is_in_root: bool) -> Result<Value> {
+        for precondition in &output.preconditions {
+            precondition.check(frame)?;
+        }
+
+        let mut value = evaluate(&output.value, frame)?;
+        if let Some(constraint) = &output.constraint {
+            let converted = constraint
+                .apply(&value)
+                .map_err(|error| error.at(output.value.span()))?;
+            value = self.made_from(converted, value);
+        }
+
+        let marks = value.all_marks();
+        let wrong = |message| output.value.span().invalid(message);
+        if is_in_root && (marks.ephemeral || output.is_ephemeral) {
+            return Err(wrong(
+                "an output of the root is recorded, so it can't be ephemeral",
+            ));
+        }
+        if marks.ephemeral && !output.is_ephemeral {
+            return Err(
+                wrong("the value is ephemeral").with_help("add ephemeral = true to the output")
+            );
+        }
+        if is_in_root && marks.sensitive && !output.is_sensitive {
+            return Err(wrong("the value is made from a sensitive one")
+                .with_help("add sensitive = true to the output"));
+        }
+
+        Ok(value.marked(Marks {
+            sensitive: output.is_sensitive,
+            ephemeral: output.is_ephemeral,
+            suspected: false,
+        }))
     }
 
     /// Notes in the trace, if there is one, that the new unknowns of a result come from an operand.
@@ -162,32 +202,4 @@ fn keys(expression: Option<&Expression>, frame: &Frame<'_>) -> Result<Value> {
             .invalid("an ephemeral value can't decide which instances there are"));
     }
     Ok(value)
-}
-
-fn output(output: &Output, frame: &Frame<'_>, is_in_root: bool) -> Result<Value> {
-    for precondition in &output.preconditions {
-        precondition.check(frame)?;
-    }
-
-    let value = evaluate(&output.value, frame)?;
-    let marks = value.all_marks();
-    let wrong = |message| output.value.span().invalid(message);
-    if is_in_root && (marks.ephemeral || output.is_ephemeral) {
-        return Err(wrong(
-            "an output of the root is recorded, so it can't be ephemeral",
-        ));
-    }
-    if marks.ephemeral && !output.is_ephemeral {
-        return Err(wrong("the value is ephemeral").with_help("add ephemeral = true to the output"));
-    }
-    if is_in_root && marks.sensitive && !output.is_sensitive {
-        return Err(wrong("the value is made from a sensitive one")
-            .with_help("add sensitive = true to the output"));
-    }
-
-    Ok(value.marked(Marks {
-        sensitive: output.is_sensitive,
-        ephemeral: output.is_ephemeral,
-        suspected: false,
-    }))
 }

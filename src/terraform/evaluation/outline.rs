@@ -1,21 +1,19 @@
 //! Describes the instances of a folder for the planner: their edges, providers and lifecycles.
 
-use super::Evaluation;
 use super::edges::{Edges, Search};
-use super::frame::{Frame, plain_key};
+use super::frame::Frame;
+use super::{Evaluation, Lifecycle};
 use crate::configuration::ROOT;
 use crate::convert::require;
 use crate::error::{Errors, Result};
 use crate::expression::evaluate;
-use crate::expression::references::{Key, Reference, Step as WrittenStep};
 use crate::expression::trace::Trace;
-use crate::module::names::{Item, Target};
-use crate::module::resource::{Category, Repeat, attribute_path};
+use crate::module::names::Item;
+use crate::module::resource::{Category, Repeat};
 use crate::module::statement::instance_key;
 use crate::moves::Moves;
-use crate::syntax::Expression;
 use pravo_state::command::When;
-use pravo_state::{Address, AttributePath, Diagnostic, Name, Position, Type};
+use pravo_state::{Address, Diagnostic, Name, Position, Type};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -68,18 +66,6 @@ pub struct Node {
     pub inherits_create_first: bool,
 }
 
-/// The `lifecycle` of one instance.
-pub struct Lifecycle {
-    /// The value of `prevent_destroy`.
-    pub prevent_destroy: bool,
-    /// The value of `create_before_destroy`.
-    pub create_before_destroy: bool,
-    /// The paths in `ignore_changes`. The empty path stands for `all`.
-    pub ignored: Vec<AttributePath>,
-    /// The instances in `replace_triggered_by`, each with a path into it that may be empty.
-    pub triggers: Vec<(Address, AttributePath)>,
-}
-
 /// An instance of a provider configuration.
 pub struct Provider {
     /// The `provider_key` in the records of its resources.
@@ -114,17 +100,11 @@ impl Evaluation {
         errors.check()?;
         let warnings = self.revealing_keys();
 
-        self.cells.clear();
-        self.trace = Some(Trace::default());
-        self.try_all_cells(&mut errors);
-        for (index, node) in nodes.iter_mut().enumerate() {
-            // An error that remains with known values is reported when the node is planned.
-            let origins = self.origins(index).unwrap_or_default();
-            let place = &self.tree.nodes[index];
-            node.edges = self.edges_of(place.instance, Item::Resource(place.resource), &origins);
+        if self.is_validating() {
+            self.validate_items(&mut errors);
+        } else {
+            self.trace_edges(&mut nodes, &mut errors);
         }
-        self.trace = None;
-        self.cells.clear();
         errors.check()?;
 
         Ok(Outline {
@@ -136,6 +116,21 @@ impl Evaluation {
             warnings,
             moves: Arc::clone(&self.program.moves),
         })
+    }
+
+    /// Gives the nodes their edges, and adds the errors that no object can mend.
+    fn trace_edges(&mut self, nodes: &mut [Node], errors: &mut Errors) {
+        self.cells.clear();
+        self.trace = Some(Trace::default());
+        self.try_all_cells(errors);
+        for (index, node) in nodes.iter_mut().enumerate() {
+            // An error that remains with known values is reported when the node is planned.
+            let origins = self.origins(index).unwrap_or_default();
+            let place = &self.tree.nodes[index];
+            node.edges = self.edges_of(place.instance, Item::Resource(place.resource), &origins);
+        }
+        self.trace = None;
+        self.cells.clear();
     }
 
     /// Returns a warning for each `for_each` whose keys seem to repeat a secret.
@@ -168,28 +163,12 @@ impl Evaluation {
     fn describe_node(&self, node: usize, is_imported: bool) -> Result<Node> {
         let resource = self.resource_of(node);
 
-        if resource.category == Category::Managed {
+        if resource.category == Category::Managed && !self.is_validating() {
             self.check_not_moved(node)?;
         }
-
-        let mut triggers = Vec::new();
-        for entry in &resource.lifecycle.replace_triggered_by {
-            triggers.extend(
-                self.triggers(node, entry)
-                    .map_err(|error| error.at(entry.span()))?,
-            );
-        }
-        let lifecycle = Lifecycle {
-            prevent_destroy: resource.lifecycle.prevent_destroy,
-            create_before_destroy: resource.lifecycle.create_before_destroy,
-            ignored: resource
-                .lifecycle
-                .ignored
-                .iter()
-                .map(|(path, _)| path.clone())
-                .collect(),
-            triggers,
-        };
+        let lifecycle = self.lifecycle(node);
+        let lifecycle =
+            lifecycle.map_err(|error| error.inside(|| self.name_of(node).to_string()))?;
 
         let place = &self.tree.nodes[node];
         let block = self.symbol(place.instance, Item::Resource(place.resource));
@@ -228,62 +207,11 @@ impl Evaluation {
         Err(error.through(self.resource_of(node).span.clone()))
     }
 
-    /// Returns the instances that an entry of `replace_triggered_by` names.
-    fn triggers(&self, node: usize, entry: &Expression) -> Result<Vec<(Address, AttributePath)>> {
-        let instance = self.tree.nodes[node].instance;
-        let wrong = || {
-            entry
-                .span()
-                .invalid("want a managed resource, an instance of it, or an attribute")
-        };
-        let reference = Reference::of(&entry.expr).ok_or_else(wrong)?;
-
-        let mut keys = Vec::new();
-        for step in &reference.steps {
-            keys.push(match step {
-                WrittenStep::Name(name) => Key::Name(name),
-                WrittenStep::Index(key) => {
-                    Key::Value(evaluate(&entry.part(key), &Frame::of_node(self, node))?)
-                }
-            });
-        }
-        let text = self.text_of(instance);
-        let (index, mut rest) = match text.names.find(reference.root, &keys)? {
-            (Target::Item(Item::Resource(index)), taken)
-                if text.resources[index].category == Category::Managed =>
-            {
-                (index, &keys[taken..])
-            }
-            _ => return Err(wrong()),
-        };
-
-        // The block has no instances yet, and the node already depends on it.
-        let Some(mut nodes) = self.tree.decided(instance, Item::ResourceKeys(index)) else {
-            return Ok(Vec::new());
-        };
-        let repeat = &text.resources[index].repeat;
-        if repeat.has_keys()
-            && let Some(key) = rest.split_off_first()
-        {
-            let key = instance_key(&plain_key(key, repeat)?.ok_or_else(wrong)?)?;
-            let only = self
-                .tree
-                .find(Item::ResourceKeys(index), nodes, &key)
-                .ok_or_else(|| entry.span().invalid("there is no such instance"))?;
-            nodes = only..only + 1;
-        }
-
-        let path = attribute_path(rest).ok_or_else(wrong)?;
-        Ok(self.tree.nodes[nodes]
-            .iter()
-            .map(|it| (it.address.clone(), path.clone()))
-            .collect())
-    }
-
     fn provider_of(&self, node: usize) -> Result<usize> {
         let choice = &self.linked_of(node).provider;
         let mut key = None;
         if let Some((expression, symbol)) = &choice.key
+            && !self.is_validating()
             && let Some(owner) = self
                 .tree
                 .owners(node)

@@ -1,10 +1,12 @@
-//! Evaluates calls. `try` and `can` take expressions, and all other functions take values.
+//! Evaluates calls. `try`, `can` and `convert` take expressions, and all other functions take
+//! values.
 
 use super::Evaluator;
 use crate::error::{Error, Result, catch};
 use crate::functions;
+use crate::module::constraint::Constraint;
 use crate::value::Value;
-use pravo_hcl::Expr;
+use pravo_hcl::{Expr, Kind};
 use pravo_state::Type;
 
 enum Callee<'a> {
@@ -38,8 +40,10 @@ impl<'a> Evaluator<'a> {
                 return result;
             }
             _ if self.site.is_tried && scope.rules().lacking_functions.contains(&name) => {
-                return Err(Error::invalid(format!("Terraform has no function {name}")));
+                let message = format!("the tool of this folder has no function {name}");
+                return Err(Error::invalid(message));
             }
+            "convert" if !expands => return self.convert(arguments),
             _ => match name
                 .strip_prefix("provider::")
                 .and_then(|it| it.rsplit_once("::"))
@@ -112,6 +116,16 @@ impl<'a> Evaluator<'a> {
         Ok(())
     }
 
+    /// Evaluates `convert`, whose second argument is a type.
+    fn convert(&mut self, arguments: &'a [Expr]) -> Result<Value> {
+        let [value, kind] = arguments else {
+            return Err(Error::invalid("convert takes a value and a type"));
+        };
+        let constraint = Constraint::read(self.span(kind).source(), kind)?;
+        let converted = constraint.apply(&self.value(value)?);
+        converted.map_err(|error| error.about("convert").at(self.span(value)))
+    }
+
     /// Evaluates `can`.
     fn succeeds(&mut self, arguments: &'a [Expr]) -> Result<Value> {
         let [argument] = arguments else {
@@ -122,5 +136,34 @@ impl<'a> Evaluator<'a> {
             Err(error) if error.is_provisional => Value::unknown(Type::Bool),
             result => result.is_ok().into(),
         })
+    }
+}
+
+/// Returns the calls in an expression whose functions do not exist, each with its error.
+pub(crate) fn unknown_functions(expr: &Expr) -> Vec<(&Expr, Error)> {
+    let mut found = Vec::new();
+    let mut open = vec![expr];
+    while let Some(expr) = open.pop() {
+        if let Kind::Call { name, .. } = &*expr.kind {
+            let name = name.strip_prefix("core::").unwrap_or(name);
+            let is_special = matches!(name, "try" | "can" | "convert") || name.contains("::");
+            if !is_special && let Err(error) = functions::find(name) {
+                found.push((expr, error));
+            }
+        }
+        for_each_operand(expr, &mut |operand| open.push(operand));
+    }
+    found
+}
+
+/// Calls a function with each expression directly inside this one that gives a value.
+pub(super) fn for_each_operand<'a>(expr: &'a Expr, visit: &mut dyn FnMut(&'a Expr)) {
+    match &*expr.kind {
+        Kind::Call {
+            name, arguments, ..
+        } if name.trim_start_matches("core::") == "convert" => {
+            arguments.iter().take(1).for_each(visit);
+        }
+        other => other.for_each_child(visit),
     }
 }

@@ -27,10 +27,14 @@ impl<'a> Evaluator<'a> {
                 let left = self.value(left)?;
                 let right = self.value(right)?;
                 let result = equals(&left, &right).map(|is_equal| is_equal == (sign == "=="));
-                Ok(Value::maybe(result)
-                    .not_null()
-                    .marked(left.all_marks())
-                    .marked(right.all_marks()))
+
+                // A comparison with null reveals nothing about the elements.
+                let marks = if left.is_null() || right.is_null() {
+                    left.marks().union(right.marks())
+                } else {
+                    left.all_marks().union(right.all_marks())
+                };
+                Ok(Value::maybe(result).not_null().marked(marks))
             }
             _ => {
                 let left = self.typed(left, &Type::Number)?;

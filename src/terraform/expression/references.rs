@@ -1,5 +1,6 @@
 //! Finds the references in the text of an expression.
 
+use super::call::for_each_operand;
 use crate::number::Number;
 use crate::value::Value;
 use pravo_hcl::{Expr, Kind, Loop, Part};
@@ -141,7 +142,7 @@ impl<'a> Finder<'a> {
                     finder.visit(inner);
                 }
             }),
-            other => other.for_each_child(&mut |child| self.visit(child)),
+            _ => for_each_operand(expr, &mut |operand| self.visit(operand)),
         }
     }
 

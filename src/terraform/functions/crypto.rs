@@ -3,10 +3,10 @@
 use super::encodings::{from_base64, to_base64, to_text};
 use super::{Call, NUMBER, STRING, Table, files};
 use crate::error::{Error, Result};
-use crate::limits::MAX_HASHED_BYTES;
 use crate::value::Value;
 use md5::Md5;
 use pravo_state::Type;
+use pravo_state::hash::hex;
 use rsa::pkcs1::DecodeRsaPrivateKey;
 use rsa::pkcs8::DecodePrivateKey;
 use rsa::{Pkcs1v15Encrypt, RsaPrivateKey};
@@ -21,27 +21,13 @@ const DEFAULT_COST: u32 = 10;
 const MAX_PASSWORD: usize = 72;
 
 pub(super) fn define(table: &mut Table) {
-    let mut add_hash = |name: &str, hash: fn(&[u8]) -> Value| {
-        table.add(name, &[STRING], Type::String, move |call| {
-            Ok(hash(call.string(0)?.as_bytes()))
-        });
-        table.add(
-            &format!("file{name}"),
-            &[STRING],
-            Type::String,
-            move |call| Ok(hash(&files::read(call, MAX_HASHED_BYTES)?)),
-        );
-    };
-    add_hash("md5", |bytes| format!("{:x}", Md5::digest(bytes)).into());
-    add_hash("sha1", |bytes| format!("{:x}", Sha1::digest(bytes)).into());
-    add_hash("sha256", |bytes| {
-        format!("{:x}", Sha256::digest(bytes)).into()
-    });
-    add_hash("sha512", |bytes| {
-        format!("{:x}", Sha512::digest(bytes)).into()
-    });
-    add_hash("base64sha256", |bytes| to_base64(&Sha256::digest(bytes)));
-    add_hash("base64sha512", |bytes| to_base64(&Sha512::digest(bytes)));
+    let to_hex = |bytes: &[u8]| Value::from(hex(bytes));
+    add_hash::<Md5>(table, "md5", to_hex);
+    add_hash::<Sha1>(table, "sha1", to_hex);
+    add_hash::<Sha256>(table, "sha256", to_hex);
+    add_hash::<Sha512>(table, "sha512", to_hex);
+    add_hash::<Sha256>(table, "base64sha256", to_base64);
+    add_hash::<Sha512>(table, "base64sha512", to_base64);
 
     table
         .add("uuid", &[], Type::String, |call| {
@@ -56,6 +42,23 @@ pub(super) fn define(table: &mut Table) {
         .optional(NUMBER, 1)
         .impure();
     table.add("rsadecrypt", &[STRING, STRING], Type::String, decrypt);
+}
+
+/// Adds the function that hashes a string, and the one that hashes a file piece by piece.
+fn add_hash<D: Digest>(table: &mut Table, name: &str, encode: fn(&[u8]) -> Value) {
+    table.add(name, &[STRING], Type::String, move |call| {
+        Ok(encode(&D::digest(call.string(0)?)))
+    });
+    table.add(
+        &format!("file{name}"),
+        &[STRING],
+        Type::String,
+        move |call| {
+            let mut hasher = D::new();
+            files::stream(call, &mut |piece| hasher.update(piece))?;
+            Ok(encode(&hasher.finalize()))
+        },
+    );
 }
 
 fn named_uuid(call: &Call<'_>) -> Result<Value> {

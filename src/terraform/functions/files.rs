@@ -24,11 +24,9 @@ pub(super) fn define(table: &mut Table) {
         Ok(expanded(call)?.into())
     });
 
-    table.add("file", &[STRING], Type::String, |call| {
-        to_text(read(call, MAX_BYTES)?)
-    });
+    table.add("file", &[STRING], Type::String, |call| to_text(read(call)?));
     table.add("filebase64", &[STRING], Type::String, |call| {
-        Ok(to_base64(&read(call, MAX_BYTES)?))
+        Ok(to_base64(&read(call)?))
     });
     table.add("fileexists", &[STRING], Type::Bool, exists);
     table.add(
@@ -40,7 +38,7 @@ pub(super) fn define(table: &mut Table) {
 
     let template = [STRING, ANY.unknowns(Unknowns::Elements)];
     table.add("templatefile", &template, Type::Dynamic, |call| {
-        render(call, call.string(0)?, &to_text(read(call, MAX_BYTES)?)?)
+        render(call, call.string(0)?, &to_text(read(call)?)?)
     });
     table.add("templatestring", &template, Type::Dynamic, |call| {
         let result = render(call, "<template>", &call[0])?;
@@ -112,19 +110,32 @@ pub(super) fn unreadable(call: &Call<'_>, error: &io::Error) -> Error {
 }
 
 /// Reads the file that the first argument names.
-pub(super) fn read(call: &Call<'_>, limit: usize) -> Result<Vec<u8>> {
+fn read(call: &Call<'_>) -> Result<Vec<u8>> {
     let bytes = call
         .scope
         .host()
-        .read(&clean(&expanded(call)?), limit)
+        .read(&clean(&expanded(call)?), MAX_BYTES)
         .map_err(|error| unreadable(call, &error))?;
-    if bytes.len() > limit {
+    if bytes.len() > MAX_BYTES {
         return Err(Error::limit(format!(
             "the file may have at most {} MiB",
-            limit >> 20
+            MAX_BYTES >> 20
         )));
     }
     Ok(bytes)
+}
+
+/// Passes on the file that the first argument names, piece by piece. A regular file may have any
+/// size. A device may never end, so it keeps the usual limit.
+pub(super) fn stream(call: &Call<'_>, take: &mut dyn FnMut(&[u8])) -> Result<()> {
+    let host = call.scope.host();
+    let path = clean(&expanded(call)?);
+    if !matches!(host.kind(&path), Ok(FileKind::File)) {
+        take(&read(call)?);
+        return Ok(());
+    }
+    host.stream(&path, usize::MAX, take)
+        .map_err(|error| unreadable(call, &error))
 }
 
 fn find_files(call: &Call<'_>) -> Result<Value> {

@@ -16,6 +16,8 @@ pub(crate) struct Call {
     pub(crate) depends_on: Vec<Expression>,
     /// Each name in the called module, with the configuration of the caller that it stands for.
     pub(crate) providers: Vec<(LocalName, ProviderRef)>,
+    /// True if nothing inside the module is to be reported as deprecated.
+    pub(crate) ignores_deprecations: bool,
     /// The values of the variables.
     pub(crate) arguments: BTreeMap<String, Argument>,
 }
@@ -37,6 +39,9 @@ impl Call {
             repeat: Repeat::take(&mut body, &mut lifecycle)?,
             depends_on: body.take_addresses("depends_on")?,
             providers: Vec::new(),
+            ignores_deprecations: body
+                .take_flag("ignore_nested_deprecations")?
+                .unwrap_or(false),
             arguments: BTreeMap::new(),
         };
         lifecycle.finish()?;
@@ -47,6 +52,7 @@ impl Call {
                     .push((ProviderRef::read(&inner)?.name, ProviderRef::read(&outer)?));
             }
         }
+        body.unescape()?;
         for mut argument in body.into_arguments()? {
             argument.value = argument.value.with_templates()?;
             call.arguments.insert(argument.name.clone(), argument);

@@ -3,9 +3,13 @@
 use crate::codes;
 use crate::convert::require;
 use crate::error::{Error, Result};
-use crate::expression::{Scope, evaluate};
+use crate::expression::{Scope, evaluate, references};
 use crate::syntax::{Body, Expression};
+use crate::value::Value;
 use pravo_state::Type;
+
+/// The maximum number of values that the error of a condition shows.
+const MAX_VALUES: usize = 5;
 
 pub(crate) struct Condition {
     condition: Expression,
@@ -30,19 +34,55 @@ impl Condition {
         [&self.condition, &self.message]
     }
 
+    /// Evaluates it, without judging the result.
+    pub(crate) fn validate(&self, scope: &dyn Scope) -> Result<()> {
+        typed(&self.condition, &Type::Bool, scope)?;
+        typed(&self.message, &Type::String, scope).map(drop)
+    }
+
     /// Fails with its message if it is false. One that is unknown passes for now.
     pub(crate) fn check(&self, scope: &dyn Scope) -> Result<()> {
-        let typed = |expression: &Expression, kind| {
-            require(&evaluate(expression, scope)?, kind)
-                .map_err(|error| error.at(expression.span()))
-        };
-        if typed(&self.condition, &Type::Bool)?.as_bool() != Some(false) {
-            return Ok(());
+        self.violation(scope)?.map_or(Ok(()), Err)
+    }
+
+    /// Returns the error with its message if it is false. Fails if it can't be evaluated.
+    pub(crate) fn violation(&self, scope: &dyn Scope) -> Result<Option<Error>> {
+        if typed(&self.condition, &Type::Bool, scope)?.as_bool() != Some(false) {
+            return Ok(None);
         }
 
-        let message = typed(&self.message, &Type::String)?;
+        let message = typed(&self.message, &Type::String, scope)?;
         let text = message.as_str().filter(|_| message.marks().is_empty());
         let text = text.unwrap_or("this condition fails, and its message can't be shown");
-        Err(Error::new(codes::CONDITION, text.trim()).at(self.condition.span()))
+        let error = Error::new(codes::CONDITION, text.trim()).at(self.condition.span());
+        Ok(Some(match self.values_read(scope).join(", ") {
+            values if values.is_empty() => error,
+            values => error.with_help(values),
+        }))
     }
+
+    /// Describes the values that the condition reads, as in `var.size is 3`.
+    fn values_read(&self, scope: &dyn Scope) -> Vec<String> {
+        let mut described = Vec::new();
+        for reference in references::find(&self.condition.expr) {
+            let value = evaluate(&self.condition.part(reference.expr), scope);
+            let text = self.condition.source.text();
+            let name = match text.get(reference.expr.range.clone()) {
+                Some(written) if written.starts_with(reference.root) => written.to_owned(),
+                _ => reference.names(),
+            };
+
+            if let Some(value) = value.ok().filter(|it| !it.is_unknown()) {
+                let line = format!("{name} is {}", value.quoted());
+                if !described.contains(&line) && described.len() < MAX_VALUES {
+                    described.push(line);
+                }
+            }
+        }
+        described
+    }
+}
+
+fn typed(expression: &Expression, kind: &Type, scope: &dyn Scope) -> Result<Value> {
+    require(&evaluate(expression, scope)?, kind).map_err(|error| error.at(expression.span()))
 }

@@ -1,17 +1,17 @@
-//! Reads the `type` of a variable, with the defaults of its optional attributes.
+//! Reads the `type` of a variable or an output, with the defaults of its optional attributes.
 
 use crate::convert::convert;
 use crate::error::{Error, Result};
 use crate::expression::constant;
 use crate::source::Source;
-use crate::syntax::Expression;
+use crate::syntax::{Body, Expression};
 use crate::types;
 use crate::value::{Data, Entries, Value};
 use pravo_hcl::{Entry, Expr, Kind};
 use pravo_state::Type;
 use std::collections::BTreeMap;
 
-pub(super) struct Constraint {
+pub(crate) struct Constraint {
     pub(super) kind: Type,
     inner: Inner,
 }
@@ -37,8 +37,16 @@ impl From<Type> for Constraint {
 }
 
 impl Constraint {
-    pub(super) fn read(expression: &Expression) -> Result<Self> {
-        let Expression { expr, source, .. } = expression;
+    /// Takes the argument `type` out of a body.
+    pub(super) fn take(body: &mut Body) -> Result<Option<Self>> {
+        let Some(written) = body.take("type") else {
+            return Ok(None);
+        };
+        let written = written.unquoted()?;
+        Self::read(&written.source, &written.expr).map(Some)
+    }
+
+    pub(crate) fn read(source: &Source, expr: &Expr) -> Result<Self> {
         match &*expr.kind {
             // These two short forms are allowed only at the top.
             Kind::Name(name) if name == "list" => Ok(types::list(Type::Dynamic).into()),
@@ -48,7 +56,7 @@ impl Constraint {
     }
 
     /// Fills in the defaults from the outside in, and then converts.
-    pub(super) fn apply(&self, value: &Value) -> Result<Value> {
+    pub(crate) fn apply(&self, value: &Value) -> Result<Value> {
         convert(&self.with_defaults(value), &self.kind)
     }
 

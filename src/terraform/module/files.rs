@@ -8,17 +8,20 @@ use crate::host::{FileKind, Host};
 use crate::limits::check_bytes;
 use crate::source::Source;
 use crate::syntax::{Block, Body};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// The types of blocks in a file, each with its number of labels.
-const BLOCKS: [(&str, usize); 13] = [
+const BLOCKS: [(&str, usize); 15] = [
     ("terraform", 0),
+    ("language", 0),
     ("provider", 1),
     ("variable", 1),
     ("locals", 0),
     ("data", 2),
     ("ephemeral", 2),
     ("resource", 2),
+    ("action", 2),
     ("module", 1),
     ("output", 1),
     ("check", 1),
@@ -120,23 +123,37 @@ fn blocks_of(host: &dyn Host, path: &str) -> Result<Vec<Block>> {
     Ok(blocks)
 }
 
-/// Reads and parses a file, in the syntax that its name says.
+/// Reads and parses a file. It is JSON if its name says so, or if it begins with a brace.
 pub(crate) fn parse(host: &dyn Host, path: &str) -> Result<Body> {
     let bytes = host
         .read(path, crate::MAX_BYTES)
         .map_err(|error| Error::invalid(format!("cannot read {path}: {error}")))?;
     check_bytes(bytes.len()).map_err(|error| error.about(path))?;
-    let text = str::from_utf8(&bytes).map_err(|_| {
-        Error::invalid(format!("{path} is not UTF-8")).with_help("save it as UTF-8")
-    })?;
 
-    let source = Source::new(path, text);
-    if path.ends_with(".json") {
-        return Body::parse_json(&source);
+    let text = String::from_utf8_lossy(&bytes);
+    let source = Source::new(path, &text);
+    if matches!(text, Cow::Owned(_)) && !is_damage_in_comments(&source) {
+        return Err(Error::invalid(format!("{path} is not UTF-8")).with_help("save it as UTF-8"));
     }
 
+    if path.ends_with(".json") || source.text().trim_start().starts_with('{') {
+        return Body::parse_json(&source);
+    }
     check_line_ends(&source)?;
     Body::parse(&source)
+}
+
+/// Returns true if every byte that was not UTF-8 lies in a comment.
+fn is_damage_in_comments(source: &Source) -> bool {
+    let Ok(comments) = source.parse(pravo_hcl::comment_ranges) else {
+        return false;
+    };
+
+    let mut damaged = source.text().match_indices(char::REPLACEMENT_CHARACTER);
+    damaged.all(|(at, _)| {
+        let next = comments.partition_point(|comment| comment.end <= at);
+        comments.get(next).is_some_and(|it| it.contains(&at))
+    })
 }
 
 /// Refuses a lone CR, because a comment would go on past it and hide the blocks that follow.

@@ -2,7 +2,6 @@
 
 use super::Module;
 use crate::error::Result;
-use crate::expression::references::{Reference, Step};
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Kind;
@@ -70,13 +69,16 @@ impl Provider {
                 .invalid("a provider with for_each needs an alias"));
         }
 
+        let version = body.take_text("version")?;
+        body.unescape()?;
+
         Ok(Self {
             name: LocalName {
                 provider: block.labels.concat(),
                 alias,
             },
             span: block.span,
-            version: body.take_text("version")?,
+            version,
             for_each,
             body,
         })
@@ -92,26 +94,28 @@ impl Provider {
 impl ProviderRef {
     pub(super) fn read(expression: &Expression) -> Result<Self> {
         let expression = expression.unquoted()?;
-        let wrong = || {
+        let (named, key) = match &*expression.expr.kind {
+            Kind::Index(named, key) => (named, Some(expression.part(key))),
+            _ => (&*expression.expr, None),
+        };
+        let (provider, alias) = match &*named.kind {
+            Kind::Get(provider, alias) => (provider, Some(alias.clone())),
+            _ => (named, None),
+        };
+        let provider = match &*provider.kind {
+            _ if key.is_some() && alias.is_none() => None,
+            Kind::Name(name) => Some(name.clone()),
+            Kind::Null => Some("null".to_owned()),
+            _ => None,
+        };
+        let provider = provider.ok_or_else(|| {
             expression
                 .span()
                 .invalid("want a provider, such as aws or aws.west")
-        };
-        let reference = Reference::of(&expression.expr).ok_or_else(wrong)?;
+        })?;
 
-        let (alias, key) = match reference.steps[..] {
-            [] => (None, None),
-            [Step::Name(alias)] => (Some(alias.to_owned()), None),
-            [Step::Name(alias), Step::Index(key)] => {
-                (Some(alias.to_owned()), Some(expression.part(key)))
-            }
-            _ => return Err(wrong()),
-        };
         Ok(Self {
-            name: LocalName {
-                provider: reference.root.to_owned(),
-                alias,
-            },
+            name: LocalName { provider, alias },
             key,
             span: expression.span(),
         })

@@ -1,5 +1,6 @@
 //! Reads the blocks `resource`, `data` and `ephemeral`, as far as that needs no schema.
 
+use super::action::ActionTrigger;
 use super::condition::Condition;
 use super::provider::ProviderRef;
 use super::provisioner::Provisioner;
@@ -51,11 +52,14 @@ pub(crate) struct Resource {
 /// The settings in `lifecycle` that only a managed resource has.
 #[derive(Default)]
 pub(crate) struct Lifecycle {
-    pub(crate) prevent_destroy: bool,
+    pub(crate) prevent_destroy: Option<Expression>,
+    /// True for `destroy = false`.
+    pub(crate) forgets: bool,
     pub(crate) create_before_destroy: bool,
     /// The paths in `ignore_changes`. The empty path stands for `all`.
     pub(crate) ignored: Vec<(AttributePath, Span)>,
     pub(crate) replace_triggered_by: Vec<Expression>,
+    pub(crate) action_triggers: Vec<ActionTrigger>,
 }
 
 /// The argument that says which instances a block has.
@@ -105,11 +109,8 @@ impl Resource {
         }
         lifecycle.finish()?;
 
-        // The block `_` holds arguments of the provider that are named like those of Terraform.
-        if let Some(escaped) = resource.body.take_block("_")? {
-            resource.body.arguments.extend(escaped.body.arguments);
-            resource.body.blocks.extend(escaped.body.blocks);
-        }
+        resource.body.unescape()?;
+        resource.body.refuse_later_features(&resource.kind)?;
         Ok(resource)
     }
 
@@ -130,6 +131,16 @@ impl fmt::Display for Resource {
 }
 
 impl Lifecycle {
+    /// Returns the expressions that are evaluated for each instance.
+    pub(crate) fn expressions(&self) -> impl Iterator<Item = &Expression> {
+        let conditions = self.action_triggers.iter().flat_map(|it| &it.condition);
+        let own = self
+            .prevent_destroy
+            .iter()
+            .chain(&self.replace_triggered_by);
+        own.chain(conditions)
+    }
+
     fn take(body: &mut Body) -> Result<Self> {
         let ignored = match body.take("ignore_changes") {
             None => Vec::new(),
@@ -145,10 +156,12 @@ impl Lifecycle {
         };
 
         Ok(Self {
-            prevent_destroy: body.take_flag("prevent_destroy")?.unwrap_or(false),
+            prevent_destroy: body.take_value("prevent_destroy")?,
+            forgets: body.take_flag("destroy")? == Some(false),
             create_before_destroy: body.take_flag("create_before_destroy")?.unwrap_or(false),
             ignored,
             replace_triggered_by: body.take_addresses("replace_triggered_by")?,
+            action_triggers: ActionTrigger::take(body)?,
         })
     }
 }

@@ -38,7 +38,9 @@ pub(crate) struct Removed {
 pub(crate) struct Import {
     pub(crate) span: Span,
     pub(crate) to: Vec<Segment<Expression>>,
+    /// The value of `id`, or else that of `identity`.
     pub(crate) id: Expression,
+    pub(crate) is_by_identity: bool,
     pub(crate) for_each: Option<Expression>,
     pub(crate) provider: Option<ProviderRef>,
 }
@@ -118,9 +120,16 @@ impl Removed {
 
 impl Import {
     pub(super) fn read(mut block: Block) -> Result<Self> {
+        let (id, is_by_identity) = match (block.body.take("id"), block.body.take("identity")) {
+            (Some(id), None) => (id, false),
+            (None, Some(identity)) => (identity, true),
+            _ => return Err(block.span.invalid("an import needs either id or identity")),
+        };
+
         let import = Self {
             to: address(&block.require("to")?)?,
-            id: block.require("id")?.with_templates()?,
+            id: id.with_templates()?,
+            is_by_identity,
             for_each: block.body.take_value("for_each")?,
             provider: block
                 .body
@@ -156,7 +165,8 @@ pub(crate) fn address(expression: &Expression) -> Result<Vec<Segment<Expression>
             [Name("data"), Name(kind), Name(name), after @ ..] => {
                 (format!("data.{kind}"), name, after)
             }
-            [Name(kind), Name(name), after @ ..] => ((*kind).to_owned(), name, after),
+            [Name("resource"), Name(kind), Name(name), after @ ..]
+            | [Name(kind), Name(name), after @ ..] => ((*kind).to_owned(), name, after),
             _ => return Err(wrong()),
         };
         let key = match after {

@@ -49,10 +49,7 @@ impl Variable {
             name,
             span: block.span,
             description: body.take_text("description")?.unwrap_or_default(),
-            constraint: body
-                .take("type")
-                .map(|it| Constraint::read(&it.unquoted()?))
-                .transpose()?,
+            constraint: Constraint::take(&mut body)?,
             marks: Marks {
                 sensitive: body.take_flag("sensitive")?.unwrap_or(false),
                 ephemeral: body.take_flag("ephemeral")?.unwrap_or(false),
@@ -68,6 +65,8 @@ impl Variable {
             variable.default = Some(value.map_err(|error| error.at(default.span()))?);
         }
 
+        // Any variable may stand in the source of a module, whether it is const or not.
+        body.take_flag("const")?;
         body.finish()?;
         Ok(variable)
     }

@@ -92,11 +92,16 @@ impl Content {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.arguments.is_empty() && self.blocks.is_empty()
+    }
+
     pub(crate) fn argument(&self, name: &str) -> Option<&Argument> {
         self.arguments.iter().find(|it| it.name == name)
     }
 
-    /// Calls a function with each expression, and with the names that are bound around it.
+    /// Calls a function with each expression, and with the names that are bound around it. Within
+    /// a `dynamic` block, the last of these is its iterator.
     pub(crate) fn visit<'a>(
         &'a self,
         bound: &[&'a str],

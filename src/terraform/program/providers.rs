@@ -86,9 +86,10 @@ pub(super) fn blocks(
     Ok(all)
 }
 
-/// Returns the configurations that a module asks of a caller in another language.
+/// Returns the configurations that a module asks of a caller that is not there to be read. That
+/// is one in another language, or any caller of a module that is validated alone.
 fn aliases_of_caller(configuration: &Configuration) -> Vec<ProviderName> {
-    if !configuration.is_called() {
+    if !configuration.is_called() && !configuration.is_validating {
         return Vec::new();
     }
     let text = configuration.text(ROOT);

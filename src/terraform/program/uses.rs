@@ -1,11 +1,13 @@
 //! Resolves every reference, and lists the items that each item uses.
 
 use super::Program;
+use super::content::Content;
 use super::graph::{Need, Symbol, Use, Uses};
 use crate::codes;
 use crate::configuration::ROOT;
 use crate::error::{Error, Errors, Result};
 use crate::expression::references::{self, Key, Reference, Step};
+use crate::expression::unknown_functions;
 use crate::module::Module;
 use crate::module::condition::Condition;
 use crate::module::names::{Item, Target};
@@ -16,7 +18,7 @@ use pravo_state::{Diagnostic, Type};
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) uses: Uses,
-    /// A warning for each use of a deprecated variable or output.
+    /// The uses of deprecated variables and outputs, and the mistakes that may never be reached.
     pub(super) warnings: Vec<Diagnostic>,
     errors: Errors,
 }
@@ -30,6 +32,7 @@ pub(super) fn find(program: &Program) -> Result<Found, Vec<Diagnostic>> {
                 program,
                 module,
                 uses: Vec::new(),
+                may_be_unreached: false,
                 found: &mut found,
             };
             if let Some((parent, call)) = called.caller {
@@ -52,6 +55,7 @@ pub(crate) fn check(program: &Program, expression: &Expression) -> Result<(), Ve
         program,
         module: ROOT,
         uses: Vec::new(),
+        may_be_unreached: false,
         found: &mut found,
     }
     .read([expression], &[], Need::Value);
@@ -84,6 +88,8 @@ struct Finder<'a> {
     /// The module in which references are resolved.
     module: usize,
     uses: Vec<Use>,
+    /// True while a wrong reference is an error only if it is evaluated.
+    may_be_unreached: bool,
     found: &'a mut Found,
 }
 
@@ -170,14 +176,8 @@ impl<'a> Finder<'a> {
         let mut bound = Vec::from_iter(resource.repeat.variable());
 
         self.read(resource.repeat.expression(), &[], Need::Value);
-        linked.content.visit(&bound, &mut |expression, bound| {
-            self.read([expression], bound, Need::Value)
-        });
-        self.read(
-            &resource.lifecycle.replace_triggered_by,
-            &bound,
-            Need::Value,
-        );
+        self.content(&linked.content, &bound);
+        self.read(resource.lifecycle.expressions(), &bound, Need::Value);
         self.read(expressions(&resource.preconditions), &bound, Need::Value);
         bound.push("self");
         self.read(expressions(&resource.postconditions), &bound, Need::Value);
@@ -243,12 +243,18 @@ impl<'a> Finder<'a> {
             blocks.find(|it| it.written.as_ref().is_some_and(|(own, _)| *own == symbol))
         {
             let bound = for_each.as_ref().map(|_| "each");
-            block
-                .content
-                .visit(bound.as_slice(), &mut |expression, bound| {
-                    self.read([expression], bound, Need::Value)
-                });
+            self.content(&block.content, bound.as_slice());
         }
+    }
+
+    /// Adds the references in a body. The content of a `dynamic` block may never be evaluated, so
+    /// a wrong reference in it is only a warning here.
+    fn content(&mut self, content: &'a Content, bound: &[&'a str]) {
+        content.visit(bound, &mut |expression, inner| {
+            self.may_be_unreached = inner.len() > bound.len();
+            self.read([expression], inner, Need::Value);
+        });
+        self.may_be_unreached = false;
     }
 
     fn depends_on(&mut self, entries: &[Expression]) {
@@ -283,6 +289,9 @@ impl<'a> Finder<'a> {
                 .filter(|it| !bound.contains(&it.root))
             {
                 let span = expression.source.span(&reference.expr.range);
+                if let Err(error) = self.check_attribute(reference) {
+                    self.report(error.at(span.clone()));
+                }
                 match self.resolve(reference) {
                     Ok(None) => {}
                     Ok(Some(symbol)) => {
@@ -302,9 +311,28 @@ impl<'a> Finder<'a> {
                             span: Some(span),
                         });
                     }
-                    Err(error) => self.found.errors.add(error.at(span)),
+                    Err(error) => self.report(error.at(span)),
                 }
             }
+
+            for (call, error) in unknown_functions(&expression.expr) {
+                self.warn(error.at(expression.source.span(&call.range)));
+            }
+        }
+    }
+
+    fn report(&mut self, error: Error) {
+        if self.may_be_unreached {
+            self.warn(error);
+        } else {
+            self.found.errors.add(error);
+        }
+    }
+
+    fn warn(&mut self, error: Error) {
+        let warning = error.into_warning();
+        if !self.found.warnings.contains(&warning) {
+            self.found.warnings.push(warning);
         }
     }
 
@@ -314,9 +342,6 @@ impl<'a> Finder<'a> {
             return Ok(None);
         };
 
-        if let Item::Resource(index) = item {
-            self.check_attribute(index, &reference.steps[taken..keys.len()])?;
-        }
         if let Item::Call(index) = item
             && let Some(name) = keys
                 .get(taken + usize::from(self.text().calls[index].repeat.has_keys()))
@@ -334,7 +359,14 @@ impl<'a> Finder<'a> {
     }
 
     /// Checks the steps after the name of a resource against its schema.
-    fn check_attribute(&self, index: usize, steps: &[Step<'_>]) -> Result<()> {
+    fn check_attribute(&self, reference: &Reference<'_>) -> Result<()> {
+        let keys = reference.literal_keys();
+        let found = self.text().names.find(reference.root, &keys);
+        let Ok((Target::Item(Item::Resource(index)), taken)) = found else {
+            return Ok(());
+        };
+
+        let steps = &reference.steps[taken..keys.len()];
         let resource = &self.text().resources[index];
         let name = match (resource.repeat.has_keys(), steps) {
             (true, [Step::Name(name), ..]) => {
@@ -376,15 +408,24 @@ impl<'a> Finder<'a> {
     }
 
     fn warn_if_deprecated(&mut self, advice: Option<&str>, name: &str, place: &Expression) {
-        if let Some(advice) = advice {
-            let warning = place
-                .span()
-                .invalid(format!("{name} is deprecated: {advice}"))
-                .into_warning();
-            if !self.found.warnings.contains(&warning) {
-                self.found.warnings.push(warning);
-            }
+        if let Some(advice) = advice
+            && !self.ignores_deprecations()
+        {
+            self.warn(
+                place
+                    .span()
+                    .invalid(format!("{name} is deprecated: {advice}")),
+            );
         }
+    }
+
+    /// Returns true if a call that leads to the module sets `ignore_nested_deprecations`.
+    fn ignores_deprecations(&self) -> bool {
+        let configuration = &self.program.configuration;
+        let mut calls = std::iter::successors(configuration.call_of(self.module), |(parent, _)| {
+            configuration.call_of(*parent)
+        });
+        calls.any(|(_, call)| call.ignores_deprecations)
     }
 
     fn add(&mut self, module: usize, item: Item, need: Need) {

@@ -30,8 +30,8 @@ fn a_mistake_has_a_code_and_a_position() {
         ("variable \"a\" { typ = string }", "invalid at main.tf:1:16"),
         ("variable \"a\" { type = strin }", "invalid at main.tf:1:23"),
         (
-            "locals { a = can(base65gzip(1)) }",
-            "unsupported at main.tf:1:18",
+            "locals { a = base65gzip(1) }",
+            "unknown-name at main.tf:1:14",
         ),
     ] {
         assert_eq!(

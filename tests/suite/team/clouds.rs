@@ -192,7 +192,7 @@ fn another_root_reads_the_outputs() {
 
 /// Runs a command with the variables that send each backend to the server of a site.
 #[track_caller]
-fn run_at(site: &Site, estate: &Estate, code: i32, line: &str) -> String {
+pub(super) fn run_at(site: &Site, estate: &Estate, code: i32, line: &str) -> String {
     let endpoint = site.location.endpoint.as_ref().unwrap();
     let variables = [
         "AZURE_STORAGE_SERVICE_ENDPOINT",

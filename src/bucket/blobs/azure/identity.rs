@@ -1,6 +1,6 @@
 //! Gets a token from Microsoft Entra ID.
 //!
-//! The settings choose one way to log in. If that fails, no other is tried.
+//! The first way to log in whose settings are complete is used. If that fails, no other is tried.
 
 use super::Hosts;
 use crate::blobs::settings::Settings;
@@ -21,10 +21,15 @@ const ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-be
 const OTHER_WAYS: &str =
     "set ARM_ACCESS_KEY, ARM_SAS_TOKEN, ARM_CLIENT_SECRET, ARM_USE_OIDC or ARM_USE_MSI";
 
+const OIDC_ADVICE: &str =
+    "set ARM_OIDC_TOKEN, or on GitHub give the job the permission id-token: write";
+
 pub(super) struct Identity<'a> {
     settings: &'a Settings,
     web: &'a Web,
     method: Method,
+    /// The reason why a way that the settings ask for is not complete.
+    skipped: Option<Failure>,
 }
 
 enum Method {
@@ -34,16 +39,49 @@ enum Method {
     Cli,
 }
 
+impl Method {
+    /// Fails if a service principal lacks something that this way to log in needs.
+    fn check(&self, settings: &Settings) -> Result<(), Failure> {
+        id(settings, "tenant_id", "AZURE_TENANT_ID")?;
+        id(settings, "client_id", "AZURE_CLIENT_ID")?;
+
+        let is_set = |name: &str| settings.text(name).is_some();
+        let can_ask = is_set("oidc_request_url") && is_set("oidc_request_token");
+        let has_token = is_set("oidc_token") || is_set("oidc_token_file_path") || can_ask;
+        if matches!(self, Self::Oidc) && !has_token {
+            return Err(Failure::permanent("there is no OIDC token").with_advice(OIDC_ADVICE));
+        }
+        Ok(())
+    }
+}
+
+/// Returns an ID from the settings, or else from the variable that AKS gives a pod.
+fn id(settings: &Settings, name: &str, variable: &str) -> Result<String, Failure> {
+    match settings.variable(&[variable]) {
+        Some(id) if settings.text_or_file(name)?.is_none() => Ok(id.to_owned()),
+        _ => settings.required(name),
+    }
+}
+
 impl<'a> Identity<'a> {
     pub(super) fn choose(settings: &'a Settings, web: &'a Web) -> Result<Self, Failure> {
         let has_certificate = settings
             .variable(&["ARM_CLIENT_CERTIFICATE", "ARM_CLIENT_CERTIFICATE_PATH"])
             .is_some();
 
-        let method = if let Some(secret) = settings.text_or_file("client_secret")? {
-            Method::ClientSecret(secret)
-        } else if settings.is_on("use_oidc")? || settings.is_on("use_aks_workload_identity")? {
-            Method::Oidc
+        let mut principals = Vec::from_iter(
+            settings
+                .text_or_file("client_secret")?
+                .map(Method::ClientSecret),
+        );
+        if settings.is_on("use_oidc")? || settings.is_on("use_aks_workload_identity")? {
+            principals.push(Method::Oidc);
+        }
+        let skipped = principals.iter().find_map(|it| it.check(settings).err());
+        let complete = principals.into_iter().find(|it| it.check(settings).is_ok());
+
+        let method = if let Some(method) = complete {
+            method
         } else if settings.is_on("use_msi")? {
             Method::Managed
         } else if settings.flag("use_cli")?.unwrap_or(!has_certificate) {
@@ -54,12 +92,13 @@ impl<'a> Identity<'a> {
                     .with_advice("give it to \"az login\", and set ARM_USE_CLI=true"),
             );
         } else {
-            return Err(Failure::permanent(OTHER_WAYS));
+            return Err(skipped.unwrap_or_else(|| Failure::permanent(OTHER_WAYS)));
         };
         Ok(Self {
             settings,
             web,
             method,
+            skipped,
         })
     }
 
@@ -105,8 +144,8 @@ impl<'a> Identity<'a> {
             .variable(&["AZURE_AUTHORITY_HOST"])
             .unwrap_or(Hosts::of(settings)?.login)
             .trim_end_matches('/');
-        let tenant = self.id("tenant_id", "AZURE_TENANT_ID")?;
-        let client = self.id("client_id", "AZURE_CLIENT_ID")?;
+        let tenant = id(settings, "tenant_id", "AZURE_TENANT_ID")?;
+        let client = id(settings, "client_id", "AZURE_CLIENT_ID")?;
 
         let request = Request::post(format!("{authority}/{tenant}/oauth2/v2.0/token"))
             .header("content-type", "application/x-www-form-urlencoded");
@@ -124,31 +163,16 @@ impl<'a> Identity<'a> {
             .map_err(|failure| failure.with_advice(advice))
     }
 
-    /// Returns an ID from the settings, or else from the variable that AKS gives a pod.
-    fn id(&self, name: &str, variable: &str) -> Result<String, Failure> {
-        match self.settings.variable(&[variable]) {
-            Some(id) if self.settings.text_or_file(name)?.is_none() => Ok(id.to_owned()),
-            _ => self.settings.required(name),
-        }
-    }
-
     /// Returns the token that the job was given, or asks GitHub Actions or Azure Pipelines for one.
     async fn oidc_token(&self) -> Result<String, Failure> {
         let settings = self.settings;
         if let Some(token) = settings.text_or_file("oidc_token")? {
             return Ok(token);
         }
-        if settings.is_on("use_aks_workload_identity")?
-            && let Some(path) = settings.variable(&["AZURE_FEDERATED_TOKEN_FILE"])
-        {
-            return settings.read(path);
-        }
 
-        let advice = "set ARM_OIDC_TOKEN, or on GitHub give the job the permission id-token: write";
-        let Some(url) = settings.text("oidc_request_url") else {
-            return Err(Failure::permanent("there is no OIDC token").with_advice(advice));
-        };
-        let request = match settings.text("ado_pipeline_service_connection_id") {
+        let url = &settings.required("oidc_request_url")?;
+        let connection = settings.text("ado_service_connection_id");
+        let request = match connection.or(settings.text("ado_pipeline_service_connection_id")) {
             Some(id) => Request::post(with_query(
                 url,
                 &[("api-version", "7.1"), ("serviceConnectionId", id)],
@@ -165,7 +189,7 @@ impl<'a> Identity<'a> {
             .web
             .ask(request.header("authorization", bearer), String::new())
             .await
-            .map_err(|failure| failure.with_advice(advice))?;
+            .map_err(|failure| failure.with_advice(OIDC_ADVICE))?;
         Ok(token.access_token)
     }
 
@@ -213,8 +237,11 @@ impl<'a> Identity<'a> {
     }
 
     async fn run_cli<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T, Failure> {
-        let failed = |problem: &str| {
-            Failure::permanent(format!("{problem}; run \"az login\", or {OTHER_WAYS}"))
+        let failed = |problem: &str| match &self.skipped {
+            Some(skipped) => {
+                Failure::permanent(format!("{skipped}; or run \"az login\" ({problem})"))
+            }
+            None => Failure::permanent(format!("{problem}; run \"az login\", or {OTHER_WAYS}")),
         };
 
         let running = Command::new("az")

@@ -23,6 +23,9 @@ const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
 const IAM_URL: &str = "https://iamcredentials.googleapis.com/v1/";
 
+/// The start of the full name of a service account.
+const ACCOUNTS: &str = "projects/-/serviceAccounts/";
+
 const ADVICE: &str =
     "run \"gcloud auth application-default login\", or set GOOGLE_APPLICATION_CREDENTIALS";
 
@@ -178,14 +181,24 @@ async fn impersonate(
         .variable(&["GOOGLE_IAM_CREDENTIALS_CUSTOM_ENDPOINT"])
         .unwrap_or(IAM_URL)
         .trim_end_matches('/');
-    let url = format!("{service}/projects/-/serviceAccounts/{account}:generateAccessToken");
+    let url = format!("{service}/{ACCOUNTS}{account}:generateAccessToken");
     let request = Request::post(url)
         .header("authorization", format!("Bearer {token}"))
         .header("content-type", "application/json");
 
+    let mut body = json!({"scope": [SCOPE]});
+    let delegates = settings
+        .location
+        .settings
+        .list("impersonate_service_account_delegates");
+    if !delegates.is_empty() {
+        let full_name = |it: &String| format!("{ACCOUNTS}{}", it.trim_start_matches(ACCOUNTS));
+        body["delegates"] = delegates.iter().map(full_name).collect();
+    }
+
     let advice = format!("you need the role roles/iam.serviceAccountTokenCreator on {account}");
     let token: Token = web
-        .ask(request, json!({"scope": [SCOPE]}).to_string())
+        .ask(request, body.to_string())
         .await
         .map_err(|failure| failure.with_advice(&advice))?;
     Ok(token.access_token)

@@ -3,7 +3,9 @@
 //! The default client sets up TLS for each source of credentials, also for those that are never
 //! asked, and loads the root certificates for an endpoint without TLS.
 
+use super::profiles::variable;
 use crate::lock;
+use crate::secrets::Secrets;
 use aws_smithy_http_client::Connector;
 use aws_smithy_http_client::proxy::ProxyConfig;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
@@ -12,6 +14,7 @@ use aws_smithy_runtime_api::client::http::{
     HttpClient, HttpConnectorSettings, SharedHttpConnector,
 };
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
+use pravo_state::BucketLocation;
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -23,14 +26,34 @@ use std::time::Duration;
 #[derive(Debug, Default)]
 pub(super) struct Connections {
     tls: TlsContext,
+    /// The proxy of the settings, which counts before that of the environment.
+    proxy: Option<ProxyConfig>,
     pools: Mutex<HashMap<[Option<Duration>; 2], SharedHttpConnector>>,
 }
 
 impl Connections {
+    /// Connections for a bucket, which may trust a further file of certificates.
+    pub(super) fn new(
+        location: &BucketLocation,
+        bundle: Option<&str>,
+        secrets: &Secrets,
+    ) -> Result<Self, String> {
+        Ok(Self {
+            proxy: own_proxy(location, secrets)?,
+            ..bundle.map_or_else(|| Ok(Self::default()), Self::trusting)?
+        })
+    }
+
+    pub(super) fn has_own_proxy(&self) -> bool {
+        self.proxy.is_some()
+    }
+
     /// Connections that also trust the certificates in a PEM file.
-    pub(super) fn trusting(bundle: &str) -> Result<Self, String> {
+    fn trusting(bundle: &str) -> Result<Self, String> {
         let wrong = |problem: &dyn std::fmt::Display| {
-            format!("the CA bundle {bundle} (AWS_CA_BUNDLE, or ca_bundle in the profile) {problem}")
+            format!(
+                "the CA bundle {bundle} (custom_ca_bundle, AWS_CA_BUNDLE, or ca_bundle in the profile) {problem}"
+            )
         };
         let bytes = std::fs::read(bundle);
         let bytes = bytes.map_err(|error| wrong(&format!("can't be read: {error}")))?;
@@ -66,6 +89,43 @@ impl Connections {
     }
 }
 
+/// Returns the proxy for the scheme of the store, if the settings say anything about proxies.
+fn own_proxy(location: &BucketLocation, secrets: &Secrets) -> Result<Option<ProxyConfig>, String> {
+    let settings = &location.settings;
+    let is_plain = location
+        .endpoint
+        .as_ref()
+        .is_some_and(|it| it.starts_with("http://"));
+    let name = if is_plain {
+        "http_proxy"
+    } else {
+        "https_proxy"
+    };
+    if settings.get(name).or(settings.get("no_proxy")).is_none() {
+        return Ok(None);
+    }
+
+    let text = |name: &str| {
+        let written = settings.get(name).map(str::to_owned);
+        written
+            .or_else(|| variable(&name.to_uppercase()))
+            .or_else(|| variable(name))
+    };
+    let Some(url) = text(name) else {
+        return Ok(None);
+    };
+    secrets.add(&url);
+
+    let proxy = if is_plain {
+        ProxyConfig::http(&url)
+    } else {
+        ProxyConfig::https(&url)
+    };
+    let proxy =
+        proxy.map_err(|_| format!("{name}: want a URL that begins with http:// or https://"))?;
+    Ok(Some(proxy.no_proxy(text("no_proxy").unwrap_or_default())))
+}
+
 impl HttpClient for Connections {
     fn http_connector(
         &self,
@@ -76,7 +136,7 @@ impl HttpClient for Connections {
             let mut builder = Connector::builder()
                 .tls_provider(Provider::Rustls(CryptoMode::AwsLc))
                 .tls_context(self.tls.clone())
-                .proxy_config(ProxyConfig::from_env())
+                .proxy_config(self.proxy.clone().unwrap_or_else(ProxyConfig::from_env))
                 .connector_settings(settings.clone());
             builder.set_sleep_impl(components.sleep_impl());
             SharedHttpConnector::new(builder.build())

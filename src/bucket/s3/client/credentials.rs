@@ -1,7 +1,8 @@
 //! Chooses the source of credentials, and explains why it has none.
 
-use super::profiles::Profiles;
-use super::role::AssumedRole;
+use super::account::AccountGuard;
+use super::profiles::{Profiles, variable};
+use super::role::{AssumedRole, WebToken, token_service};
 use crate::lock;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
@@ -11,6 +12,7 @@ use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
 use pravo_state::BucketLocation;
+use pravo_state::meta::AssumeRole;
 use std::error::Error;
 use std::sync::Mutex;
 
@@ -35,19 +37,59 @@ pub(super) async fn provider(
             secrets: secrets.clone(),
         })
     };
-    let own = own_source(location, shared, profiles);
-    let advice = if profiles.uses_login() {
-        "run \"aws login\" again"
-    } else {
-        GENERAL_ADVICE
+    let assumed = |role: &AssumeRole, own, web_token| {
+        let source = SharedCredentialsProvider::new(AssumedRole {
+            client: token_service(location, shared, own),
+            role: role.clone(),
+            web_token,
+            secrets: secrets.clone(),
+        });
+        explained(
+            source,
+            None,
+            format!("check that {} may be assumed", role.role_arn),
+        )
     };
-    let own = explained(own, profiles.problem.clone(), advice.to_owned());
-    let Some(role) = &location.assume_role else {
-        return own;
+
+    let mut source = match &location.web_identity {
+        Some(role) => assumed(role, None, Some(web_token(location, profiles))),
+        None => {
+            let advice = if profiles.uses_login() {
+                "run \"aws login\" again"
+            } else {
+                GENERAL_ADVICE
+            };
+            let own = own_source(location, shared, profiles);
+            explained(own, profiles.problem.clone(), advice.to_owned())
+        }
     };
-    let assumed = AssumedRole::new(role, location, shared, own);
-    let advice = format!("check that {} may be assumed", role.role_arn);
-    explained(SharedCredentialsProvider::new(assumed), None, advice)
+    if let Some(role) = &location.assume_role {
+        source = assumed(role, Some(source), None);
+    }
+    if let Some(guard) = AccountGuard::new(location, shared, &source) {
+        let advice = "use the credentials of an account that the backend allows";
+        source = explained(
+            SharedCredentialsProvider::new(guard),
+            None,
+            advice.to_owned(),
+        );
+    }
+    source
+}
+
+/// Returns the token of the settings, or else that of the environment.
+fn web_token(location: &BucketLocation, profiles: &Profiles) -> WebToken {
+    let written = |name: &str| {
+        let setting = format!("assume_role_with_web_identity.{name}");
+        location.settings.get(&setting).map(str::to_owned)
+    };
+    let file = |path: String| WebToken::File(profiles.file(&path));
+
+    let given = written("web_identity_token").map(WebToken::Text);
+    given
+        .or_else(|| written("web_identity_token_file").map(file))
+        .or_else(|| variable("AWS_WEB_IDENTITY_TOKEN_FILE").map(file))
+        .unwrap_or_else(|| WebToken::Text(variable("AWS_WEB_IDENTITY_TOKEN").unwrap_or_default()))
 }
 
 /// Returns the keys of the settings, else their profile, else the SDK's default chain.
@@ -57,7 +99,13 @@ fn own_source(
     profiles: &Profiles,
 ) -> SharedCredentialsProvider {
     if let Some(keys) = &location.keys {
-        let keys = Credentials::new(&keys.access, &keys.secret, None, None, "settings");
+        let keys = Credentials::new(
+            &keys.access,
+            &keys.secret,
+            keys.token.clone(),
+            None,
+            "settings",
+        );
         return SharedCredentialsProvider::new(keys);
     }
     // The default chain would prefer keys in the environment to a profile of the settings.

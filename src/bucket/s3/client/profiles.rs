@@ -4,13 +4,19 @@ use aws_config::profile::{Profile, ProfileSet, load};
 use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
 use aws_sdk_s3::config::Region;
 use aws_types::os_shim_internal::{Env, Fs};
+use pravo_state::BucketLocation;
 use std::error::Error;
 use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
 /// The files of profiles, and what they say.
 pub(super) struct Profiles {
     /// The files, for the SDK.
     pub(super) files: EnvConfigFiles,
+    /// The file of `custom_ca_bundle`.
+    own_ca_bundle: Option<String>,
+    /// The directory from which the paths in the settings start.
+    directory: PathBuf,
     /// Their contents, if they can be parsed.
     parsed: Option<ProfileSet>,
     /// The problem with them, if any. It matters only if no credentials are found.
@@ -18,15 +24,36 @@ pub(super) struct Profiles {
 }
 
 impl Profiles {
-    /// Reads the files. Without a name, the environment selects the profile.
-    pub(super) async fn load(name: Option<String>) -> Self {
-        let config = path("AWS_CONFIG_FILE", "config");
-        let credentials = path("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+    /// Reads the files. Unless the settings name a profile, the environment selects it.
+    pub(super) async fn load(location: &BucketLocation, directory: &Path) -> Self {
+        let settings = &location.settings;
+        let name = location.profile.clone();
+        let named = |written: Vec<String>, usual: String| match &written[..] {
+            [] => vec![usual],
+            _ => written
+                .iter()
+                .map(|it| from_directory(directory, it))
+                .collect(),
+        };
+
+        let mut config = settings.list("shared_config_files");
+        if config.is_empty() {
+            config.extend(variable("AWS_SHARED_CONFIG_FILE"));
+        }
+        let config = named(config, path("AWS_CONFIG_FILE", "config"));
+        let mut credentials = settings.list("shared_credentials_files");
+        credentials.extend(settings.get("shared_credentials_file").map(str::to_owned));
+        let credentials = named(
+            credentials,
+            path("AWS_SHARED_CREDENTIALS_FILE", "credentials"),
+        );
+
+        let of_config = config.iter().map(|it| (EnvConfigFileKind::Config, it));
+        let of_credentials = credentials
+            .iter()
+            .map(|it| (EnvConfigFileKind::Credentials, it));
         let (mut files, mut problem) = (EnvConfigFiles::builder(), None);
-        for (kind, path) in [
-            (EnvConfigFileKind::Config, &config),
-            (EnvConfigFileKind::Credentials, &credentials),
-        ] {
+        for (kind, path) in of_config.chain(of_credentials) {
             files = match std::fs::read(path).map(|bytes| decoded(&bytes)) {
                 Ok(Some(text)) => files.with_contents(kind, text),
                 Ok(None) => files.with_file(kind, path),
@@ -45,9 +72,19 @@ impl Profiles {
             Ok(set) => missing_profile(set, is_named),
             Err(error) => error.source().map(ToString::to_string),
         };
-        let found = found.map(|found| format!("in {config} and {credentials}: {found}"));
+        let found = found.map(|found| {
+            format!(
+                "in {} and {}: {found}",
+                config.join(", "),
+                credentials.join(", ")
+            )
+        });
         Self {
             files,
+            own_ca_bundle: settings
+                .get("custom_ca_bundle")
+                .map(|it| from_directory(directory, it)),
+            directory: directory.to_owned(),
             parsed: parsed.ok(),
             problem: problem.or(found),
         }
@@ -65,7 +102,12 @@ impl Profiles {
     /// Returns the path of a file with further certificates to trust.
     pub(super) fn ca_bundle(&self) -> Option<String> {
         let path = variable("AWS_CA_BUNDLE").or_else(|| self.inherited("ca_bundle"));
-        path.map(expand_home)
+        self.own_ca_bundle.clone().or(path.map(expand_home))
+    }
+
+    /// Returns the file that a path in the settings names.
+    pub(super) fn file(&self, path: &str) -> String {
+        from_directory(&self.directory, path)
     }
 
     /// Returns true if the credentials of the profile come from `aws login`.
@@ -105,12 +147,19 @@ fn missing_profile(set: &ProfileSet, is_named: bool) -> Option<String> {
 }
 
 /// Reads a variable of the environment, as the SDK does.
-fn variable(name: &str) -> Option<String> {
+pub(super) fn variable(name: &str) -> Option<String> {
     Env::real().get(name).ok().filter(|value| !value.is_empty())
 }
 
 fn path(override_name: &str, file: &str) -> String {
     expand_home(variable(override_name).unwrap_or_else(|| format!("~/.aws/{file}")))
+}
+
+fn from_directory(directory: &Path, path: &str) -> String {
+    directory
+        .join(expand_home(path.to_owned()))
+        .display()
+        .to_string()
 }
 
 fn expand_home(path: String) -> String {

@@ -15,11 +15,19 @@ impl Host for Context {
         self.platform.start.display().to_string()
     }
 
-    fn read(&self, path: &str, limit: usize) -> io::Result<Vec<u8>> {
+    fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {
         let file = fs::File::open(self.locate(self.provider_dir.join(path)))?;
-        let mut bytes = Vec::new();
-        file.take(limit as u64 + 1).read_to_end(&mut bytes)?;
-        Ok(bytes)
+        let mut file = file.take((limit as u64).saturating_add(1));
+
+        let mut buffer = vec![0; 64 << 10];
+        loop {
+            match file.read(&mut buffer) {
+                Ok(0) => return Ok(()),
+                Ok(length) => take(&buffer[..length]),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
     }
 
     fn kind(&self, path: &str) -> io::Result<FileKind> {

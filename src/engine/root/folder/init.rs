@@ -11,18 +11,19 @@ use crate::init::{
 use crate::providers::{installer_for, warn_of_missing_configuration};
 use crate::root::Access;
 use pravo_actors::Found;
-use pravo_actors::plugins::{LOCK_FILE, Lock, Source};
+use pravo_actors::plugins::{LOCK_FILE, Located, Lock, Source};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
-use pravo_spec::generate::{schema_path, stored_schema};
+use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
 use pravo_spec::{Settings, modules};
 use pravo_state::StateLocation;
+use pravo_state::hash::sha256_hex;
 use pravo_terraform::{Configuration, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
@@ -43,7 +44,14 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     let terraform_lock = seed_lock_file(context)?;
 
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
-    let mut installer = Installer::new(options(context, arguments), &listener)?;
+    let mut options = options(context, arguments);
+    options.installed_by_terraform = Some(
+        context
+            .root
+            .join(context.data_directory())
+            .join("providers"),
+    );
+    let mut installer = Installer::new(options, &listener)?;
     let mut modules = Modules::read(&context.root, &context.data_directory())?;
     let configuration = root
         .with_modules(&mut |it| modules.install(&installer, wanted(it)))
@@ -146,17 +154,48 @@ fn install(
     let lock = Lock::read(&context.root).map_err(|error| error.to_string())?;
     let spelt = Source::parse(&context.dialect().spell(source))?;
     let taken = installer.install(&lock.spelling(&spelt).to_string(), &constraint)?;
-    let found = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]))
-        .ask_schema(source)?;
-
-    let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
-    write(
-        &schema_path(&context.schema_directory(), source)?,
-        &stored_schema(source, version, &found.installed.schema)?,
-        0o644,
-    )?;
+    let found = store_schema(context, source, constraint)?;
     let origin = origin(taken, &found);
     Ok((found, origin))
+}
+
+/// Stores the schema of an installed provider in the root. Its plugin is started only if no package
+/// with the same checksum has given the schema on this machine before.
+fn store_schema(context: &Context, source: &str, constraint: String) -> Result<Found, Error> {
+    let mut plugins = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]));
+    let own = schema_path(&context.schema_directory(), source)?;
+    let shared = shared_schema(context, &plugins.locate(source)?);
+
+    if let Some(bytes) = shared.as_ref().and_then(|path| fs::read(path).ok())
+        && read_schema_of(&bytes, &BTreeSet::new()).is_ok()
+    {
+        write(&own, &bytes, 0o644)?;
+        plugins.types = Some(BTreeSet::new());
+        return Ok(plugins.one(source)?);
+    }
+
+    let found = plugins.ask_schema(source)?;
+    let version = Some(found.located.version.as_str()).filter(|it| !it.is_empty());
+    let bytes = stored_schema(source, version, &found.installed.schema)?;
+    write(&own, &bytes, 0o644)?;
+    if let Some(path) = shared {
+        // A cache that can't be written only costs time.
+        write(&path, &bytes, 0o644).ok();
+    }
+    Ok(found)
+}
+
+/// Returns the file in which this machine caches the schema of a package.
+fn shared_schema(context: &Context, plugin: &Located) -> Option<PathBuf> {
+    let key = format!(
+        "{} {} {} {}",
+        env!("CARGO_PKG_VERSION"),
+        plugin.source,
+        plugin.version,
+        plugin.package.as_ref()?.checksum().ok()?
+    );
+    let directory = context.platform.cache_dir()?.join("schemas");
+    Some(directory.join(sha256_hex(key.as_bytes())))
 }
 
 /// Returns the settings of a folder if both its states are on this machine.

@@ -9,7 +9,7 @@ use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
 use pravo_state::{Data, ProviderSchema};
 use pravo_terraform::{
-    CallError, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
+    CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -108,6 +108,19 @@ impl Installation for Installed {
             },
         );
         Ok(schema)
+    }
+
+    fn type_names(&self, source: &str, category: Category) -> Vec<String> {
+        let Ok(found) = installer_for(&self.context, BTreeMap::new()).one(source) else {
+            return Vec::new();
+        };
+        let schema = &found.installed.schema;
+        let types = match category {
+            Category::Managed => &schema.resources,
+            Category::Data | Category::RemoteState => &schema.data_sources,
+            Category::Ephemeral => &schema.ephemerals,
+        };
+        types.keys().cloned().collect()
     }
 
     fn call(&self, source: &str, function: &str, arguments: Vec<Data>) -> Result<Data, CallError> {

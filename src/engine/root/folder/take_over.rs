@@ -8,7 +8,7 @@ use super::initialised::Initialised;
 use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::{Access, Opened};
+use crate::root::{Access, Opened, Variables};
 use crate::state::{StateEditor, require_admin};
 use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
@@ -344,7 +344,11 @@ impl StateEditor {
         } else {
             crate::state::tfstate::refuse_during_apply(context, locker.state())?;
             file.link(&edges(
-                context.load_any().ok().map(|it| it.declarations()).as_ref(),
+                context
+                    .load_any(Variables::MayBeUnknown)
+                    .ok()
+                    .map(|it| it.declarations())
+                    .as_ref(),
             ));
             context.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }

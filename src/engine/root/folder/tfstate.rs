@@ -35,7 +35,14 @@ pub(super) fn read_if_changed(
     place: &Tfstate,
     known: Option<&Stamp>,
 ) -> Result<Option<Whole>, Error> {
-    let Some(bytes) = read_beside(context, place, &place.path)? else {
+    let mut bytes = read_beside(context, place, &place.path)?;
+    if bytes.take_if(|it| it.is_empty()).is_some() {
+        context.warn_once(format!(
+            "{place} has no bytes, so it counts as an empty state; if it held resources, put its \
+             backup in its place"
+        ));
+    }
+    let Some(bytes) = bytes else {
         if known.is_some_and(|it| it.sha256.is_empty()) {
             return Err(Error::failed(format!(
                 "{place} is missing, and its import was not finished; put it back"

@@ -35,11 +35,17 @@ pub(super) fn find(
         return Ok(RegistryAuth::Bearer(login.access_token));
     }
 
-    let Some(file) = settings.docker.iter().find(|it| it.exists()) else {
-        return Ok(RegistryAuth::Anonymous);
+    let file = settings.docker.iter().find(|it| it.exists());
+    let login = match (&settings.docker_config, file) {
+        (Some(text), _) => docker_login("DOCKER_AUTH_CONFIG", text, host),
+        (None, Some(file)) => {
+            read(file).and_then(|text| docker_login(&file.display().to_string(), &text, host))
+        }
+        (None, None) => Ok(RegistryAuth::Anonymous),
     };
+
     // A public module needs no credentials, so a broken setup of Docker must not keep it away.
-    Ok(docker_login(file, host).unwrap_or_else(|problem| {
+    Ok(login.unwrap_or_else(|problem| {
         listener(Event::Warning(&format!(
             "{host} is asked without credentials: {problem}"
         )));
@@ -58,8 +64,8 @@ fn cue_logins(file: &Path) -> Result<BTreeMap<String, Login>, String> {
     Ok(logins.registries.unwrap_or_default())
 }
 
-fn docker_login(file: &Path, host: &str) -> Result<RegistryAuth, String> {
-    match get_credential_from_reader(read(file)?.as_bytes(), host) {
+fn docker_login(name: &str, text: &str, host: &str) -> Result<RegistryAuth, String> {
+    match get_credential_from_reader(text.as_bytes(), host) {
         Ok(DockerCredential::UsernamePassword(user, password)) => {
             Ok(RegistryAuth::Basic(user, password))
         }
@@ -73,7 +79,7 @@ fn docker_login(file: &Path, host: &str) -> Result<RegistryAuth, String> {
             }
             Err(format!("the credential helper {helper} failed"))
         }
-        Err(error) => Err(format!("{}: {error}", file.display())),
+        Err(error) => Err(format!("{name}: {error}")),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::Wanted;
 use super::routes::Location;
-use crate::web::{SILENCE, innermost};
+use crate::web::{SILENCE, innermost, is_safe};
 use crate::{Event, Installer};
 use futures_util::TryStreamExt;
 use oci_client::client::{ClientConfig, ClientProtocol};
@@ -10,9 +10,12 @@ use oci_client::errors::{DigestError, OciDistributionError};
 use oci_client::manifest::{OCI_IMAGE_MEDIA_TYPE, OciDescriptor, OciImageManifest};
 use oci_client::secrets::RegistryAuth;
 use oci_client::{Client, Reference, RegistryOperation};
-use reqwest::header::HeaderValue;
+use reqwest::header::{HeaderValue, WWW_AUTHENTICATE};
+use reqwest::redirect::Policy;
+use serde::Deserialize;
 use std::fs::File;
 use std::io::{self, Seek, Write};
+use url::Url;
 
 /// The media type that marks a manifest as that of a CUE module.
 const MODULE_TYPE: &str = "application/vnd.cue.module.v1+json";
@@ -49,8 +52,18 @@ pub(super) fn pull(
     };
 
     let mut retries = 0;
+    let mut token = None;
     loop {
-        match runtime.block_on(pull_once(location, credentials, file, &progress)) {
+        let login = token.as_ref().unwrap_or(credentials);
+        let pulled = runtime.block_on(pull_once(location, login, file, &progress));
+        if matches!(pulled, Err(Failure::Unauthorized)) && token.is_none() {
+            token = runtime.block_on(token_of_repository(location, credentials));
+            if token.is_some() {
+                continue;
+            }
+        }
+
+        match pulled {
             Ok(()) => return Ok(()),
             Err(Failure::Passing(problem)) if retries < RETRIES => {
                 let why = &format!("{location}: {problem}");
@@ -74,6 +87,61 @@ pub(super) fn pull(
             }
         }
     }
+}
+
+/// Answers the challenge of a repository. The client asks only at `/v2/`, which a registry with
+/// public repositories leaves open.
+async fn token_of_repository(
+    location: &Location,
+    credentials: &RegistryAuth,
+) -> Option<RegistryAuth> {
+    #[derive(Deserialize)]
+    struct Answer {
+        token: Option<String>,
+        access_token: Option<String>,
+    }
+
+    let Location {
+        host,
+        repository,
+        tag,
+        ..
+    } = location;
+    let scheme = if location.uses_tls { "https" } else { "http" };
+    let client = reqwest::Client::builder()
+        .redirect(Policy::none())
+        .timeout(SILENCE);
+    let client = client.build().ok()?;
+    let manifest = client.get(format!("{scheme}://{host}/v2/{repository}/manifests/{tag}"));
+    let refusal = manifest.send().await.ok()?;
+
+    let header = refusal.headers().get(WWW_AUTHENTICATE)?.to_str().ok()?;
+    let challenges = http_auth::parse_challenges(header).ok()?;
+    let bearer = challenges
+        .iter()
+        .find(|it| it.scheme.eq_ignore_ascii_case("bearer"))?;
+    let parameter = |name: &str| {
+        let (_, value) = bearer.params.iter().find(|(key, _)| *key == name)?;
+        Some(value.to_unescaped())
+    };
+
+    let mut realm = Url::parse(&parameter("realm")?).ok().filter(is_safe)?;
+    realm
+        .query_pairs_mut()
+        .append_pair("scope", &format!("repository:{repository}:pull"))
+        .extend_pairs(parameter("service").map(|it| ("service", it)));
+    let request = match credentials {
+        RegistryAuth::Basic(user, password) => client.get(realm).basic_auth(user, Some(password)),
+        RegistryAuth::Anonymous => client.get(realm),
+        RegistryAuth::Bearer(_) => return None,
+    };
+
+    let body = request.send().await.ok()?.bytes().await.ok()?;
+    let answer: Answer = serde_json::from_slice(&body).ok()?;
+    answer
+        .token
+        .or(answer.access_token)
+        .map(RegistryAuth::Bearer)
 }
 
 async fn pull_once(

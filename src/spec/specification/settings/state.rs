@@ -245,7 +245,11 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
     }
 
     let keys = match (text("access_key")?, text("secret_key")?) {
-        (Some(access), Some(secret)) => Some(StaticKeys { access, secret }),
+        (Some(access), Some(secret)) => Some(StaticKeys {
+            access,
+            secret,
+            token: None,
+        }),
         (None, None) => None,
         _ => return wrong("want both access_key and secret_key, or neither"),
     };
@@ -287,6 +291,6 @@ fn assume_role(view: &mut View, top: &[Label]) -> Result<Option<AssumeRole>, Spe
         external_id: text("external_id")?,
         duration: text("duration")?.and_then(|text| parse_duration(&text)),
         policy: text("policy")?,
-        endpoint: None,
+        ..AssumeRole::default()
     }))
 }

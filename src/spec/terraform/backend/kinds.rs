@@ -1,5 +1,7 @@
 //! Finds the state file and the names of its place, for each kind of backend.
 
+mod s3;
+
 use super::place::Names;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
@@ -23,7 +25,7 @@ pub(super) fn locate(
 ) -> Result<(Option<Tfstate>, Names), String> {
     let (tfstate, names) = match kind {
         "local" => local(settings)?,
-        "s3" => s3(settings)?,
+        "s3" => s3::locate(settings)?,
         "azurerm" => azurerm(settings)?,
         "gcs" => gcs(settings)?,
         _ => return Ok((None, unreadable(settings)?)),
@@ -64,86 +66,13 @@ fn local(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     Ok((Tfstate::new(None, path, around_workspace), names))
 }
 
-fn s3(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
-    let key = settings.required("key", is_key)?;
-    let prefix = settings.values.get("workspace_key_prefix");
-    let before_workspace = match prefix.and_then(|it| it.as_str()) {
-        Some("") => String::new(),
-        prefix => format!("{}/", prefix.unwrap_or("env:")),
-    };
-
-    let keys = match (settings.text("access_key")?, settings.text("secret_key")?) {
-        (Some(access), Some(secret)) => Some(StaticKeys { access, secret }),
-        (None, None) => None,
-        _ => return Err("want both access_key and secret_key, or neither".to_owned()),
-    };
-    let encryption = settings
-        .text("kms_key_id")?
-        .map_or(Encryption::Managed, Encryption::Kms);
-
-    let bucket = BucketLocation {
-        bucket: settings.required("bucket", is_bucket_name)?,
-        region: settings.text("region")?,
-        endpoint: aws_endpoint(settings, "endpoints.s3", "endpoint")?,
-        path_style: settings.flag("use_path_style")? | settings.flag("force_path_style")?,
-        profile: settings.text("profile")?,
-        encryption: settings.flag("encrypt")?.then_some(encryption),
-        assume_role: assume_role(settings, "assume_role.")?.or(assume_role(settings, "")?),
-        keys,
-        ..BucketLocation::default()
-    };
-
-    // All endpoints of AWS itself lead to the same buckets.
-    let endpoint = bucket.endpoint.clone();
-    let endpoint = endpoint.or(settings.text_or_variable("endpoint")?);
-    let store = endpoint.filter(|url| !url.contains(".amazonaws.com") && !url.contains(".api.aws"));
-    let names = names([
-        ("bucket", Some(bucket.bucket.clone())),
-        ("key", Some(key.clone())),
-        ("workspace_key_prefix", Some(clean(&before_workspace))),
-        (ENDPOINT, store.map(store_name)),
-    ]);
-
-    let around_workspace = (before_workspace, format!("/{key}"));
-    Ok((Tfstate::new(Some(bucket), key, around_workspace), names))
-}
-
-/// Reads an endpoint of AWS by its two names. The variables that the SDK reads are left to it.
-fn aws_endpoint(settings: &Written<'_>, name: &str, older: &str) -> Result<Option<String>, String> {
-    let from_variable = settings
-        .variable(older)
-        .filter(|(variable, _)| !variable.starts_with("AWS_ENDPOINT_URL"))
-        .map(|(_, url)| url);
-    let written = settings.text(name)?.or(settings.text(older)?);
-    written.or(from_variable).map(endpoint_url).transpose()
-}
-
-/// Reads the settings of a role whose names begin with `prefix`.
-fn assume_role(settings: &Written<'_>, prefix: &str) -> Result<Option<AssumeRole>, String> {
-    let text = |name: &str| settings.text(&format!("{prefix}{name}"));
-    let Some(role_arn) = text("role_arn")? else {
-        return Ok(None);
-    };
-
-    let duration =
-        text("duration")?.map(|it| parse_duration(&it).ok_or("want a duration such as 1h"));
-    Ok(Some(AssumeRole {
-        role_arn,
-        session_name: text("session_name")?,
-        external_id: text("external_id")?,
-        duration: duration.transpose()?,
-        policy: text("policy")?,
-        endpoint: aws_endpoint(settings, "endpoints.sts", "sts_endpoint")?,
-    }))
-}
-
 fn azurerm(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     let key = settings.required("key", is_key)?;
     let bucket = BucketLocation {
         cloud: Cloud::Azure,
         account: settings.required("storage_account_name", is_account_name)?,
         bucket: settings.required("container_name", is_plain_name)?,
-        settings: cloud_settings(settings, Cloud::Azure)?,
+        settings: settings.for_access()?,
         ..BucketLocation::default()
     };
 
@@ -178,7 +107,7 @@ fn gcs(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
         cloud: Cloud::Google,
         bucket: settings.required("bucket", is_plain_name)?,
         endpoint: endpoint.map(endpoint_url).transpose()?,
-        settings: cloud_settings(settings, Cloud::Google)?,
+        settings: settings.for_access()?,
         ..BucketLocation::default()
     };
 
@@ -265,16 +194,6 @@ fn store_name(url: String) -> String {
 
 fn is_key(key: &str) -> bool {
     !key.contains(char::is_control)
-}
-
-fn cloud_settings(settings: &Written<'_>, cloud: Cloud) -> Result<CloudSettings, String> {
-    let mut values = CloudSettings::default();
-    for setting in cloud.settings() {
-        if let Some(value) = settings.text(setting.name)? {
-            values.insert(setting, value);
-        }
-    }
-    Ok(values)
 }
 
 fn endpoint_url(mut endpoint: String) -> Result<String, String> {

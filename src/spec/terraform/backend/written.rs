@@ -1,8 +1,9 @@
 //! Reads the settings of a backend by the table in `pravo_state::meta`. No error quotes a value.
 
-use pravo_state::meta::{Cloud, Purpose, Setting, settings_of};
+use pravo_state::meta::{Cloud, CloudSettings, Purpose, Setting, SettingKind, settings_of};
 use pravo_state::{Data, Entries};
 use pravo_terraform::Host;
+use serde_json::json;
 use std::collections::BTreeMap;
 
 /// The settings of a backend that are set, by their paths.
@@ -35,13 +36,53 @@ impl<'a> Written<'a> {
 
     /// Returns a setting as it is written.
     pub(super) fn text(&self, name: &str) -> Result<Option<String>, String> {
-        match self.values.get(name) {
-            None => Ok(None),
-            Some(Data::String(text)) => Ok(Some(text.clone()).filter(|it| !it.is_empty())),
-            Some(Data::Bool(flag)) => Ok(Some(flag.to_string())),
-            Some(Data::Number(number)) => Ok(Some(number.to_string())),
-            Some(_) => Err(format!("{name}: want a string")),
+        let Some(value) = self.values.get(name) else {
+            return Ok(None);
+        };
+        let text = text_of(value).ok_or_else(|| format!("{name}: want a string"))?;
+        Ok(Some(text).filter(|it| !it.is_empty()))
+    }
+
+    /// Returns a setting that is a list or a set of strings.
+    pub(super) fn list(&self, name: &str) -> Result<Vec<String>, String> {
+        let texts = match self.values.get(name) {
+            None => Some(Vec::new()),
+            Some(Data::List(items)) => items.iter().map(text_of).collect(),
+            Some(_) => None,
+        };
+        texts.ok_or_else(|| format!("{name}: want a list of strings"))
+    }
+
+    /// Returns a setting that is a map of strings.
+    pub(super) fn map(&self, name: &str) -> Result<BTreeMap<String, String>, String> {
+        let texts = match self.values.get(name) {
+            None => Some(BTreeMap::new()),
+            Some(Data::Map(entries)) => entries
+                .iter()
+                .map(|(key, value)| Some((key.to_owned(), text_of(value)?)))
+                .collect(),
+            Some(_) => None,
+        };
+        texts.ok_or_else(|| format!("{name}: want a map of strings"))
+    }
+
+    /// Returns all settings that say how to reach the state.
+    pub(super) fn for_access(&self) -> Result<CloudSettings, String> {
+        let mut all = CloudSettings::default();
+        for row in self.rows.iter().filter(|it| it.purpose == Purpose::Access) {
+            let text = match row.kind {
+                _ if !self.values.contains_key(row.name) => None,
+                SettingKind::List => Some(json!(self.list(row.name)?).to_string()),
+                SettingKind::Map => Some(json!(self.map(row.name)?).to_string()),
+                SettingKind::Text | SettingKind::Flag | SettingKind::Secret => {
+                    self.text(row.name)?
+                }
+            };
+            if let Some(text) = text {
+                all.insert(row, text);
+            }
         }
+        Ok(all)
     }
 
     /// Returns the first of a setting's variables that is not empty, with its value.
@@ -82,6 +123,15 @@ impl<'a> Written<'a> {
     }
 }
 
+fn text_of(value: &Data) -> Option<String> {
+    match value {
+        Data::String(text) => Some(text.clone()),
+        Data::Bool(flag) => Some(flag.to_string()),
+        Data::Number(number) => Some(number.to_string()),
+        _ => None,
+    }
+}
+
 /// Returns false for a value that stands for no setting. An empty string is kept, because it is not
 /// the default of `workspace_key_prefix`.
 fn is_set(value: &Data) -> bool {
@@ -106,11 +156,7 @@ pub(super) fn check_supported(
 
     let written = Written::new(kind, settings, host);
     for (name, value) in &written.values {
-        let changes_nothing = matches!(value, Data::Bool(false))
-            || matches!(
-                (name.as_str(), value.as_str()),
-                (_, Some("")) | ("acl", Some("private"))
-            );
+        let changes_nothing = text_of(value).is_some_and(|it| changes_nothing(&it));
         let row = written.rows.iter().find(|row| row.name == name);
         let advice = match row.map(|row| row.purpose) {
             _ if changes_nothing => continue,
@@ -125,10 +171,16 @@ pub(super) fn check_supported(
 
     for row in written.rows {
         if let Purpose::Refused(advice) = row.purpose
-            && let Some((variable, _)) = written.variable(row.name)
+            && let Some((variable, value)) = written.variable(row.name)
+            && !changes_nothing(&value)
         {
             return Err(format!("pravo does not support {variable}; {advice}"));
         }
     }
     Ok(())
+}
+
+/// Returns true for a value that turns a refused setting off, or names Google's usual domain.
+fn changes_nothing(value: &str) -> bool {
+    matches!(value, "" | "false" | "googleapis.com")
 }

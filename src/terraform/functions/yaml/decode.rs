@@ -62,12 +62,14 @@ impl Decoder<'_> {
             let value = self.value(*value, depth)?;
 
             if is_merge {
-                let merged = value
-                    .entries()
-                    .ok_or_else(|| value.instead_of("a mapping after <<"))?;
-                self.merged += merged.len();
-                check_elements(self.merged)?;
-                entries.extend(merged.clone());
+                for mapping in value.items().unwrap_or(std::slice::from_ref(&value)) {
+                    let merged = mapping
+                        .entries()
+                        .ok_or_else(|| mapping.instead_of("a mapping after <<"))?;
+                    self.merged += merged.len();
+                    check_elements(self.merged)?;
+                    entries.extend(merged.clone());
+                }
             } else {
                 entries.insert(key.as_str().unwrap_or_default().to_owned(), value);
             }

@@ -1,0 +1,35 @@
+//! Lets the installer read modules from buckets, with the clients that states use.
+
+use crate::context::Context;
+use pravo_install::modules::{Buckets, Receiver};
+use pravo_state::BucketLocation;
+use pravo_store::ObjectStore;
+use std::fmt;
+
+pub(super) struct ModuleBuckets(pub(super) Context);
+
+impl Buckets for ModuleBuckets {
+    fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, String> {
+        let bucket = self.0.new_bucket(bucket, None)?;
+        let found = self.0.wait(bucket.get(key));
+        Ok(found.map_err(|error| error.to_string())?.map(|it| it.bytes))
+    }
+
+    fn read_all(&self, bucket: &BucketLocation, receive: &mut Receiver<'_>) -> Result<(), String> {
+        let bucket = self.0.new_bucket(bucket, None)?;
+        let keys = self.0.wait(bucket.all_keys());
+        for key in keys.map_err(|error| error.to_string())? {
+            let found = self.0.wait(bucket.get(&key));
+            if let Some(object) = found.map_err(|error| error.to_string())? {
+                receive(&key, &object.bytes)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Debug for ModuleBuckets {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ModuleBuckets")
+    }
+}

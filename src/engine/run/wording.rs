@@ -1,0 +1,138 @@
+//! Spells the addresses in the messages of a run as the root's language does.
+//!
+//! The actors name a node by the address of its record, and a provider by its key. Only the engine
+//! knows which text is such a name, since `a.b.c` may also be the attribute of `a.b`.
+
+use pravo_actors::RunError;
+use pravo_spec::{Declarations, NodeDecl};
+use pravo_state::address::step_ends;
+use pravo_state::diagnostic::shell_word;
+use pravo_state::terraform::ProviderName;
+use pravo_state::{Address, Diagnostic, Event, Position, Severity, Spelling};
+use pravo_store::Records;
+use std::collections::HashMap;
+use std::sync::{Arc, OnceLock};
+
+/// The start of a command that a message suggests. A quote ends it.
+const COMMAND: &str = "\"pravo ";
+
+/// The names that a run may mention. The default changes no message.
+#[derive(Default)]
+pub(crate) struct Wording {
+    spelling: Spelling,
+    nodes: Vec<Arc<NodeDecl>>,
+    /// The addresses of the records.
+    recorded: Vec<Address>,
+    /// The name of each provider instance, by its key.
+    providers: HashMap<String, String>,
+    /// The position of each node or record, once a message needs any.
+    positions: OnceLock<HashMap<String, Option<Position>>>,
+}
+
+impl Wording {
+    pub(super) fn new(spelling: &Spelling, declared: &Declarations, records: &Records) -> Self {
+        if spelling.syntax.is_default() {
+            return Self::default();
+        }
+
+        let providers = declared.providers.iter().map(|it| {
+            let name = ProviderName::of_key(&it.source, &it.key);
+            (it.key.clone(), name.as_written())
+        });
+        Self {
+            spelling: spelling.clone(),
+            nodes: declared.nodes.clone(),
+            recorded: records.keys().cloned().collect(),
+            providers: providers.collect(),
+            positions: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn error(&self, error: &mut RunError) {
+        for diagnostic in &mut error.diagnostics {
+            self.diagnostic(diagnostic);
+        }
+    }
+
+    pub(super) fn event(&self, mut event: Event) -> Event {
+        if let Event::Diagnosed { diagnostic, .. } = &mut event {
+            self.diagnostic(diagnostic);
+        }
+        event
+    }
+
+    /// Spells the names in a diagnostic, and gives an error the position of its block.
+    fn diagnostic(&self, diagnostic: &mut Diagnostic) {
+        if self.spelling.syntax.is_default() {
+            return;
+        }
+
+        let own = diagnostic.address.clone();
+        diagnostic.map_texts(&|text| self.spell(text, own.as_ref()));
+
+        if diagnostic.severity == Severity::Error && diagnostic.position.is_none() {
+            let position = own.and_then(|it| self.positions().get(it.as_str())?.clone());
+            if let Some(position) = position {
+                diagnostic.add_position(position);
+            }
+        }
+    }
+
+    pub(crate) fn text(&self, text: &str) -> String {
+        self.spell(text, None)
+    }
+
+    /// Spells the names in a text. `own` is the node that it is about, which a later round of the
+    /// plan may have found.
+    fn spell(&self, text: &str, own: Option<&Address>) -> String {
+        if self.spelling.syntax.is_default() {
+            return text.to_owned();
+        }
+        let is_node = |name: &str| {
+            own.is_some_and(|it| it.as_str() == name) || self.positions().contains_key(name)
+        };
+
+        let mut out = String::new();
+        let mut rest = text;
+        let mut is_in_command = false;
+        while let Some(first) = rest.chars().next() {
+            let ends = step_ends(rest);
+            let names = || ends.iter().rev().map(|end| &rest[..*end]);
+            let node = names()
+                .find(|it| is_node(it))
+                .and_then(|it| Address::parse(it).ok());
+            let provider = names().find_map(|it| self.providers.get_key_value(it));
+
+            let (length, spelt) = match (node, provider) {
+                (Some(node), _) if is_in_command => {
+                    (node.as_str().len(), shell_word(&self.spelling.of(&node)))
+                }
+                (Some(node), _) => (node.as_str().len(), self.spelling.of(&node)),
+                (None, Some((key, name))) if out.ends_with("provider ") => {
+                    (key.len(), name.clone())
+                }
+                _ => {
+                    if first == '"' {
+                        is_in_command = rest.starts_with(COMMAND);
+                    }
+                    let length = ends.last().copied().unwrap_or(first.len_utf8());
+                    (length, rest[..length].to_owned())
+                }
+            };
+            out.push_str(&spelt);
+            rest = &rest[length..];
+        }
+        out
+    }
+
+    fn positions(&self) -> &HashMap<String, Option<Position>> {
+        self.positions.get_or_init(|| {
+            let recorded = self.recorded.iter().map(|it| (it.to_string(), None));
+            let declared = self
+                .nodes
+                .iter()
+                .map(|it| (it.address.to_string(), it.position.clone()));
+            recorded.chain(declared).collect()
+        })
+    }
+}

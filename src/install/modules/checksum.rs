@@ -1,0 +1,38 @@
+//! Checks an archive against the `checksum` parameter of its source.
+
+use md5::Md5;
+use pravo_provider::package::hex;
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+use std::fs::File;
+use std::io::{self, Write};
+
+/// Fails unless a file has a checksum such as `sha256:HEX`. Without a kind, its length tells.
+pub(super) fn verify(file: &mut File, wanted: &str) -> Result<(), String> {
+    let (kind, digits) = wanted.split_once(':').unwrap_or(("", wanted));
+    let (kind, found) = match (kind, digits.len()) {
+        ("md5", _) | ("", 32) => ("md5", digest::<Md5>(file)),
+        ("sha1", _) | ("", 40) => ("sha1", digest::<Sha1>(file)),
+        ("sha256", _) | ("", 64) => ("sha256", digest::<Sha256>(file)),
+        ("sha512", _) | ("", 128) => ("sha512", digest::<Sha512>(file)),
+        _ => {
+            return Err(
+                "checksum: want md5, sha1, sha256 or sha512, a colon and the digits".to_owned(),
+            );
+        }
+    };
+
+    let found = found.map_err(|error| format!("cannot read the archive: {error}"))?;
+    if !found.eq_ignore_ascii_case(digits) {
+        return Err(format!(
+            "the archive has the checksum {kind}:{found}, and its source asks for another"
+        ));
+    }
+    Ok(())
+}
+
+fn digest<D: Digest + Write>(file: &mut File) -> io::Result<String> {
+    let mut hasher = D::new();
+    io::copy(file, &mut hasher)?;
+    Ok(hex(&hasher.finalize()))
+}
