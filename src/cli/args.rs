@@ -304,7 +304,7 @@ pub(crate) struct Init {
 /// Arguments of `validate`.
 #[derive(Debug, Args)]
 pub(crate) struct Validate {
-    /// Also start the plugins and have them check each configuration, as is done in a Terraform folder
+    /// Also have the plugins check each configuration, as they always do in a Terraform folder
     #[arg(long)]
     pub(crate) providers: bool,
 }

@@ -149,7 +149,8 @@ pub(crate) fn init_cue(context: &Context, arguments: &InitOptions) -> Result<Ini
     dependencies::install(context, &work.installer)?;
 
     let imports = provider_imports(&context.load_options());
-    let early = context.load().is_err() && !imports.is_empty();
+    let calls_modules = !pravo_spec::modules::sources(&context.load_options())?.is_empty();
+    let early = !imports.is_empty() && !calls_modules && context.load().is_err();
     let versions = provider_versions(&context.load_options())?;
     for instance in &versions.undecided {
         context.warn(&format!(
@@ -185,7 +186,7 @@ pub(crate) fn init_cue(context: &Context, arguments: &InitOptions) -> Result<Ini
             .collect(),
         created_module: made,
         wrote: work.wrote,
-        was_incomplete: early && !loads,
+        was_incomplete: early,
         loads,
     })
 }

@@ -215,6 +215,14 @@ impl Diagnostic {
         self.add_label(label);
     }
 
+    /// Lists its position in the detail, unless that is there already.
+    pub fn list_position(&mut self) {
+        let line = self.position.as_ref().map(|it| format!("    {it}"));
+        if let Some(line) = line.filter(|it| !self.detail.contains(it.trim_start())) {
+            self.add_line(&line);
+        }
+    }
+
     /// Adds a label that the detail does not list. The first label gives the position.
     pub fn add_label(&mut self, label: Label) {
         self.position

@@ -23,6 +23,8 @@ pub(crate) struct Wording {
     nodes: Vec<Arc<NodeDecl>>,
     /// The addresses of the records.
     recorded: Vec<Address>,
+    /// The blocks whose instances a later round of the plan may find.
+    undecided: Vec<Address>,
     /// The name of each provider instance, by its key.
     providers: HashMap<String, String>,
     /// The position of each node or record, once a message needs any.
@@ -43,6 +45,11 @@ impl Wording {
             spelling: spelling.clone(),
             nodes: declared.nodes.clone(),
             recorded: records.keys().cloned().collect(),
+            undecided: declared
+                .open
+                .iter()
+                .filter_map(|it| it.path.clone())
+                .collect(),
             providers: providers.collect(),
             positions: OnceLock::new(),
         }
@@ -70,11 +77,12 @@ impl Wording {
         let own = diagnostic.address.clone();
         diagnostic.map_texts(&|text| self.spell(text, own.as_ref()));
 
-        if diagnostic.severity == Severity::Error && diagnostic.position.is_none() {
-            let position = own.and_then(|it| self.positions().get(it.as_str())?.clone());
-            if let Some(position) = position {
+        if diagnostic.severity == Severity::Error {
+            let of_block = own.and_then(|it| self.positions().get(it.as_str())?.clone());
+            if let (None, Some(position)) = (&diagnostic.position, of_block) {
                 diagnostic.add_position(position);
             }
+            diagnostic.list_position();
         }
     }
 
@@ -82,15 +90,11 @@ impl Wording {
         self.spell(text, None)
     }
 
-    /// Spells the names in a text. `own` is the node that it is about, which a later round of the
-    /// plan may have found.
+    /// Spells the names in a text. `own` is the node that it is about.
     fn spell(&self, text: &str, own: Option<&Address>) -> String {
         if self.spelling.syntax.is_default() {
             return text.to_owned();
         }
-        let is_node = |name: &str| {
-            own.is_some_and(|it| it.as_str() == name) || self.positions().contains_key(name)
-        };
 
         let mut out = String::new();
         let mut rest = text;
@@ -98,9 +102,7 @@ impl Wording {
         while let Some(first) = rest.chars().next() {
             let ends = step_ends(rest);
             let names = || ends.iter().rev().map(|end| &rest[..*end]);
-            let node = names()
-                .find(|it| is_node(it))
-                .and_then(|it| Address::parse(it).ok());
+            let node = self.find_node(&Vec::from_iter(names()), own);
             let provider = names().find_map(|it| self.providers.get_key_value(it));
 
             let (length, spelt) = match (node, provider) {
@@ -123,6 +125,27 @@ impl Wording {
             rest = &rest[length..];
         }
         out
+    }
+
+    /// Returns the first of some names that is the address of a node.
+    fn find_node(&self, names: &[&str], own: Option<&Address>) -> Option<Address> {
+        let is_known = |name: &&&str| {
+            own.is_some_and(|it| it.as_str() == **name) || self.positions().contains_key(**name)
+        };
+        if let Some(name) = names.iter().find(is_known) {
+            return Address::parse(name).ok();
+        }
+
+        let may_appear = |address: &Address| {
+            self.undecided
+                .iter()
+                .any(|block| address.is_in(block.as_str()))
+                && self.spelling.of(address) != address.as_str()
+        };
+        names
+            .iter()
+            .filter_map(|it| Address::parse(it).ok())
+            .find(may_appear)
     }
 
     fn positions(&self) -> &HashMap<String, Option<Position>> {

@@ -247,7 +247,9 @@ impl Client {
         given: &Entries,
     ) -> Result<Identity, CallError> {
         let Some(schema) = self.identities().await?.get(type_name) else {
-            let text = format!("a {type_name} has no identity; give its ID as a string");
+            let text = format!(
+                "{type_name} does not support an import by identity; give its ID as a string"
+            );
             return Err(refusal(text));
         };
         let names = || schema.attributes.iter().map(|a| a.name.as_str());

@@ -1,6 +1,6 @@
 //! Values in Terraform's JSON, and the marks that say which parts are unknown or sensitive.
 
-use pravo_state::{AttributePath, Block, Data, PathStep, Type};
+use pravo_state::{AttributePath, Data, PathStep, Type};
 use serde::Serialize;
 use serde_json::{Value, json};
 

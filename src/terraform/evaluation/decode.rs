@@ -217,6 +217,11 @@ impl Decoder {
                 .and_then(|()| pairs(&collection));
             let elements =
                 elements.map_err(|error| error.about("for_each").at(dynamic.for_each.span()))?;
+            if let Some(mistake) = &dynamic.mistake
+                && (collection.is_unknown() || !elements.is_empty())
+            {
+                return Err(mistake.clone());
+            }
             if collection.is_unknown() {
                 group.is_unknown = true;
                 evaluator.note_skipped_text();

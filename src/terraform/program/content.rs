@@ -30,6 +30,8 @@ pub(crate) struct Nested {
 pub(crate) struct Dynamic {
     pub(crate) for_each: Expression,
     pub(crate) iterator: String,
+    /// The mistake in its content, which is an error only if the block may have an element.
+    pub(crate) mistake: Option<Error>,
 }
 
 impl Content {
@@ -124,6 +126,16 @@ impl Content {
         }
     }
 
+    /// Returns the mistakes in the content of its `dynamic` blocks, at any depth.
+    pub(crate) fn mistakes(&self) -> Vec<&Error> {
+        let mut found = Vec::new();
+        for nested in &self.blocks {
+            found.extend(nested.dynamic.iter().flat_map(|it| &it.mistake));
+            found.extend(nested.content.mistakes());
+        }
+        found
+    }
+
     /// Returns the argument or the block that comes closest to setting a path.
     pub(crate) fn span_of(&self, path: &[PathStep]) -> Option<&Span> {
         let (PathStep::Attribute(name), rest) = path.split_first()? else {
@@ -203,9 +215,10 @@ impl Nested {
                 .to_owned(),
             None => name.clone(),
         };
-        let dynamic = Dynamic {
+        let mut dynamic = Dynamic {
             for_each: block.require("for_each")?.with_templates()?,
             iterator,
+            mistake: None,
         };
         let mut labels = block
             .body
@@ -220,12 +233,16 @@ impl Nested {
             .ok_or_else(|| span.invalid("a dynamic block needs a content block"))?;
         block.body.finish()?;
 
+        let content = Content::read_complete(inner.body, &schema.block).unwrap_or_else(|error| {
+            dynamic.mistake = Some(error.at(span.clone()));
+            Content::default()
+        });
         Ok(Self {
             name,
             span,
             label: labels.pop(),
             dynamic: Some(dynamic),
-            content: Content::read_complete(inner.body, &schema.block)?,
+            content,
         })
     }
 }

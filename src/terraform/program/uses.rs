@@ -248,13 +248,17 @@ impl<'a> Finder<'a> {
     }
 
     /// Adds the references in a body. The content of a `dynamic` block may never be evaluated, so
-    /// a wrong reference in it is only a warning here.
+    /// a mistake in it is only a warning here.
     fn content(&mut self, content: &'a Content, bound: &[&'a str]) {
         content.visit(bound, &mut |expression, inner| {
             self.may_be_unreached = inner.len() > bound.len();
             self.read([expression], inner, Need::Value);
         });
         self.may_be_unreached = false;
+
+        for mistake in content.mistakes() {
+            self.warn(mistake.clone());
+        }
     }
 
     fn depends_on(&mut self, entries: &[Expression]) {

@@ -17,7 +17,7 @@ fn on_s3(site: &Site, mut settings: Value) -> Estate {
     settings["bucket"] = json!(BUCKET);
     settings["key"] = json!("shop");
     settings["use_path_style"] = json!(true);
-    settings["endpoints"] = json!({"sts": site.server().endpoint() + "/sts"});
+    settings["endpoints"] = json!({"sts": site.server().endpoint() + "/sts/"});
 
     let estate = folder();
     let backend = json!({"terraform": {"backend": {"s3": settings}}});
@@ -64,6 +64,7 @@ fn every_object_gets_the_acl_and_the_tags() {
 #[test]
 fn an_account_that_is_not_allowed_never_reaches_the_bucket() {
     let site = Site::new(Cloud::Aws, &[]);
+    answer(&site, "GetCallerIdentity", "<Account>111</Account>");
     let estate = on_s3(&site, json!({"allowed_account_ids": ["111"]}));
     let seen = watch(&site);
 
@@ -84,13 +85,14 @@ fn an_account_that_is_not_allowed_never_reaches_the_bucket() {
 #[test]
 fn a_web_identity_assumes_its_role() {
     let site = Site::new(Cloud::Aws, &[]);
+    let keys = "<Credentials><AccessKeyId>OFROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
+                <SessionToken>t</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration>\
+                </Credentials>";
+    answer(&site, "AssumeRoleWithWebIdentity", keys);
     let role = json!({"role_arn": ROLE, "web_identity_token_file": "token", "policy_arns": ["p"]});
     let estate = on_s3(&site, json!({"assume_role_with_web_identity": role}));
-    estate.world.write("token", "hush-web\n");
 
-    let keys = "<Credentials><AccessKeyId>OFROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
-                <SessionToken>t</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration></Credentials>";
-    answer(&site, "AssumeRoleWithWebIdentity", keys);
+    estate.world.write("token", "hush-web\n");
     let seen = watch(&site);
     run_at(&site, &estate, 0, "plan");
 

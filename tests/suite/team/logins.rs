@@ -173,10 +173,12 @@ fn azure_takes_the_credentials_of_the_backend_azurerm() {
             "SharedKey pravotest:",
         ],
     );
-    mock.sends(
+    for variables in [
         "ARM_USE_AZUREAD=true",
-        &["Bearer hush-cli-https://storage.azure.com"],
-    );
+        "ARM_USE_AZUREAD=true ARM_USE_OIDC=true",
+    ] {
+        mock.sends(variables, &["Bearer hush-cli-https://storage.azure.com"]);
+    }
 }
 
 #[test]
@@ -188,10 +190,10 @@ fn a_failed_login_to_azure_says_why_and_tries_no_other() {
     );
     mock.fails("PATH=/nowhere", "cannot run az");
     mock.fails(
-        "ARM_CLIENT_SECRET=hush-secret",
+        "ARM_CLIENT_SECRET=hush-secret LOGGED_OUT=1",
         "set tenant_id or ARM_TENANT_ID",
     );
-    mock.fails("ARM_USE_OIDC=true", "id-token: write");
+    mock.fails("ARM_USE_OIDC=true LOGGED_OUT=1", "id-token: write");
     mock.fails("ARM_USE_MSI=yes", "ARM_USE_MSI: want true or false");
     mock.fails(
         "ARM_CLIENT_CERTIFICATE_PATH=a.pfx",

@@ -42,16 +42,15 @@ enum Method {
 impl Method {
     /// Fails if a service principal lacks something that this way to log in needs.
     fn check(&self, settings: &Settings) -> Result<(), Failure> {
-        id(settings, "tenant_id", "AZURE_TENANT_ID")?;
-        id(settings, "client_id", "AZURE_CLIENT_ID")?;
-
         let is_set = |name: &str| settings.text(name).is_some();
         let can_ask = is_set("oidc_request_url") && is_set("oidc_request_token");
         let has_token = is_set("oidc_token") || is_set("oidc_token_file_path") || can_ask;
         if matches!(self, Self::Oidc) && !has_token {
             return Err(Failure::permanent("there is no OIDC token").with_advice(OIDC_ADVICE));
         }
-        Ok(())
+
+        id(settings, "tenant_id", "AZURE_TENANT_ID")?;
+        id(settings, "client_id", "AZURE_CLIENT_ID").map(drop)
     }
 }
 

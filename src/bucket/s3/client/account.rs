@@ -1,7 +1,7 @@
 //! Withholds the credentials of an account that `allowed_account_ids` or `forbidden_account_ids`
 //! rules out. So no request to the bucket can come before that check.
 
-use super::role::token_service;
+use super::role::{refusal, token_service};
 use aws_config::SdkConfig;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
@@ -40,7 +40,7 @@ impl AccountGuard {
         let signer = SharedCredentialsProvider::new(credentials.clone());
         let client = token_service(&self.location, &self.shared, Some(signer));
         let caller = client.get_caller_identity().send().await;
-        let account = caller.map_err(CredentialsError::provider_error)?.account;
+        let account = caller.map_err(refusal)?.account;
         let account =
             account.ok_or_else(|| CredentialsError::unhandled("the response has no account"))?;
 

@@ -8,6 +8,7 @@ use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
 use aws_sdk_sts::Client;
 use aws_sdk_sts::config::Region;
+use aws_sdk_sts::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_sts::types::{self, PolicyDescriptorType, Tag};
 use pravo_state::BucketLocation;
 use pravo_state::meta::AssumeRole;
@@ -49,8 +50,24 @@ pub(super) fn token_service(
     let store = store.filter(|endpoint| !endpoint.contains(".amazonaws."));
     let own = location.sts_endpoint.clone();
     let own = own.or_else(|| configured_endpoint(shared, "STS"));
+
+    // In the shared configuration, the endpoint would lose to `AWS_ENDPOINT_URL`.
+    let mut config = aws_sdk_sts::config::Builder::from(&config.build());
     config.set_endpoint_url(own.or(store));
-    Client::new(&config.build())
+    Client::from_conf(config.build())
+}
+
+/// Converts an error of the token service. One without a code would say only "Error".
+pub(super) fn refusal<E>(error: SdkError<E>) -> CredentialsError
+where
+    E: ProvideErrorMetadata + std::error::Error + Send + Sync + 'static,
+{
+    match error.raw_response().map(|it| it.status()) {
+        Some(status) if error.code().is_none() && !status.is_success() => {
+            CredentialsError::provider_error(format!("the token service answers {status}"))
+        }
+        _ => CredentialsError::provider_error(error),
+    }
 }
 
 impl AssumedRole {
@@ -91,9 +108,7 @@ impl AssumedRole {
         }
 
         let answer = request.send().await;
-        Ok(answer
-            .map_err(CredentialsError::provider_error)?
-            .credentials)
+        Ok(answer.map_err(refusal)?.credentials)
     }
 
     async fn with_web_token(
@@ -118,9 +133,7 @@ impl AssumedRole {
             .set_policy(self.role.policy.clone())
             .set_policy_arns(self.policies());
         let answer = request.send().await;
-        Ok(answer
-            .map_err(CredentialsError::provider_error)?
-            .credentials)
+        Ok(answer.map_err(refusal)?.credentials)
     }
 
     fn session_name(&self) -> &str {

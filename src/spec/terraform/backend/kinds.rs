@@ -5,13 +5,9 @@ mod s3;
 use super::place::Names;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
-use crate::settings::parse_duration;
 use pravo_load::path::clean;
-use pravo_state::meta::{
-    AssumeRole, Cloud, CloudSettings, Encryption, Purpose, is_account_name, is_bucket_name,
-    is_endpoint, is_plain_name, is_prefix,
-};
-use pravo_state::{BucketLocation, StaticKeys, json};
+use pravo_state::meta::{Cloud, Purpose, is_account_name, is_endpoint, is_plain_name, is_prefix};
+use pravo_state::{BucketLocation, json};
 use std::path::Path;
 
 /// The key under which a place keeps a custom endpoint.
