@@ -5,12 +5,14 @@
 
 mod body;
 mod expression;
+mod format;
 mod scanner;
 mod template;
 #[cfg(test)]
 mod tests;
 mod tree;
 
+pub use format::format;
 pub use tree::{Attribute, Block, Body, Comments, Entry, Expr, Item, Kind, Loop, Part};
 
 use scanner::Parser;
@@ -36,6 +38,18 @@ pub struct Error {
     pub offset: usize,
     /// The description of the error.
     pub message: String,
+}
+
+impl Error {
+    fn at(text: &str, offset: usize, message: &str) -> Self {
+        let before = &text[..offset];
+        Self {
+            line: before.matches('\n').count() + 1,
+            column: before.chars().rev().take_while(|c| *c != '\n').count() + 1,
+            offset,
+            message: message.to_owned(),
+        }
+    }
 }
 
 impl fmt::Display for Error {

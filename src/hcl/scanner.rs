@@ -59,13 +59,7 @@ impl<'a> Parser<'a> {
     }
 
     pub(crate) fn fail_at<T>(&self, offset: usize, message: &str) -> Parsed<T> {
-        let before = &self.text[..offset];
-        Err(Error {
-            line: before.matches('\n').count() + 1,
-            column: before.chars().rev().take_while(|c| *c != '\n').count() + 1,
-            offset,
-            message: message.to_owned(),
-        })
+        Err(Error::at(self.text, offset, message))
     }
 
     pub(crate) fn offset(&self) -> usize {
@@ -132,15 +126,7 @@ impl<'a> Parser<'a> {
 
     /// Returns the name that begins here, which may be empty.
     pub(crate) fn peek_name(&self) -> &'a str {
-        let rest = self.rest();
-        let is_part =
-            |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '\u{300}'..='\u{36f}');
-        let starts = rest.starts_with(|c: char| c.is_alphabetic() || c == '_');
-        &rest[..if starts {
-            rest.find(|c| !is_part(c)).unwrap_or(rest.len())
-        } else {
-            0
-        }]
+        leading_name(self.rest())
     }
 
     pub(crate) fn name(&mut self, wanted: &str) -> Parsed<String> {
@@ -262,4 +248,13 @@ impl<'a> Parser<'a> {
         }
         Ok(value)
     }
+}
+
+/// Returns the name that a text begins with, which may be empty.
+pub(crate) fn leading_name(text: &str) -> &str {
+    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '\u{300}'..='\u{36f}');
+    if !text.starts_with(|c: char| c.is_alphabetic() || c == '_') {
+        return "";
+    }
+    &text[..text.find(|c| !is_part(c)).unwrap_or(text.len())]
 }

@@ -56,6 +56,16 @@ pub enum Item {
     Block(Block),
 }
 
+impl Item {
+    /// Returns its bytes in the text.
+    pub fn range(&self) -> &Range<usize> {
+        match self {
+            Self::Attribute(attribute) => &attribute.range,
+            Self::Block(block) => &block.range,
+        }
+    }
+}
+
 /// `name = value`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Attribute {
