@@ -57,7 +57,7 @@ pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.
 pub mod plugins {
-    pub use pravo_provider::lock::{LOCK_FILE, Lock};
+    pub use pravo_provider::lock::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
     pub use pravo_provider::{
         Bundled, ConfigLocations, Constraint, LaunchOptions, Located, Options, Origin, Source,
         Version,

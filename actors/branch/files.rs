@@ -1,6 +1,6 @@
 //! The files of a branch that a provider may read by their paths.
 
-use pravo_provider::lock::LOCK_FILE;
+use pravo_provider::lock::{LOCK_FILE, TERRAFORM_LOCK_FILE};
 use pravo_state::Data;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
@@ -24,7 +24,9 @@ pub struct Files {
 
 impl Files {
     pub(super) fn has_edited_lock(&self) -> bool {
-        self.edited.contains(&self.root.join(LOCK_FILE))
+        [LOCK_FILE, TERRAFORM_LOCK_FILE]
+            .iter()
+            .any(|name| self.edited.contains(&self.root.join(name)))
     }
 
     pub(super) fn is_edited(&self, path: &Path) -> bool {

@@ -147,6 +147,7 @@ pub(super) async fn gather(
         reads: expected.reads,
         planned_states,
         changes,
+        drift: Vec::new(),
         needs: BTreeMap::new(),
         policies: Vec::new(),
         unused_answers: Vec::new(),

@@ -20,6 +20,8 @@ pub struct Applied {
     pub destroyed: usize,
     /// The number of records that were removed without touching their objects.
     pub forgotten: usize,
+    /// In a Terraform folder, the number of imports that the plan has.
+    pub imported: usize,
     /// The number of changes that failed.
     pub failed: usize,
     /// The number of changes that were not started.
@@ -63,7 +65,14 @@ pub struct SavedProgress {
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
     pub(crate) fn expected(plan: &Plan) -> Self {
+        let is_import = |it: &&pravo_plan::Change| it.extras.imported.is_some() && !it.removed;
         Self {
+            imported: plan
+                .changes
+                .iter()
+                .filter(is_import)
+                .count()
+                .min(plan.summary.to_import),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
             needs_another_apply: !plan.open.is_empty() && !plan.is_empty(),
@@ -115,6 +124,7 @@ impl Applied {
             changed: self.changed + last.changed,
             destroyed: self.destroyed + last.destroyed,
             forgotten: self.forgotten + last.forgotten,
+            imported: self.imported + last.imported,
             transaction: last.transaction.or(self.transaction),
             ..last
         };

@@ -127,6 +127,12 @@ impl PlanDocument {
         self.plan().has_work()
     }
 
+    /// Returns true if it is a plan of `-refresh-only` whose apply accepts drift, and so may forget
+    /// objects that are gone.
+    pub fn accepts_drift(&self) -> bool {
+        !self.plan().drift.is_empty()
+    }
+
     /// Returns true if this is the plan of a destroy.
     pub fn is_destroy(&self) -> bool {
         self.plan().is_destroy()

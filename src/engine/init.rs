@@ -12,7 +12,7 @@ use crate::root::folder::init::install_called;
 use buckets::ModuleBuckets;
 use packages::Module;
 use pravo_actors::Found;
-use pravo_actors::plugins::LOCK_FILE;
+use pravo_actors::plugins::{LOCK_FILE, TERRAFORM_LOCK_FILE};
 use pravo_install::{Installer, Options, Taken};
 use pravo_spec::generate::{built_in_files, generate};
 use pravo_spec::{Specification, provider_imports, provider_versions};
@@ -21,11 +21,8 @@ use pravo_state::meta::Dialect;
 use pravo_store::State;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-/// The lock file of Terraform and OpenTofu, which has the same format as pravo's.
-pub(crate) const TERRAFORM_LOCK: &str = ".terraform.lock.hcl";
 
 /// The options of [`Project::init`]. Start from the default and set the fields that you need.
 #[derive(Clone, Debug, Default)]
@@ -38,6 +35,13 @@ pub struct InitOptions {
     pub backend: Option<Vec<crate::Assignment>>,
     /// For a Terraform folder, what to do if its backend names another place than before.
     pub backend_change: BackendChange,
+    /// For a Terraform folder, the only directories to take providers from, as with `-plugin-dir`.
+    /// With `None`, those of an earlier `init` stay.
+    pub plugin_dirs: Option<Vec<PathBuf>>,
+    /// If true, fails rather than change the lock file, as `-lockfile=readonly` does.
+    pub is_lock_file_readonly: bool,
+    /// For a Terraform folder, true if no module is installed, as with `-get=false`.
+    pub keeps_modules: bool,
 }
 
 /// Tells [`Project::init`] how to handle a Terraform folder whose backend has changed.
@@ -132,10 +136,10 @@ pub(crate) fn init_cue(context: &Context, arguments: &InitOptions) -> Result<Ini
     if made {
         module.ignore_generated()?;
     }
-    if context.root.join(TERRAFORM_LOCK).exists() && !context.root.join(LOCK_FILE).exists() {
+    if context.root.join(TERRAFORM_LOCK_FILE).exists() && !context.root.join(LOCK_FILE).exists() {
         context.warn(&format!(
-            "{TERRAFORM_LOCK} is not read; to keep its versions, copy it to {LOCK_FILE} and run \
-             \"pravo init\" again"
+            "{TERRAFORM_LOCK_FILE} is not read; to keep its versions, copy it to {LOCK_FILE} and \
+             run \"pravo init\" again"
         ));
     }
     let mut work = Work {
@@ -229,6 +233,7 @@ pub(crate) fn options(context: &Context, arguments: &InitOptions) -> Options {
     options.cache = context.platform.path("TF_PLUGIN_CACHE_DIR");
     options.buckets = Some(Arc::new(ModuleBuckets(context.clone())));
     options.upgrade = arguments.upgrade;
+    options.is_lock_readonly = arguments.is_lock_file_readonly;
     options.offline = context.platform.variable("PRAVO_OFFLINE").is_some();
     options
 }

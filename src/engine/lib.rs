@@ -64,6 +64,7 @@ pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
 pub use providers::serve_bundled_provider;
 pub use root::folder::workspace::Workspaces;
+pub use root::folder::{RequiredProviders, terraform_functions, terraform_value_text};
 pub use saved::{ApplyOptions, PlanRef, SavedPlan};
 pub use state::{Resource, State};
 pub use validate::{Declared, ValidateOptions, Validation};

@@ -73,6 +73,12 @@ impl Project {
             .unwrap_or_else(|| pravo_spec::terraform::is_folder(&self.root))
     }
 
+    /// Returns true if the root has a `.cue` file that is part of a specification. A directory
+    /// without any configuration is neither this nor a Terraform folder.
+    pub fn is_cue(&self) -> bool {
+        pravo_spec::terraform::has_cue_file(&self.root)
+    }
+
     /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
     /// folder that sets no refresh age, that reads every resource.
     pub fn default_refresh(&self) -> Refresh {

@@ -100,6 +100,7 @@ fn configuration(context: &Context) -> ConfigLocations {
         named: path("TF_CLI_CONFIG_FILE"),
         home: path("HOME"),
         xdg_config: path("XDG_CONFIG_HOME"),
+        plugin_dirs: context.plugin_dirs(),
     }
 }
 
@@ -122,6 +123,7 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         bundled: bundled.collect(),
         reattach: platform.variable("TF_REATTACH_PROVIDERS"),
         root: context.root.clone(),
+        lock_file: context.lock_file(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
     };
     let mut launch = LaunchOptions::new(&context.provider_dir, platform.public_variables());

@@ -284,7 +284,8 @@ impl Run {
             .changes
             .iter()
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
-        if plan.has_changes() || moves_or_imports {
+        let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
+        if plan.has_changes() || moves_or_imports || !drift.is_empty() {
             self.begin_changes()?;
         }
         if !self.is_temporary {
@@ -297,7 +298,21 @@ impl Run {
             self.wording.error(error);
         }
         applied.left = applied.left.map(|names| self.wording.text(&names));
+        if applied.error.is_none() && !drift.is_empty() {
+            self.accept_drift(&drift)?;
+        }
         Ok(applied)
+    }
+
+    /// Accepts the drift of resources, each given with true if it was gone. One that an apply has
+    /// mended since is left alone.
+    fn accept_drift(&self, drift: &BTreeMap<Address, bool>) -> Result<(), Error> {
+        let records = self.context.wait(self.locker.state().records())?;
+        let unchanged = records
+            .values()
+            .filter(|it| it.is_marked() && drift.get(&it.addr) == Some(&it.gone));
+        let unchanged = unchanged.map(|it| it.as_ref().clone()).collect();
+        self.context.wait(self.locker.accept_drift(unchanged))
     }
 
     /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own.
@@ -370,7 +385,8 @@ impl Run {
         &self,
         plan: &Plan,
     ) -> Result<BTreeMap<Address, Data>, Error> {
-        let drifted = Vec::from_iter(plan.changes.iter().filter(|it| it.drifted || it.gone));
+        let entries = plan.changes.iter().chain(&plan.drift);
+        let drifted = Vec::from_iter(entries.filter(|it| it.drifted || it.gone));
         if drifted.is_empty() {
             return Ok(BTreeMap::new());
         }
@@ -413,6 +429,12 @@ pub(crate) fn open_state(
     options: &Options,
 ) -> Result<Opened, Error> {
     let settings = specification.settings();
+    if settings.backend.as_ref().is_some_and(|it| it.is_bypassed) {
+        return Err(Error::failed(
+            "-state is for a folder whose state is a local file; leave it out",
+        ));
+    }
+
     let may_take_over = options.must_last && options.writes != Writes::Nothing;
     let access = if may_take_over {
         Access::Write

@@ -9,6 +9,7 @@ mod lock;
 mod log;
 mod query;
 mod resources;
+mod show;
 pub(crate) mod tfstate;
 mod verify;
 
@@ -54,11 +55,16 @@ impl Project {
     pub fn state(&self) -> Result<State, Error> {
         let context = Context::begin(self);
         let (settings, specification_error) = context.kind.settings(&context)?;
-        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
+        let Opened {
+            state,
+            seal,
+            is_temporary,
+        } = context.open_root(&settings, Access::Look, None)?;
 
         Ok(State {
             state,
             seal,
+            is_temporary,
             recent: TransactionId::bound(context.now(), RECENT),
             locker: OnceLock::new(),
             schemas: Mutex::new(Schemas::new(&context)),
@@ -74,6 +80,8 @@ pub struct State {
     /// The start of the part of the log that a [`Stamp`] covers.
     recent: String,
     seal: Option<Arc<Sealed>>,
+    /// True if it is a state file that was read into memory.
+    is_temporary: bool,
     locker: OnceLock<Locker>,
     schemas: Mutex<Schemas>,
     specification_error: Option<Error>,

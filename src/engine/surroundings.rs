@@ -72,7 +72,8 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
     Ok(state)
 }
 
-fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String> {
+/// Returns a record with its value and the paths of its sensitive parts.
+pub(crate) fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String> {
     let schema = schemas.of(
         &record.origin.provider,
         record.mode,

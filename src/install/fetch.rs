@@ -4,7 +4,6 @@ use crate::choose::Found;
 use crate::installer::Installer;
 use crate::web::shown;
 use crate::{Event, Offer, archive};
-use pravo_provider::lock::LOCK_FILE;
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -40,7 +39,7 @@ impl Installer<'_> {
         let (mut archive, offer) = match found {
             Found::Ready(directory) => {
                 let sums = BTreeSet::from([self.checksum(&directory).map_err(text)?]);
-                return unchanged(locked, &sums).map(|()| sums);
+                return self.check_locked(locked, &sums).map(|()| sums);
             }
             Found::Archive(path) => {
                 let file = File::open(path).map_err(text)?;
@@ -68,7 +67,7 @@ impl Installer<'_> {
         {
             return Err(altered(offer));
         }
-        unchanged(locked, &sums)?;
+        self.check_locked(locked, &sums)?;
         let put = plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version);
         put.map_err(text)?;
         if let Some(path) = archive.left {
@@ -76,6 +75,23 @@ impl Installer<'_> {
         }
         let known = offer.map(|offer| offer.known).unwrap_or_default();
         Ok(known.into_iter().chain(mine).collect())
+    }
+
+    /// Compares the checksums of a package with those of the lock file, if it has any.
+    fn check_locked(
+        &self,
+        locked: &BTreeSet<String>,
+        sums: &BTreeSet<String>,
+    ) -> Result<(), String> {
+        if locked.is_empty() || !locked.is_disjoint(sums) {
+            return Ok(());
+        }
+        let file = self.options.plugins.lock_file.name();
+        Err(format!(
+            "the package has none of the checksums in {file}. Either it was changed, or the file \
+             was written on another kind of machine from a mirror: if you trust the package, \
+             remove the provider's block from {file} and run \"pravo init\" again"
+        ))
     }
 
     /// Downloads an archive. If its checksum is known, an earlier partial download is resumed.
@@ -135,16 +151,4 @@ fn altered(offer: &Offer) -> String {
          nothing was installed. Try again, or report this to the server's operator",
         shown(&offer.address)
     )
-}
-
-/// Compares the checksums of a package with those of the lock file, if it has any.
-fn unchanged(locked: &BTreeSet<String>, sums: &BTreeSet<String>) -> Result<(), String> {
-    if locked.is_empty() || !locked.is_disjoint(sums) {
-        return Ok(());
-    }
-    Err(format!(
-        "the package has none of the checksums in {LOCK_FILE}. Either it was changed, or the file \
-         was written on another kind of machine from a mirror: if you trust the package, remove \
-         the provider's block from {LOCK_FILE} and run \"pravo init\" again"
-    ))
 }

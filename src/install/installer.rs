@@ -10,14 +10,13 @@ use crate::web::Web;
 use crate::{Event, InstallError};
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
-use pravo_provider::lock::{LOCK_FILE, Lock, Locked};
+use pravo_provider::lock::{Lock, Locked};
 use pravo_provider::package::{INSTALLED, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,6 +37,8 @@ pub struct Options {
     pub buckets: Option<Arc<dyn Buckets>>,
     /// True to choose versions again, whatever the lock file says.
     pub upgrade: bool,
+    /// True if the lock file must stay as it is.
+    pub is_lock_readonly: bool,
     /// True if no server may be contacted.
     pub offline: bool,
     /// The wait before something is tried again, which doubles; 1 s unless a test says otherwise.
@@ -56,6 +57,7 @@ impl Options {
             buckets: None,
             installed_by_terraform: None,
             upgrade: false,
+            is_lock_readonly: false,
             offline: false,
             pause: Duration::from_secs(1),
             roots: Vec::new(),
@@ -116,7 +118,7 @@ impl<'a> Installer<'a> {
                 && !value.is_empty()
                 && value != "0"
         });
-        let before = Lock::read(&options.plugins.root)?;
+        let before = Lock::read(&options.plugins.root, options.plugins.lock_file)?;
         Ok(Self {
             options,
             config,
@@ -155,6 +157,7 @@ impl<'a> Installer<'a> {
             let version = version.to_string();
             let constraint = constraint.to_owned();
             return Err(InstallError::from(FindError::Locked {
+                file: plugins.lock_file,
                 source,
                 version,
                 constraint,
@@ -313,14 +316,18 @@ impl<'a> Installer<'a> {
         if lock == self.lock {
             return Ok(());
         }
-        let path = self.options.plugins.root.join(LOCK_FILE);
-        let written = if lock.is_empty() {
-            fs::remove_file(&path)
-        } else {
-            let new = path.with_extension("hcl.new");
-            fs::write(&new, lock.to_string()).and_then(|()| fs::rename(new, &path))
-        };
-        written.map_err(|error| InstallError::file(&path, error))?;
+        let plugins = &self.options.plugins;
+        let path = plugins.root.join(plugins.lock_file.name());
+        if !self.options.is_lock_readonly {
+            let written = plugins.lock_file.write(&plugins.root, &lock);
+            written.map_err(|error| InstallError::file(&path, error))?;
+        } else if !lock.has_same_versions(&self.before) {
+            return Err(InstallError::file(
+                &path,
+                "it lacks a provider that the root needs; run \"pravo init\" without \
+                 -lockfile=readonly",
+            ));
+        }
         self.lock = lock;
         Ok(())
     }

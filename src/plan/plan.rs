@@ -162,6 +162,10 @@ pub struct Plan {
     pub providers: Vec<PlanProvider>,
     /// The changes: declared nodes in the order of the specification, then removed ones by address.
     pub changes: Vec<Change>,
+    /// In a plan of `-refresh-only`, the resources that were changed or deleted outside pravo. Its
+    /// apply accepts that, and no actor sees them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub drift: Vec<Change>,
     /// Everything else that is declared, in the order of the specification. Skipped nodes are
     /// listed only on request.
     #[serde(skip)]
@@ -266,7 +270,7 @@ impl Plan {
         self.has_changes()
             || !self.open.is_empty()
             || summary.to_import + summary.to_move > 0
-            || summary.refresh_only && summary.drifted > 0
+            || !self.drift.is_empty()
     }
 
     /// Returns the address of a change, spelt as in the language of the root.

@@ -146,7 +146,7 @@ impl Saved {
     /// # Errors
     /// Fails if a value can't be written as JSON.
     pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
-        let changes = self.plan.changes.iter();
+        let changes = self.plan.changes.iter().chain(&self.plan.drift);
         let schemas = changes.map(|change| (schema_key(change), &*change.schema));
         let mut bytes = serde_json::to_vec(&File {
             format: FORMAT,
@@ -186,6 +186,11 @@ impl Saved {
             change.schema = Arc::clone(schema);
             planned_states.prior = change.before.clone().unwrap_or_default();
             planned_states.planned = change.after.clone().unwrap_or_default();
+        }
+        for change in &mut plan.drift {
+            let schema = schemas.get(&schema_key(change));
+            let missing = || format!("is damaged: the schema of {} is missing", change.address);
+            change.schema = Arc::clone(schema.ok_or_else(missing)?);
         }
         Ok(saved)
     }

@@ -13,7 +13,7 @@ pub use reattach::Running;
 pub use source::{DEFAULT_HOST, Source};
 pub use version::{Constraint, Version};
 
-use crate::lock::{LOCK_FILE, Lock, Locked};
+use crate::lock::{Lock, LockFile, Locked};
 use crate::package::{self, INSTALLED, Package, platform};
 use config::{Config, Method, PluginSource};
 use pravo_state::ProviderSchema;
@@ -44,6 +44,8 @@ pub struct Options {
     pub reattach: Option<String>,
     /// The root of the specification, which holds the lock file and the installed plugins.
     pub root: PathBuf,
+    /// The file that locks the providers.
+    pub lock_file: LockFile,
     /// The directory in which the checksums of packages are cached.
     pub checksums: Option<PathBuf>,
 }
@@ -136,6 +138,8 @@ pub enum FindError {
     },
     /// The lock file names a version that does not meet the constraint.
     Locked {
+        /// The lock file.
+        file: LockFile,
         /// The provider.
         source: Source,
         /// The version in the lock file.
@@ -175,13 +179,15 @@ impl fmt::Display for FindError {
                 write!(f, "the lock file {}: {problem}", file.display())
             }
             Self::Locked {
+                file,
                 source,
                 version,
                 constraint,
             } => write!(
                 f,
-                "{LOCK_FILE} holds {version} of the provider {source}, but the root asks for \
-                 {constraint:?}; run \"pravo init -upgrade\" to choose another"
+                "{} holds {version} of the provider {source}, but the root asks for \
+                 {constraint:?}; run \"pravo init -upgrade\" to choose another",
+                file.name()
             ),
             Self::Override { source, directory } => write!(
                 f,
@@ -215,11 +221,12 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
     if let Some(located) = given(&source, &config, options)? {
         return Ok(located);
     }
-    let lock = Lock::read(&options.root)?;
+    let lock = Lock::read(&options.root, options.lock_file)?;
     let mut looked = Vec::new();
     let found = match lock.get(&source) {
         Some(locked) if !wanted.allows(&locked.version) => {
             return Err(FindError::Locked {
+                file: options.lock_file,
                 source,
                 version: locked.version.to_string(),
                 constraint: constraint.to_owned(),
@@ -305,7 +312,8 @@ fn chosen(
         Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {
             looked.push(format!(
-                "{LOCK_FILE} names {version}, which is not in ./{INSTALLED}; run \"pravo init\""
+                "{} names {version}, which is not in ./{INSTALLED}; run \"pravo init\"",
+                options.lock_file.name()
             ));
             let wanted = Constraint::exactly(version);
             mirrored(source, &wanted, &config.methods, looked)

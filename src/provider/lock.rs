@@ -1,5 +1,5 @@
-//! The lock file of a root, `pravo.lock.hcl`: which version of each provider was chosen, and the
-//! checksums of its package. It has the form of the lock files of OpenTofu and Terraform.
+//! The lock file of a root: which version of each provider was chosen, and the checksums of its
+//! package. It has the form of the lock files of OpenTofu and Terraform, and may be that very file.
 
 use crate::find::hcl;
 use crate::{Constraint, FindError, Source, Version};
@@ -9,6 +9,58 @@ use std::path::Path;
 
 /// The name of the lock file in the root of a specification.
 pub const LOCK_FILE: &str = "pravo.lock.hcl";
+
+/// The name of the lock file of OpenTofu and Terraform.
+pub const TERRAFORM_LOCK_FILE: &str = ".terraform.lock.hcl";
+
+const HEADER: &str = "\
+# Written by \"pravo init\": the chosen version of each provider and the checksums of
+# its package. Keep it in version control; \"pravo init -upgrade\" chooses again.
+";
+
+/// The file that locks the providers of a root.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LockFile {
+    /// pravo's own.
+    #[default]
+    Own,
+    /// That of OpenTofu and Terraform. pravo's own is read only while that is absent.
+    Shared,
+}
+
+impl LockFile {
+    /// Returns the name of the file.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Own => LOCK_FILE,
+            Self::Shared => TERRAFORM_LOCK_FILE,
+        }
+    }
+
+    /// Replaces the file in one step. The comment at its top stays as it is.
+    ///
+    /// # Errors
+    /// Fails if it can't be written.
+    pub fn write(self, root: &Path, lock: &Lock) -> std::io::Result<()> {
+        let path = root.join(self.name());
+        if lock.is_empty() && self == Self::Own {
+            return std::fs::remove_file(path);
+        }
+
+        let old = std::fs::read_to_string(&path).unwrap_or_default();
+        let comments = old
+            .split_inclusive('\n')
+            .take_while(|it| it.starts_with('#'));
+        let text = match String::from_iter(comments) {
+            header if header.ends_with('\n') => lock.to_string().replacen(HEADER, &header, 1),
+            _ => lock.to_string(),
+        };
+
+        let new = path.with_extension("hcl.new");
+        std::fs::write(&new, text)?;
+        std::fs::rename(new, path)
+    }
+}
 
 /// The entry of one provider in a lock file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,17 +83,29 @@ impl Lock {
     ///
     /// # Errors
     /// Fails if the file is unreadable or invalid.
-    pub fn read(root: &Path) -> Result<Self, FindError> {
-        let file = root.join(LOCK_FILE);
+    pub fn read(root: &Path, file: LockFile) -> Result<Self, FindError> {
         let wrong = |problem| FindError::Lock {
-            file: Path::new(".").join(LOCK_FILE),
+            file: Path::new(".").join(file.name()),
             problem,
         };
-        match std::fs::read_to_string(&file) {
-            Ok(text) => Self::parse(&text).map_err(wrong),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Self::default()),
-            Err(error) => Err(wrong(error.to_string())),
+        match std::fs::read_to_string(root.join(file.name())) {
+            Ok(text) => Self::parse(text.trim_start_matches('\u{feff}')).map_err(wrong),
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(wrong(error.to_string()))
+            }
+            Err(_) if file == LockFile::Shared => Self::read(root, LockFile::Own),
+            Err(_) => Ok(Self::default()),
         }
+    }
+
+    /// Returns true if both lock the same versions of the same providers.
+    pub fn has_same_versions(&self, other: &Self) -> bool {
+        let is_in_other = |(source, locked): (&Source, &Locked)| {
+            other
+                .get(source)
+                .is_some_and(|it| it.version == locked.version)
+        };
+        self.0.len() == other.0.len() && self.0.iter().all(is_in_other)
     }
 
     /// Parses a lock file.
@@ -131,10 +195,7 @@ fn locked(body: &hcl::Value) -> Result<Locked, String> {
 
 impl fmt::Display for Lock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(
-            "# Written by \"pravo init\": the chosen version of each provider and the checksums of\n\
-             # its package. Keep it in version control; \"pravo init -upgrade\" chooses again.\n",
-        )?;
+        f.write_str(HEADER)?;
         for (source, locked) in &self.0 {
             writeln!(f, "\nprovider \"{source}\" {{")?;
             let constraint = locked.constraint.to_string();

@@ -63,7 +63,7 @@ impl Package {
             match self.checksum() {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
-                    "the files in {directory} are not those whose checksum pravo.lock.hcl holds; run \
+                    "the files in {directory} are not those whose checksum the lock file holds; run \
                      \"pravo init\""
                 )),
                 Err(error) => Err(format!("the files in {directory} can't be read: {error}")),

@@ -144,7 +144,7 @@ fn renderer(paint: Paint) -> Renderer {
         .line_num(colour(AnsiColor::Cyan))
 }
 
-fn range(source: &str, label: &Label) -> Option<Range<usize>> {
+pub(crate) fn range(source: &str, label: &Label) -> Option<Range<usize>> {
     let start = offset(source, &label.start)?;
     let end = match &label.end {
         Some(end) => offset(source, end)?,

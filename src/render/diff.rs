@@ -71,12 +71,12 @@ impl<'a> Shape<'a> {
         matches!(self, Self::Attribute(attribute) if attribute.sensitive)
     }
 
-    fn write_only(self) -> bool {
+    pub(crate) fn write_only(self) -> bool {
         matches!(self, Self::Attribute(attribute) if attribute.write_only)
     }
 
     /// Returns true if the value is a set, whose elements have no index.
-    fn is_set(self) -> bool {
+    pub(crate) fn is_set(self) -> bool {
         match self {
             Self::Attribute(attribute) => matches!(
                 attribute.kind,
@@ -161,6 +161,8 @@ pub(crate) struct Differ {
     pub(crate) hide_equal: bool,
     /// If true, unchanged parts are shown however long or empty they are.
     pub(crate) verbose: bool,
+    /// If true, sensitive values are shown like any other.
+    pub(crate) shows_secrets: bool,
     /// The language that names the function around JSON in a string.
     pub(crate) syntax: Syntax,
     /// The names on the way to values that are never shown, whatever the schema says.
@@ -178,7 +180,7 @@ pub(crate) struct Pair<'a> {
 
 impl<'a> Pair<'a> {
     /// The fields of that name; one that a schema names is null where it is left out.
-    fn field(self, name: &str) -> Pair<'a> {
+    pub(crate) fn field(self, name: &str) -> Pair<'a> {
         Pair {
             before: self
                 .before
@@ -188,19 +190,19 @@ impl<'a> Pair<'a> {
     }
 
     /// The values at a key of the user's own; one that is null is another thing than none.
-    fn key(self, name: &str) -> Pair<'a> {
+    pub(crate) fn key(self, name: &str) -> Pair<'a> {
         Pair {
             before: self.before.and_then(|data| data.get(name)),
             after: self.after.and_then(|data| data.get(name)),
         }
     }
 
-    fn is_null(self) -> bool {
+    pub(crate) fn is_null(self) -> bool {
         let is_null = |data: &Data| plain(data).is_null();
         self.before.is_none_or(is_null) && self.after.is_none_or(is_null)
     }
 
-    fn names(self) -> BTreeSet<&'a str> {
+    pub(crate) fn names(self) -> BTreeSet<&'a str> {
         let of = |data: Option<&'a Data>| match data.map(plain) {
             Some(Data::Map(entries)) => entries.keys().collect(),
             _ => BTreeSet::new(),
@@ -240,6 +242,7 @@ impl Differ {
             replace,
             hide_equal: false,
             verbose: false,
+            shows_secrets: false,
             syntax: Syntax::default(),
             hidden: BTreeSet::new(),
         }
@@ -339,8 +342,10 @@ impl Differ {
         self.lines.split_off(start)
     }
 
-    fn masks(&self, slot: Slot<'_, '_>) -> bool {
-        slot.shape.sensitive() || slot.shape.write_only() || self.hides(slot.path)
+    /// Returns true if the value in a slot must not be shown.
+    pub(crate) fn masks(&self, slot: Slot<'_, '_>) -> bool {
+        let is_sensitive = || slot.shape.sensitive() || self.hides(slot.path);
+        slot.shape.write_only() || !self.shows_secrets && is_sensitive()
     }
 
     /// Returns true if an unchanged attribute is left out because it is empty. A sensitive one

@@ -1,9 +1,9 @@
 //! Lines of values that take more than one: whole values, equal ones, changed lists and texts.
 
-mod pairs;
+pub(crate) mod pairs;
 mod strings;
 
-pub(crate) use strings::changed_string;
+pub(crate) use strings::{changed_string, json_value};
 
 use super::diff::{Differ, Glyph, Pair, Slot, is_map, plain};
 use super::text;

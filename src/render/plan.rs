@@ -222,7 +222,7 @@ fn attribute_lines(change: &Change, syntax: Syntax, style: Style) -> Vec<Line> {
 }
 
 /// Returns the three columns in front of a change.
-fn glyph(change: &Change) -> &'static str {
+pub(crate) fn glyph(change: &Change) -> &'static str {
     match (change.action, change.order) {
         (Action::Create, _) => "  +",
         (Action::Update, _) => "  ~",
@@ -245,7 +245,7 @@ fn push_deferred(out: &mut String, waiting: &UsedEphemeral, paint: Paint) {
 }
 
 /// Writes the diff of a policy, as if it were an object with a description and a rule.
-fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
+pub(crate) fn push_policy(out: &mut String, change: &PolicyChange, style: Style) {
     let subject = format!("{} (policy)", change.addr);
     let outcome = format!("will be {}", change.action());
     push_heading(out, &subject, &outcome, style.paint);
@@ -327,7 +327,7 @@ fn push_heading(out: &mut String, subject: &str, outcome: &str, paint: Paint) {
 }
 
 /// Writes each line with its glyph and its indentation, and without spaces at its end.
-fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
+pub(crate) fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
     for line in lines {
         let start = out.len();
         out.extend([&*paint.glyph(line.glyph.columns()), " "]);

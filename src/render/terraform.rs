@@ -8,15 +8,19 @@ mod changes;
 mod configuration;
 mod outputs;
 mod resource;
+pub mod schemas;
 mod sets;
 mod tree;
 mod values;
 
 pub use configuration::{DeclaredProvider, Root, Written};
 
+pub(crate) use changes::reason as action_reason;
+
 use changes::ResourceChange;
 use pravo_plan::saved::Saved;
 use pravo_state::terraform::Names;
+use pravo_state::terraform::checks::Check;
 use pravo_state::terraform::configuration::Configuration;
 use pravo_state::{AttributePath, Data, Outputs, Record, Type};
 use resource::Resource;
@@ -26,7 +30,7 @@ use std::collections::BTreeMap;
 use tree::ModuleValues;
 
 /// The release of Terraform whose format this follows. Tools know a plan by this field.
-const TERRAFORM_VERSION: &str = "1.11.0";
+pub const TERRAFORM_VERSION: &str = "1.11.0";
 
 /// A recorded resource or data source that a plan does not change.
 pub struct Unchanged {
@@ -55,6 +59,8 @@ pub struct Surroundings {
     pub variables: BTreeMap<String, Data>,
     /// The text of the root.
     pub root: Root,
+    /// The results of a Terraform folder's conditions.
+    pub checks: Vec<Check>,
 }
 
 #[derive(Serialize)]
@@ -70,6 +76,8 @@ struct Document<'a> {
     output_changes: BTreeMap<String, values::Change>,
     prior_state: PriorState<'a>,
     configuration: Configuration,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    checks: Vec<Check>,
     timestamp: &'a str,
     applyable: bool,
     complete: bool,
@@ -103,11 +111,26 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
 
     let mut resources = Vec::from_iter(changed.chain(unchanged));
     resources.sort_by_key(|it| it.address);
-    let names = &Names::of(
-        resources
-            .iter()
-            .map(|it| (it.address, it.mode, it.type_name)),
-    );
+    let names = &names_of(&resources);
+
+    let accepted = plan
+        .drift
+        .iter()
+        .map(|it| Resource::changed(plan, it, redact));
+    let accepted = Vec::from_iter(accepted);
+    let mut resource_drift = changes::drift(&resources, names, saved, redact);
+    resource_drift.extend(changes::drift(
+        &accepted,
+        &names_of(&accepted),
+        saved,
+        redact,
+    ));
+
+    // A message may be made from any value.
+    let mut checks = surroundings.checks.clone();
+    for instance in checks.iter_mut().flat_map(|it| &mut it.instances) {
+        instance.problems.retain(|_| !redact);
+    }
 
     let configuration = configuration::of(&surroundings.root, &resources, names, redact);
     let folder = matches!(surroundings.root, Root::Folder(_)).then_some(&configuration.root_module);
@@ -127,7 +150,7 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
             outputs: outputs.planned,
             root_module: tree::planned(&resources, names),
         },
-        resource_drift: changes::drift(&resources, names, saved, redact),
+        resource_drift,
         resource_changes: changes::planned(&resources, names, plan, folder),
         output_changes: outputs.changes,
         prior_state: PriorState {
@@ -139,6 +162,7 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
             },
         },
         configuration,
+        checks,
         timestamp: &plan.header.created,
         applyable: plan.has_work(),
         complete: plan.left_out.is_empty()
@@ -148,4 +172,26 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
         errored: false,
     };
     json!(document)
+}
+
+/// Returns the document of a state, with its sensitive values. `outputs` are in Terraform's form.
+pub fn state(records: &[Unchanged], outputs: Map<String, Value>) -> Value {
+    if records.is_empty() && outputs.is_empty() {
+        return json!({"format_version": "1.0"});
+    }
+
+    let resources = Vec::from_iter(records.iter().map(|it| Resource::unchanged(it, false)));
+    let mut values = json!({"root_module": tree::prior(&resources, &names_of(&resources))});
+    if !outputs.is_empty() {
+        values["outputs"] = outputs.into();
+    }
+    json!({"format_version": "1.0", "terraform_version": TERRAFORM_VERSION, "values": values})
+}
+
+fn names_of(resources: &[Resource<'_>]) -> Names {
+    Names::of(
+        resources
+            .iter()
+            .map(|it| (it.address, it.mode, it.type_name)),
+    )
 }

@@ -44,6 +44,8 @@ pub struct Options {
     pub inputs: Inputs,
     /// The settings of its backend that an `init` was given.
     pub completion: Option<Completion>,
+    /// The value of `-state`, which takes the place of its backend.
+    pub state_file: Option<String>,
     /// The use that is made of its variables.
     pub variables: Variables,
     /// If true, a wrong local or output is an error only when it is read.
@@ -79,6 +81,11 @@ pub struct Folder {
 pub fn is_folder(root: &Path) -> bool {
     let names = file_names(root);
     !names.iter().any(|name| is_cue_file(name)) && names.iter().any(|it| is_configuration_file(it))
+}
+
+/// Returns true if a directory has a file that makes it a root in CUE.
+pub fn has_cue_file(root: &Path) -> bool {
+    file_names(root).iter().any(|name| is_cue_file(name))
 }
 
 /// Returns a `.cue` file that keeps a root with `.tf` files from being a folder.

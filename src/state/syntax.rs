@@ -219,8 +219,14 @@ impl Spelling {
 
     /// Spells an address.
     pub fn of(&self, address: &Address) -> String {
+        let name = self.instance(address);
+        name.map_or_else(|| address.to_string(), |it| it.to_string())
+    }
+
+    /// Returns the parts of an address in a Terraform folder, unless they are in doubt.
+    pub fn instance(&self, address: &Address) -> Option<InstanceName> {
         if self.syntax == Syntax::Cue {
-            return address.to_string();
+            return None;
         }
 
         // The type comes before the name and its key, if there is one.
@@ -236,9 +242,9 @@ impl Spelling {
 
         let of_known_type = readings.iter().find(|it| self.types.contains(&it.kind));
         match (of_known_type, &readings[..]) {
-            (Some(name), _) => name.to_string(),
-            (None, [only]) if only.kind != "ephemeral" => only.to_string(),
-            _ => address.to_string(),
+            (Some(name), _) => Some(name.clone()),
+            (None, [only]) if only.kind != "ephemeral" => Some(only.clone()),
+            _ => None,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Terraform's names for resources and providers, and the parts of its JSON that several crates
 //! write.
 
+pub mod checks;
 pub mod configuration;
 mod names;
 mod outputs;

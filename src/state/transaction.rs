@@ -112,6 +112,8 @@ pub enum Action {
     Push,
     /// The record was given another provider source.
     ReplaceProvider,
+    /// Marked a record as tainted.
+    Taint,
     /// Took the tainted mark off a record.
     Untaint,
     /// Restored a record that an earlier run had failed to write.
@@ -123,7 +125,7 @@ pub enum Action {
 }
 
 /// The actions and their words.
-const ACTIONS: [(Action, &str); 20] = [
+const ACTIONS: [(Action, &str); 21] = [
     (Action::Create, "create"),
     (Action::Update, "update"),
     (Action::Replace, "replace"),
@@ -141,6 +143,7 @@ const ACTIONS: [(Action, &str); 20] = [
     (Action::Unlock, "unlock"),
     (Action::Push, "push"),
     (Action::ReplaceProvider, "replace-provider"),
+    (Action::Taint, "taint"),
     (Action::Untaint, "untaint"),
     (Action::Recover, "recover"),
     (Action::Policy, "policy"),

@@ -48,19 +48,33 @@ impl Locker {
         edit.end(open, done, "imported").await
     }
 
-    /// Writes records of a copy, each in place of the one beside it, and removes others.
-    pub(crate) async fn push_records(
+    /// Writes records of a copy, each in place of the one beside it, and removes others. Then it
+    /// changes the outputs.
+    ///
+    /// # Errors
+    /// Fails if a node is locked, a record was written since it was read, or the state can't be
+    /// written.
+    pub async fn push_records(
         &self,
         written: &[Pushed<'_>],
         removed: &[Versioned<Record>],
+        outputs: Option<&OutputChanges>,
     ) -> Result<(), LockError> {
         let addrs = written.iter().map(|(new, _)| &new.addr);
         let addrs = addrs
             .chain(removed.iter().map(|stored| &stored.addr))
             .cloned()
             .collect();
+
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
-        let done = async { Ok(edit.push(written).await? + edit.remove(removed).await?) }.await;
+        let done = async {
+            let count = edit.push(written).await? + edit.remove(removed).await?;
+            if let Some(outputs) = outputs {
+                self.state().merge_outputs(outputs).await?;
+            }
+            Ok(count)
+        };
+        let done = done.await;
         edit.end(open, done, "pushed").await
     }
 

@@ -62,6 +62,34 @@ pub(crate) struct Called {
     pub(crate) children: Vec<usize>,
 }
 
+impl Called {
+    fn add_requirements(&self, all: &mut BTreeMap<String, Requirement>) {
+        let text = &self.text;
+        let required = text
+            .required_providers
+            .iter()
+            .map(|(name, it)| (name, &it.version));
+        let configured = text
+            .providers
+            .iter()
+            .map(|it| (&it.name.provider, &it.version));
+        for (name, version) in required.chain(configured) {
+            all.entry(text.source_of(name))
+                .or_default()
+                .versions
+                .extend(version.clone());
+        }
+
+        for resource in &text.resources {
+            let source = text.source_of(&resource.provider.name.provider);
+            all.entry(source)
+                .or_default()
+                .types
+                .insert(resource.kind.clone());
+        }
+    }
+}
+
 impl Configuration {
     /// Reads the root alone, which is enough to find its state.
     ///
@@ -260,32 +288,21 @@ impl Configuration {
 
     /// Returns the providers that any module needs, by their sources.
     pub fn requirements(&self) -> BTreeMap<String, Requirement> {
-        let mut all = BTreeMap::<String, Requirement>::new();
-        for Called { text, .. } in &self.modules {
-            let required = text
-                .required_providers
-                .iter()
-                .map(|(name, it)| (name, &it.version));
-            let configured = text
-                .providers
-                .iter()
-                .map(|it| (&it.name.provider, &it.version));
-            for (name, version) in required.chain(configured) {
-                all.entry(text.source_of(name))
-                    .or_default()
-                    .versions
-                    .extend(version.clone());
-            }
-
-            for resource in &text.resources {
-                let source = text.source_of(&resource.provider.name.provider);
-                all.entry(source)
-                    .or_default()
-                    .types
-                    .insert(resource.kind.clone());
-            }
+        let mut all = BTreeMap::new();
+        for module in &self.modules {
+            module.add_requirements(&mut all);
         }
         all
+    }
+
+    /// Returns the providers that each module needs, by the calls that lead to it.
+    pub fn requirements_by_module(&self) -> BTreeMap<&[String], BTreeMap<String, Requirement>> {
+        let modules = self.modules.iter().map(|module| {
+            let mut own = BTreeMap::new();
+            module.add_requirements(&mut own);
+            (&module.path[..], own)
+        });
+        modules.collect()
     }
 
     /// Returns its rules for the records that are not declared.

@@ -34,6 +34,12 @@ impl Evaluation {
     }
 }
 
+/// Formats data of a type as the console does. Returns `None` if it has a number that the language
+/// can't hold.
+pub fn data_text(data: &pravo_state::Data, kind: &Type) -> Option<String> {
+    Some(value_text(&crate::data::from_data(data, kind).ok()?, ""))
+}
+
 /// Formats a value that begins on a line with this indentation.
 fn value_text(value: &Value, indent: &str) -> String {
     let inner = format!("{indent}  ");

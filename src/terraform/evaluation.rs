@@ -22,6 +22,7 @@ mod lifecycle;
 mod outline;
 mod provider_functions;
 mod remote_state;
+mod report;
 mod tree;
 mod validation;
 

@@ -77,6 +77,32 @@ pub(crate) fn may_vary(name: &str) -> bool {
         || TABLE.0.get(name).is_some_and(|it| it.is_impure)
 }
 
+/// Returns the signature of each function. The table has no names for parameters, so they are
+/// numbered.
+pub fn signatures() -> std::collections::BTreeMap<String, pravo_state::schema::Function> {
+    let describe = |parameter: &Parameter, name| pravo_state::schema::Parameter {
+        name,
+        kind: parameter.kind.clone(),
+        allow_null: parameter.takes_null,
+        allow_unknown: matches!(parameter.unknowns, Unknowns::Any),
+        description: String::new(),
+    };
+
+    let signatures = TABLE.0.iter().map(|(name, function)| {
+        let numbered = function.parameters.iter().zip(1..);
+        let parameters = numbered.map(|(it, number)| describe(it, format!("arg{number}")));
+        let further = function.further.as_ref();
+        let signature = pravo_state::schema::Function {
+            parameters: parameters.collect(),
+            variadic: further.map(|(it, _)| describe(it, "args".to_owned())),
+            result: function.result.clone(),
+            summary: String::new(),
+        };
+        (name.clone(), signature)
+    });
+    signatures.collect()
+}
+
 /// Returns the names of all functions, each with the number of arguments that it needs.
 #[cfg(test)]
 pub(crate) fn arities() -> std::collections::BTreeMap<&'static str, usize> {

@@ -44,9 +44,10 @@ mod value;
 
 pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use configuration::{Assignment, Backend, Configuration, Inputs};
+pub use console::data_text;
 pub use dialect::Rules;
 pub use evaluation::Evaluation;
-pub use functions::pure;
+pub use functions::{pure, signatures};
 pub use host::{
     CallError, FileKind, Host, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };

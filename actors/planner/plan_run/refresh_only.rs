@@ -2,9 +2,12 @@
 
 use super::PlanRun;
 use crate::evaluator::Load;
+use crate::planner::gather;
 use crate::run::RunError;
-use pravo_plan::Plan;
+use crate::secrets::recorded_paths;
+use pravo_plan::{Action, Change, ChangeExtras, Order, Plan};
 use pravo_state::Mode;
+use std::sync::Arc;
 
 impl PlanRun<'_> {
     pub(super) async fn plan_refresh_only(&mut self) -> Result<Plan, RunError> {
@@ -23,16 +26,72 @@ impl PlanRun<'_> {
         self.propagate(&all).await?;
         self.fail_on_node_errors()?;
 
+        let mut drift = self.unaccepted_drift()?;
+        gather::mark(self.context, &self.findings.records, &mut drift).await?;
+
         let mut warnings = self.context.graph.warnings.clone();
-        warnings.extend(self.marks(0).changed.iter().map(|it| {
-            let what = if it.gone {
-                "was deleted"
+        warnings.extend(drift.iter().map(|it| {
+            if it.gone {
+                format!(
+                    "{} was deleted outside pravo; the apply forgets it",
+                    it.address
+                )
             } else {
-                "has changed"
-            };
-            format!("{} {what} outside pravo", it.address)
+                format!("{} has changed outside pravo", it.address)
+            }
         }));
-        self.gather_plan(warnings).await
+
+        let mut plan = self.gather_plan(warnings).await?;
+        plan.summary.drifted = drift.len();
+        plan.drift = drift;
+        Ok(plan)
+    }
+
+    /// Returns an entry for each resource whose drift no earlier `-refresh-only` has accepted.
+    fn unaccepted_drift(&self) -> Result<Vec<Change>, RunError> {
+        let graph = &self.context.graph;
+        let mut entries = Vec::new();
+
+        for record in self.findings.records.sorted() {
+            let Some((_, found)) = self.findings.reads.get(&record.addr) else {
+                continue;
+            };
+            let is_new = found.is_drift() || record.gone || !record.extras.drifted_in.is_empty();
+            let typed = graph.type_of(record);
+            let Some(typed) = typed.filter(|_| is_new && record.mode == Mode::Managed) else {
+                continue;
+            };
+
+            let index = graph.index(&record.addr);
+            let object = typed.object(record).map_err(|error| {
+                RunError::failed(format!("the record of {}: {error}", record.addr))
+            })?;
+            entries.push(Change {
+                address: record.addr.clone(),
+                mode: record.mode,
+                type_name: record.origin.type_name.clone(),
+                action: Action::NoOp,
+                provider: record.origin.provider_key.clone(),
+                reasons: Vec::new(),
+                before: Some(Arc::new(object)),
+                after: None,
+                schema: Arc::clone(&typed.block),
+                read: None,
+                refreshed: true,
+                drifted: true,
+                gone: record.gone,
+                removed: index.is_none(),
+                dependencies: Arc::from(&*record.dependencies),
+                dependents: Vec::new(),
+                order: Order::default(),
+                extras: ChangeExtras {
+                    sensitive_before: recorded_paths(record),
+                    ..ChangeExtras::default()
+                }
+                .into(),
+            });
+        }
+        Ok(entries)
     }
 
     /// Leaves only the data sources in the plan. Whatever reads a resource without an object stays

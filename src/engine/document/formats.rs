@@ -7,7 +7,7 @@ use pravo_plan::document::{Document, Secrets, Shown};
 use pravo_render::markdown::{Markdown, Report, markdown};
 use pravo_render::paint::Paint;
 use pravo_render::plan::{self, Style};
-use pravo_render::terraform;
+use pravo_render::{opentofu, terraform};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -26,6 +26,14 @@ impl TextOptions {
         Style {
             paint: Paint { on: self.color },
             verbose: self.verbose,
+        }
+    }
+
+    pub(crate) fn opentofu_style(self, shows_secrets: bool) -> opentofu::Style {
+        opentofu::Style {
+            paint: Paint { on: self.color },
+            verbose: self.verbose,
+            shows_secrets,
         }
     }
 }
@@ -48,6 +56,21 @@ impl PlanDocument {
     /// Show [`PlanDocument::warnings`] beside it, unless your listener has shown them.
     pub fn to_text(&self, options: TextOptions) -> String {
         plan::plan(self.plan(), options.style())
+    }
+
+    /// Renders the plan of a Terraform folder as `tofu plan` does.
+    pub fn to_opentofu_text(&self, options: TextOptions) -> String {
+        opentofu::plan(&self.saved, options.opentofu_style(false))
+    }
+
+    /// Returns the same text with its sensitive values, as `-show-sensitive` does.
+    pub fn to_opentofu_text_with_secrets(&self, options: TextOptions) -> String {
+        opentofu::plan(&self.saved, options.opentofu_style(true))
+    }
+
+    /// Returns the messages that `tofu plan -json` has for the plan, without their level and time.
+    pub fn to_opentofu_messages(&self) -> Vec<Value> {
+        opentofu::messages::of_plan(self.plan())
     }
 
     /// Renders only the changes of outputs and policies.

@@ -32,6 +32,12 @@ pub struct ProjectOptions {
     /// For a Terraform folder, the workspace. The default is `TF_WORKSPACE`, or else the selected
     /// one.
     pub workspace: Option<String>,
+    /// For a Terraform folder, a local state file that takes the place of its backend, as with
+    /// `-state`.
+    pub state_file: Option<String>,
+    /// If true, a Terraform folder locks its providers in `.terraform.lock.hcl`, and its `init`
+    /// makes the directories by which other programs tell that it has run.
+    pub shares_lock_file: bool,
     /// The actor that locks, plans and the log record. The default is `PRAVO_ACTOR`.
     pub actor: Option<String>,
     /// The reason that they record. The default is `PRAVO_REASON`.
@@ -67,6 +73,8 @@ impl Default for ProjectOptions {
             inject_vars: false,
             variables: Vec::new(),
             workspace: None,
+            state_file: None,
+            shares_lock_file: false,
             actor: None,
             reason: None,
             command: "pravo library".to_owned(),

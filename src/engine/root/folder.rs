@@ -1,11 +1,13 @@
 //! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
 //! state.
 
+mod describe;
 mod dialect;
 mod host;
 pub(crate) mod init;
 mod initialised;
 pub(crate) mod installation;
+mod plugins;
 pub(crate) mod recorded;
 mod remote_state;
 mod shelter;
@@ -13,6 +15,8 @@ mod switch;
 pub(crate) mod take_over;
 mod tfstate;
 pub(crate) mod workspace;
+
+pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
 
 use super::{RootKind, Variables};
 use crate::context::Context;
@@ -164,6 +168,7 @@ impl Context {
             installation: Arc::new(Installed::new(self)),
             inputs: self.folder_inputs()?,
             completion: files.completion(),
+            state_file: self.options.state_file.clone(),
             variables,
             is_lenient: false,
         })

@@ -135,6 +135,17 @@ pub enum PlanRef {
 }
 
 impl PlanRef {
+    /// Reads the plan.
+    ///
+    /// # Errors
+    /// See [`Project::saved_plan`] and [`Project::stored_plan`].
+    pub fn read(&self, project: &Project) -> Result<SavedPlan, Error> {
+        match self {
+            Self::File(path) => project.saved_plan(path),
+            Self::Stored(id) => project.stored_plan(id),
+        }
+    }
+
     /// Parses an argument as an ID if it looks like one and the root has no such file, and
     /// otherwise as a file.
     pub fn parse(project: &Project, word: &Path) -> Self {

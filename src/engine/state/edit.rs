@@ -112,38 +112,21 @@ impl StateEditor {
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let context = &Context::begin(&self.project);
-        prepare(context, "state mv")?;
-        let state = context.read_state()?;
-        let records = context.wait(state.records())?;
-        let (old, new) = (from.steps(), to.steps());
-        let mut moves: Vec<(Versioned<Record>, Address)> = Vec::new();
-        for stored in records.values() {
-            if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
-                let steps = [&new[..], below].concat();
-                let address =
-                    context
-                        .kind
-                        .moved_address(stored, from, Address::from_steps(&steps))?;
-                moves.push((stored.as_ref().clone(), address));
-            }
-        }
-        if moves.is_empty() {
-            return Err(no_record(from));
-        }
-        if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
-            return Err(Error::failed(format!(
-                "the state has a record of {taken} already; choose another address, or forget that \
-             record first with \"pravo state rm {}\"",
-                shell_word(taken.as_str())
-            )));
-        }
-        check_declared(context, &moves)?;
-        let locker = editor(context)?;
-        context.wait(locker.move_records(&moves))?;
-        Ok(moves
-            .into_iter()
-            .map(|(record, to)| (record.value.addr, to))
-            .collect())
+        let moves = prepare_moves(context, from, to)?;
+        context.wait(editor(context)?.move_records(&moves))?;
+        Ok(addresses_of(moves))
+    }
+
+    /// Returns the result that [`StateEditor::move_records`] would have, and moves nothing.
+    ///
+    /// # Errors
+    /// See [`StateEditor::move_records`].
+    pub fn find_moves(
+        &self,
+        from: &Address,
+        to: &Address,
+    ) -> Result<Vec<(Address, Address)>, Error> {
+        prepare_moves(&Context::begin(&self.project), from, to).map(addresses_of)
     }
 
     /// Writes the records of a recovery file to the state. Returns the result for each.
@@ -180,6 +163,23 @@ impl StateEditor {
             .into_iter()
             .map(|(address, it)| (address, outcome(it)))
             .collect())
+    }
+
+    /// Marks a record as tainted, so that the next apply replaces its object.
+    ///
+    /// # Errors
+    /// Fails if the record is missing, locked, or that of a data source.
+    pub fn taint(&self, address: &Address) -> Result<(), Error> {
+        let context = &Context::begin(&self.project);
+        prepare(context, "taint")?;
+
+        let stored = record(context, &context.read_state()?, address)?;
+        if stored.mode == Mode::Data {
+            return Err(Error::failed(format!(
+                "{address} is a data source, and has no object to replace"
+            )));
+        }
+        context.wait(editor(context)?.taint(stored))
     }
 
     /// Takes the tainted mark off a record, so that its object is no longer replaced.
@@ -241,6 +241,46 @@ impl StateEditor {
             records: chosen.into_iter().map(|it| it.value.addr).collect(),
         })
     }
+}
+
+/// Returns the records at and below a path, each with its new address.
+fn prepare_moves(
+    context: &Context,
+    from: &Address,
+    to: &Address,
+) -> Result<Vec<(Versioned<Record>, Address)>, Error> {
+    prepare(context, "state mv")?;
+    let records = context.wait(context.read_state()?.records())?;
+
+    let (old, new) = (from.steps(), to.steps());
+    let mut moves = Vec::new();
+    for stored in records.values() {
+        if let Some(below) = stored.addr.steps().strip_prefix(&old[..]) {
+            let address = Address::from_steps(&[&new[..], below].concat());
+            let address = context.kind.moved_address(stored, from, address)?;
+            moves.push((stored.as_ref().clone(), address));
+        }
+    }
+
+    if moves.is_empty() {
+        return Err(no_record(from));
+    }
+    if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
+        return Err(Error::failed(format!(
+            "the state has a record of {taken} already; choose another address, or forget that \
+             record first with \"pravo state rm {}\"",
+            shell_word(taken.as_str())
+        )));
+    }
+    check_declared(context, &moves)?;
+    Ok(moves)
+}
+
+fn addresses_of(moves: Vec<(Versioned<Record>, Address)>) -> Vec<(Address, Address)> {
+    let pairs = moves
+        .into_iter()
+        .map(|(record, to)| (record.value.addr, to));
+    pairs.collect()
 }
 
 /// Returns the record at an address, or a placeholder for a damaged one. If there are only records
@@ -333,7 +373,7 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
 }
 
 /// Checks that the caller may edit records, and finishes the moves of a command that was killed.
-fn prepare(context: &Context, command: &str) -> Result<(), Error> {
+pub(super) fn prepare(context: &Context, command: &str) -> Result<(), Error> {
     require_admin(context, command)?;
     let settings = context.settings()?;
     if settings.backend.is_some() {
@@ -355,7 +395,7 @@ fn prepare(context: &Context, command: &str) -> Result<(), Error> {
 }
 
 /// Returns the locker for an edit that is about to be made.
-fn editor(context: &Context) -> Result<Locker, Error> {
+pub(super) fn editor(context: &Context) -> Result<Locker, Error> {
     let settings = context.settings()?;
     let locker = context.writer(Context::existing(context.open(&settings.state)?)?)?;
     context.begin_changes(settings.backend.as_ref(), locker.state())?;

@@ -135,7 +135,7 @@ impl State {
         Ok(found.map(|it| RecordedResource(Arc::new(it))))
     }
 
-    fn schemas(&self) -> MutexGuard<'_, Schemas> {
+    pub(super) fn schemas(&self) -> MutexGuard<'_, Schemas> {
         self.schemas.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

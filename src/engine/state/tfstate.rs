@@ -2,6 +2,7 @@
 
 mod export;
 mod loops;
+mod transfer;
 
 pub use export::TfstateExport;
 pub(crate) use export::refuse_during_apply;

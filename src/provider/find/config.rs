@@ -16,6 +16,8 @@ pub struct ConfigLocations {
     pub home: Option<PathBuf>,
     /// The value of `XDG_CONFIG_HOME`.
     pub xdg_config: Option<PathBuf>,
+    /// The values of `-plugin-dir`. If there are any, they replace the configured methods.
+    pub plugin_dirs: Vec<PathBuf>,
 }
 
 impl ConfigLocations {
@@ -208,7 +210,11 @@ pub fn load(places: &ConfigLocations) -> Result<Config, FindError> {
             *directory = places.root.join(&directory);
         }
     }
-    if config.file.is_none() {
+    if !places.plugin_dirs.is_empty() {
+        let directories = places.plugin_dirs.iter().map(|it| places.root.join(it));
+        let mirrors = directories.map(PluginSource::Directory);
+        config.methods = mirrors.map(Method::everything).collect();
+    } else if config.file.is_none() {
         config.methods = places.implied();
         config.implied = true;
     }

@@ -249,6 +249,7 @@ fn directory(config: &str) -> (tempfile::TempDir, Options) {
             version: "3.9.0".into(),
         }],
         reattach: None,
+        lock_file: crate::lock::LockFile::Own,
         checksums: None,
         root: directory.path().join("root"),
     };
@@ -377,7 +378,7 @@ fn lock(options: &Options, version: &str, hashes: &str) {
         "provider \"registry.terraform.io/acme/thing\" {{\n  version = \"{version}\"\n  \
          hashes = [{hashes}]\n}}\n"
     );
-    std::fs::write(options.root.join(LOCK_FILE), text).unwrap();
+    std::fs::write(options.root.join(crate::lock::LOCK_FILE), text).unwrap();
 }
 
 #[test]

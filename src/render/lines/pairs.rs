@@ -13,11 +13,11 @@ const MAX_COMPARISONS: usize = 2500;
 type Element<'a> = (usize, &'a Data);
 
 /// An element before and after, with its index: the new one, unless it is removed.
-pub(super) type Matched<'a> = (usize, Pair<'a>);
+pub(crate) type Matched<'a> = (usize, Pair<'a>);
 
 /// Matches the elements of a list along the longest common subsequence. Between equal elements, a
 /// removed and an added one count as one change if there is something to compare inside them.
-pub(super) fn of_list<'a>(before: &'a [Data], after: &'a [Data]) -> Vec<Matched<'a>> {
+pub(crate) fn of_list<'a>(before: &'a [Data], after: &'a [Data]) -> Vec<Matched<'a>> {
     let mut matched = Vec::new();
     for op in capture_diff_slices(Algorithm::Myers, before, after) {
         let added: Vec<Element<'a>> = op.new_range().map(|at| (at, &after[at])).collect();
@@ -67,7 +67,7 @@ fn best_partner(removed: &[Element<'_>], added: &[Element<'_>]) -> Option<usize>
 
 /// Matches the elements of a set by content, removed ones first. An element in which only JSON or
 /// multi-line strings were edited counts as one change.
-pub(super) fn of_set<'a>(before: &'a [Data], after: &'a [Data]) -> Vec<Matched<'a>> {
+pub(crate) fn of_set<'a>(before: &'a [Data], after: &'a [Data]) -> Vec<Matched<'a>> {
     let (old, new): (HashSet<&Data>, HashSet<&Data>) =
         (before.iter().collect(), after.iter().collect());
     let removed = before.iter().enumerate();

@@ -16,7 +16,7 @@ pub(super) fn is_long(content: &str) -> bool {
 
 /// Parses a string that is a JSON object or array with content. Returns `None` if a key occurs
 /// twice, because the value would hide one of them.
-pub(super) fn json_value(content: &str) -> Option<Data> {
+pub(crate) fn json_value(content: &str) -> Option<Data> {
     if !content.trim_start().starts_with(['{', '[']) {
         return None;
     }

@@ -166,7 +166,7 @@ fn actions(change: &Change) -> &'static [&'static str] {
     }
 }
 
-fn reason(change: &Change) -> Option<&'static str> {
+pub(crate) fn reason(change: &Change) -> Option<&'static str> {
     change
         .reasons
         .iter()

@@ -25,6 +25,9 @@ pub struct Backend {
     pub encryption: Option<Position>,
     /// True if `$settings.state` says where pravo's state is, so that it does not follow the place.
     pub is_state_named: bool,
+    /// True if `-state` names a file, although the folder keeps its state by other means than a
+    /// local file.
+    pub is_bypassed: bool,
 }
 
 /// The settings that complete a `backend` block.
@@ -45,7 +48,20 @@ impl Backend {
     /// # Errors
     /// Fails if a setting is missing, wrong, or one that pravo can't obey.
     pub(super) fn of(root: &Configuration, options: &Options) -> Result<Self, SpecErrors> {
-        let block = Block::of(root, options.completion.as_ref())?;
+        let mut block = Block::of(root, options.completion.as_ref())?;
+        if let Some(path) = &options.state_file {
+            let is_bypassed = std::mem::replace(&mut block.kind, "local".to_owned()) != "local";
+            let settings = Entries::from_iter([("path", path.as_str().into())]);
+            let place = Place::new(&block.kind, &settings, &*options.host, "default");
+            return Ok(Self {
+                place: place.map_err(|problem| block.error(&problem))?,
+                position: None,
+                encryption: root.encryption().filter(|_| !is_bypassed),
+                is_state_named: false,
+                is_bypassed,
+            });
+        }
+
         written::check_supported(&block.kind, &block.settings, &*options.host)
             .map_err(|problem| block.error(&problem))?;
 
@@ -54,6 +70,7 @@ impl Backend {
             position: block.position,
             encryption: root.encryption(),
             is_state_named: false,
+            is_bypassed: false,
         })
     }
 }

@@ -53,7 +53,10 @@ pub(super) fn declare(
     }
 
     let mut backend = Backend::of(root, own)?;
-    backend.is_state_named = cue.as_mut().is_some_and(Specification::sets_state);
+    if cue.as_mut().is_some_and(Specification::sets_state) {
+        backend.is_bypassed = own.state_file.is_some();
+        backend.is_state_named = !backend.is_bypassed;
+    }
     if !backend.is_state_named {
         let tfstate = backend.place.tfstate.as_ref();
         declared.settings.state = tfstate

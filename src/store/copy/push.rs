@@ -118,7 +118,7 @@ impl Locker {
         let mut push = differing_records(&from, &to);
         push.policies = self.differing_policies(&from, &to);
         let written = Vec::from_iter(push.written.iter().map(|(new, old)| (new, *old)));
-        self.push_records(&written, &push.removed).await?;
+        self.push_records(&written, &push.removed, None).await?;
         self.push_policies_and_losses(&push).await?;
         if from.outputs != to.outputs || to.faulty.contains_key(OUTPUTS) {
             let outputs = from.outputs.clone().unwrap_or_default();

@@ -24,6 +24,42 @@ impl Locker {
         edit.end(open, done, &format!("given to {source}")).await
     }
 
+    /// Marks a record as tainted, so that the next plan replaces its object.
+    ///
+    /// # Errors
+    /// See [`Locker::replace_provider`].
+    pub async fn taint(&self, stored: Versioned<Record>) -> Result<(), LockError> {
+        let addrs = [stored.addr.clone()].into();
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let change = |record: &mut Record| {
+            record.tainted = true;
+            record.config_hash.clear();
+        };
+        let done = edit.rewrite(&[stored], &Action::Taint, change).await;
+        edit.end(open, done, "tainted").await
+    }
+
+    /// Accepts what reads have found: records without any object are removed, and the others no
+    /// longer name drifted attributes. They stay marked, so the next plan still looks at them.
+    ///
+    /// # Errors
+    /// See [`Locker::replace_provider`].
+    pub async fn accept_drift(&self, records: Vec<Versioned<Record>>) -> Result<(), LockError> {
+        let addrs = records.iter().map(|stored| stored.addr.clone()).collect();
+        let (gone, changed): (Vec<_>, Vec<_>) = records
+            .into_iter()
+            .partition(|it| it.gone && it.extras.deposed.is_empty());
+
+        let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Edit).await?;
+        let done = async {
+            let change = |record: &mut Record| record.extras.drifted_in.clear();
+            let count = edit.rewrite(&changed, &Action::Refresh, change).await?;
+            Ok(count + edit.remove(&gone).await?)
+        };
+        let done = done.await;
+        edit.end(open, done, "refreshed").await
+    }
+
     /// Takes the tainted mark off a record. Its object may be half made, so the next plan reads it
     /// and compares it with the configuration.
     ///

@@ -7,6 +7,7 @@ use crate::expression::{Scope, evaluate, references};
 use crate::syntax::{Body, Expression};
 use crate::value::Value;
 use pravo_state::Type;
+use pravo_state::terraform::checks::Status;
 
 /// The maximum number of values that the error of a condition shows.
 const MAX_VALUES: usize = 5;
@@ -45,16 +46,30 @@ impl Condition {
         self.violation(scope)?.map_or(Ok(()), Err)
     }
 
+    /// Returns its result, and its message if it is false.
+    pub(crate) fn result(&self, scope: &dyn Scope) -> (Status, Option<String>) {
+        match typed(&self.condition, &Type::Bool, scope).map(|it| it.as_bool()) {
+            Ok(Some(true)) => (Status::Pass, None),
+            Ok(Some(false)) => (Status::Fail, self.message(scope).ok()),
+            Ok(None) => (Status::Unknown, None),
+            Err(_) => (Status::Error, None),
+        }
+    }
+
+    fn message(&self, scope: &dyn Scope) -> Result<String> {
+        let message = typed(&self.message, &Type::String, scope)?;
+        let text = message.as_str().filter(|_| message.marks().is_empty());
+        let text = text.unwrap_or("this condition fails, and its message can't be shown");
+        Ok(text.trim().to_owned())
+    }
+
     /// Returns the error with its message if it is false. Fails if it can't be evaluated.
     pub(crate) fn violation(&self, scope: &dyn Scope) -> Result<Option<Error>> {
         if typed(&self.condition, &Type::Bool, scope)?.as_bool() != Some(false) {
             return Ok(None);
         }
 
-        let message = typed(&self.message, &Type::String, scope)?;
-        let text = message.as_str().filter(|_| message.marks().is_empty());
-        let text = text.unwrap_or("this condition fails, and its message can't be shown");
-        let error = Error::new(codes::CONDITION, text.trim()).at(self.condition.span());
+        let error = Error::new(codes::CONDITION, self.message(scope)?).at(self.condition.span());
         Ok(Some(match self.values_read(scope).join(", ") {
             values if values.is_empty() => error,
             values => error.with_help(values),

@@ -12,9 +12,9 @@ use super::tfstate::{read_if_changed, supersedes};
 use super::workspace;
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::TERRAFORM_LOCK;
 use crate::tfstate::Whole;
 use pravo_actors::plugins::Lock;
+use pravo_actors::plugins::TERRAFORM_LOCK_FILE;
 use pravo_spec::Settings;
 use pravo_state::meta::{Dialect, TakeOver};
 
@@ -127,7 +127,7 @@ impl Context {
 
     /// `pravo init` reports the errors of the lock file.
     fn locked(&self) -> Locked {
-        let bytes = self.read_optional(TERRAFORM_LOCK).ok().flatten();
+        let bytes = self.read_optional(TERRAFORM_LOCK_FILE).ok().flatten();
         let text = pravo_spec::decode(bytes.unwrap_or_default()).text;
         let lock = Lock::parse(&text).unwrap_or_default();
         Locked {

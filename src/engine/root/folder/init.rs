@@ -1,24 +1,24 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! A backend is contacted only if it has changed, and Terraform's lock file is never written.
+//! A backend is contacted only if it has changed. Terraform's lock file is written only if the folder
+//! shares it.
 
-use super::installation::wanted;
+use super::installation::{Installed, wanted};
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::{
-    InitOptions, InitReport, InstalledProvider, TERRAFORM_LOCK, emit, options, origin,
-};
+use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
+use crate::project::Project;
 use crate::providers::{installer_for, warn_of_missing_configuration};
 use crate::root::Access;
 use pravo_actors::Found;
-use pravo_actors::plugins::{LOCK_FILE, Located, Lock, Source};
+use pravo_actors::plugins::{LOCK_FILE, Located, Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
 use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
 use pravo_spec::{Settings, modules};
 use pravo_state::StateLocation;
 use pravo_state::hash::sha256_hex;
-use pravo_terraform::{Configuration, Requirement};
+use pravo_terraform::{Configuration, Installation, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Permissions};
 use std::io::{self, Write};
@@ -26,13 +26,27 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+impl Project {
+    /// Installs the modules of a Terraform folder and nothing else, as `pravo get` does.
+    ///
+    /// # Errors
+    /// Fails if a module is wrong or can't be installed.
+    pub fn install_modules(&self, arguments: &InitOptions) -> Result<(), Error> {
+        let context = &Context::begin(self);
+        let listener = |event: pravo_install::Event<'_>| emit(context, event);
+        let installer = Installer::new(options(context, arguments), &listener)?;
+        with_new_modules(context, &installer).map(drop)
+    }
+}
+
 pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitReport, Error> {
+    if arguments.upgrade && arguments.is_lock_file_readonly {
+        return Err(Error::failed(
+            "-upgrade does not go with -lockfile=readonly",
+        ));
+    }
     warn_of_missing_configuration(context);
-    let read_root = || {
-        Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
-            .map_err(Error::Specification)
-    };
-    let root = read_root()?;
+    let root = read_root(context)?;
     write(&context.root.join(".pravo/.gitignore"), b"*\n", 0o644)?;
     super::switch::initialise(context, &root, arguments)?;
 
@@ -40,8 +54,13 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     if local_settings(context).is_some() {
         context.find_dialect().ok();
     }
-    let root = read_root()?;
-    let terraform_lock = seed_lock_file(context)?;
+    if let Some(directories) = &arguments.plugin_dirs {
+        context.remember_plugin_dirs(directories)?;
+    }
+    let terraform_lock = match context.lock_file() {
+        LockFile::Own => seed_lock_file(context)?,
+        LockFile::Shared => Lock::default(),
+    };
 
     let listener = |event: pravo_install::Event<'_>| emit(context, event);
     let mut options = options(context, arguments);
@@ -52,11 +71,11 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             .join("providers"),
     );
     let mut installer = Installer::new(options, &listener)?;
-    let mut modules = Modules::read(&context.root, &context.data_directory())?;
-    let configuration = root
-        .with_modules(&mut |it| modules.install(&installer, wanted(it)))
-        .map_err(Error::Specification)?;
-    modules.finish()?;
+    let configuration = if arguments.keeps_modules {
+        with_installed_modules(context)?
+    } else {
+        with_new_modules(context, &installer)?
+    };
 
     let requirements = configuration.requirements();
     let mut providers = Vec::new();
@@ -85,12 +104,16 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             && theirs.version.to_string() != located.version
         {
             context.warn(&format!(
-                "pravo uses {} of {}, and {TERRAFORM_LOCK} has {}; to follow that, delete \
+                "pravo uses {} of {}, and {TERRAFORM_LOCK_FILE} has {}; to follow that, delete \
                  {LOCK_FILE} and run \"pravo init\" again",
                 located.version, located.source, theirs.version
             ));
         }
     }
+    if context.lock_file() == LockFile::Shared {
+        context.finish_shared_init(arguments.is_lock_file_readonly)?;
+    }
+
     Ok(InitReport {
         providers: providers.into_iter().map(InstalledProvider::new).collect(),
         created_module: false,
@@ -99,6 +122,29 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         loads: true,
         dialect: Some(context.dialect()),
     })
+}
+
+fn read_root(context: &Context) -> Result<Configuration, Error> {
+    Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
+        .map_err(Error::Specification)
+}
+
+/// Reads a folder, and installs the modules that it calls.
+fn with_new_modules(context: &Context, installer: &Installer<'_>) -> Result<Configuration, Error> {
+    let mut modules = Modules::read(&context.root, &context.data_directory())?;
+    let configuration = read_root(context)?
+        .with_modules(&mut |it| modules.install(installer, wanted(it)))
+        .map_err(Error::Specification)?;
+    modules.finish()?;
+    Ok(configuration)
+}
+
+/// Reads a folder with the modules that are installed already.
+pub(super) fn with_installed_modules(context: &Context) -> Result<Configuration, Error> {
+    let installed = Installed::new(context);
+    read_root(context)?
+        .with_modules(&mut |it| installed.module_directory(it))
+        .map_err(Error::Specification)
 }
 
 /// Installs the modules that a root in CUE names. Returns each provider that one needs, with its
@@ -129,11 +175,11 @@ pub(crate) fn install_called(
 
 /// Starts pravo's lock file as a copy of Terraform's, and returns the latter.
 fn seed_lock_file(context: &Context) -> Result<Lock, Error> {
-    let Some(bytes) = context.read_optional(TERRAFORM_LOCK)? else {
+    let Some(bytes) = context.read_optional(TERRAFORM_LOCK_FILE)? else {
         return Ok(Lock::default());
     };
     let lock = Lock::parse(&pravo_spec::decode(bytes).text)
-        .map_err(|problem| format!("{TERRAFORM_LOCK}: {problem}"))?;
+        .map_err(|problem| format!("{TERRAFORM_LOCK_FILE}: {problem}"))?;
 
     let own = context.root.join(LOCK_FILE);
     if !own.exists() && !lock.is_empty() {
@@ -151,7 +197,7 @@ fn install(
 ) -> Result<(Found, String), Error> {
     // The two public registries build their packages apart, so the locked checksums fit only one of
     // them.
-    let lock = Lock::read(&context.root).map_err(|error| error.to_string())?;
+    let lock = context.read_lock()?;
     let spelt = Source::parse(&context.dialect().spell(source))?;
     let taken = installer.install(&lock.spelling(&spelt).to_string(), &constraint)?;
     let found = store_schema(context, source, constraint)?;

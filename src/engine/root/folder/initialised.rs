@@ -264,6 +264,9 @@ impl Context {
         else {
             return Ok(());
         };
+        if self.options.state_file.is_some() {
+            return Ok(());
+        }
 
         let files = Initialised::read(self)?;
         if files.is_doubtful(self) {
@@ -296,7 +299,8 @@ impl Context {
             files.own.dialect = dialect;
 
             // The JSON forms are compared, because they leave out the credentials.
-            if files.is_doubtful(self) || json::pretty(&files.own) == before {
+            let is_unchanged = json::pretty(&files.own) == before;
+            if is_unchanged || files.is_doubtful(self) || self.options.state_file.is_some() {
                 return Ok(());
             }
             files.save(self)

@@ -83,9 +83,30 @@ pub(super) fn describe(
     found.recorded_types = output_types(root.as_mut(), &found.outputs);
     found.planned_types = output_types(root.as_mut(), &Outputs(planned.collect()));
 
+    fill_planned(root.as_mut(), plan)?;
+
     if let Some(folder) = root.as_terraform() {
+        if !plan.is_destroy() {
+            found.checks = folder.evaluation().check_results();
+        }
         found.variables = folder.evaluation().configuration().known_values();
         found.root = Root::Folder(folder.evaluation().describe_blocks(redact));
+    }
+    Ok(())
+}
+
+/// Gives the nodes the objects that a plan expects, in place of the recorded ones.
+fn fill_planned(root: &mut dyn Language, plan: &Plan) -> Result<(), Error> {
+    let Some(evaluation) = root.as_terraform().map(Folder::evaluation) else {
+        return Ok(());
+    };
+    for change in plan.changes.iter().filter(|it| !it.removed) {
+        match change.after.as_ref().or(change.before.as_ref()) {
+            Some(object) if !change.deferred() => evaluation
+                .fill(&change.address, &change.schema, object)
+                .map_err(|error| Error::Specification(vec![error]))?,
+            _ => evaluation.forget(&change.address),
+        }
     }
     Ok(())
 }

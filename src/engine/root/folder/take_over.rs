@@ -381,7 +381,7 @@ fn name_of(backend: &Backend) -> String {
     }
 }
 
-fn edges(declared: Option<&Declarations>) -> HashMap<Address, Vec<Address>> {
+pub(crate) fn edges(declared: Option<&Declarations>) -> HashMap<Address, Vec<Address>> {
     let Some(declared) = declared else {
         return HashMap::new();
     };

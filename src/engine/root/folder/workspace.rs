@@ -123,6 +123,19 @@ impl Workspaces {
     /// Fails if it is in use or is sealed, or if Terraform has a state for it, which would be taken
     /// over again.
     pub fn delete(&self, name: &str) -> Result<(), Error> {
+        self.remove(name, false)
+    }
+
+    /// Like [`Workspaces::delete`], also if it has resources. Their objects stay, and nothing
+    /// manages them any more.
+    ///
+    /// # Errors
+    /// See [`Workspaces::delete`].
+    pub fn force_delete(&self, name: &str) -> Result<(), Error> {
+        self.remove(name, true)
+    }
+
+    fn remove(&self, name: &str, may_have_resources: bool) -> Result<(), Error> {
         let refuse = |why: &str| {
             Err(Error::failed(format!(
                 "the workspace {name} is not deleted: {why}"
@@ -141,11 +154,10 @@ impl Workspaces {
             return refuse(&format!("pravo never deletes {place}, so do that first"));
         }
         let state = context.open_root(&settings, Access::Look, None)?.state;
-        if context
-            .wait(state.records())?
-            .values()
-            .any(|it| it.mode == Mode::Managed)
-        {
+        let records = context.wait(state.records())?;
+        let resources = records.values().filter(|it| it.mode == Mode::Managed);
+        let resources = Vec::from_iter(resources.map(|it| it.terraform_address()));
+        if !resources.is_empty() && !may_have_resources {
             return refuse("it has resources; destroy them first");
         }
         if state.is_sealed() || !context.wait(state.locks())?.is_empty() {
@@ -167,6 +179,14 @@ impl Workspaces {
             }
         }
         remove_directories(context, &settings);
+
+        if !resources.is_empty() {
+            let names = Vec::from_iter(resources.iter().map(String::as_str));
+            context.warn(&format!(
+                "nothing manages the objects of {} any more",
+                pravo_plan::some_of(&names)
+            ));
+        }
         Ok(())
     }
 }

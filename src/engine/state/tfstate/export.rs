@@ -47,27 +47,12 @@ impl StateEditor {
             ));
         }
         let state = Context::existing(opened.state)?;
-        let mut restored = Restored {
-            is_terraform: link(&state).is_some(),
-            dialect: link(&state)
-                .map(|it| context.dialect_for_export(it))
-                .unwrap_or_default(),
-            stamp: next_stamp(context, &state),
-            ..Restored::default()
-        };
-
-        let (records, outputs) = (
-            context.wait(state.records())?,
-            context.wait(state.outputs())?,
-        );
+        let Contents {
+            records,
+            outputs,
+            restored,
+        } = Contents::read(context, &state, next_stamp(context, &state))?;
         refuse_during_apply(context, &state)?;
-
-        let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
-        let mut outputs = outputs.unwrap_or_default();
-        match link(&state) {
-            Some(_) => restore(context, &state, &mut records, &mut outputs, &mut restored),
-            None => keep_configured_marks(context, &mut records),
-        }
 
         let records = Vec::from_iter(&records);
         let tfstate::Export {
@@ -110,6 +95,46 @@ impl StateEditor {
             outputs: renamed_outputs,
             providers,
         })
+    }
+}
+
+/// All that goes into a state file.
+pub(super) struct Contents {
+    records: Vec<Record>,
+    outputs: Outputs,
+    restored: Restored,
+}
+
+impl Contents {
+    pub(super) fn read(context: &Context, state: &State, stamp: Stamp) -> Result<Self, Error> {
+        let mut restored = Restored {
+            is_terraform: link(state).is_some(),
+            dialect: link(state)
+                .map(|it| context.dialect_for_export(it))
+                .unwrap_or_default(),
+            stamp,
+            ..Restored::default()
+        };
+
+        let records = context.wait(state.records())?;
+        let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
+        let mut outputs = context.wait(state.outputs())?.unwrap_or_default();
+        match link(state) {
+            Some(_) => restore(context, state, &mut records, &mut outputs, &mut restored),
+            None => keep_configured_marks(context, &mut records),
+        }
+        Ok(Self {
+            records,
+            outputs,
+            restored,
+        })
+    }
+
+    /// Returns the text of the state file.
+    pub(super) fn text(&self) -> Result<String, Error> {
+        let records = Vec::from_iter(&self.records);
+        let export = tfstate::export(&records, &self.outputs, &self.restored)?;
+        Ok(json::pretty(&export.file))
     }
 }
 

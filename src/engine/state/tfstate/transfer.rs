@@ -1,0 +1,153 @@
+//! Pulls and pushes the state of a Terraform folder as a state file.
+//!
+//! Unlike an export, a pull leaves no trace in the state. Its serial is that of the file that was
+//! taken over, plus the number of transactions. So a push notices whatever was written in between.
+
+use super::export::Contents;
+use crate::context::Context;
+use crate::error::Error;
+use crate::root::Variables;
+use crate::root::folder::take_over::{edges, link};
+use crate::state::edit::{editor, prepare};
+use crate::state::{State, StateEditor};
+use crate::tfstate::Whole;
+use pravo_state::terraform::Stamp;
+use pravo_state::{OutputChanges, Record, TransactionId};
+use serde_json::Value;
+
+impl State {
+    /// Returns the text that `terraform state pull` prints, or `None` if there is no state.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read, or can't be written as a state file.
+    pub fn to_tfstate_with_secrets(&self) -> Result<Option<String>, Error> {
+        if !self.exists() {
+            return Ok(None);
+        }
+        let stamp = stamp(&self.context, &self.state, self.is_temporary)?;
+        Contents::read(&self.context, &self.state, stamp)?
+            .text()
+            .map(Some)
+    }
+}
+
+impl StateEditor {
+    /// Makes the records and outputs of a Terraform folder equal to those of a state file, in one
+    /// transaction. Returns the number of records that were written or removed.
+    ///
+    /// # Errors
+    /// Fails if a record that differs is locked. Without `force`, it also fails if the file is of
+    /// another lineage, or is not newer than the state.
+    pub fn push_tfstate(&self, bytes: &[u8], force: bool) -> Result<usize, Error> {
+        let context = &Context::begin(&self.project);
+        let decoded = pravo_spec::decode(bytes);
+        if decoded.bad.is_some() {
+            return Err(Error::failed("the state file is neither UTF-8 nor UTF-16"));
+        }
+        let mut file = parse(&decoded.text)?;
+
+        prepare(context, "state push")?;
+        let state = context.read_state()?;
+        let stored = context.wait(state.records())?;
+        let stamp = stamp(context, &state, false)?;
+
+        // The state takes the same way as the file, so that only real differences are left.
+        let mut present = parse(&Contents::read(context, &state, stamp)?.text()?)?;
+        let declared = context.load_any(Variables::MayBeUnknown).ok();
+        let edges = edges(declared.map(|it| it.declarations()).as_ref());
+        file.link(&edges);
+        present.link(&edges);
+
+        let differing = file.records.values().filter(|record| {
+            let same = present.records.get(&record.addr);
+            same.is_none_or(|it| as_json(it) != as_json(record))
+        });
+        let generation = TransactionId::make(context.clock().as_ref());
+        let written = Vec::from_iter(differing.map(|record| {
+            let old = stored.get(&record.addr).map(AsRef::as_ref);
+            (
+                in_place_of(record, old.map(|it| &it.value), &generation),
+                old,
+            )
+        }));
+        let removed = stored
+            .values()
+            .filter(|it| !file.records.contains_key(&it.addr));
+        let removed = Vec::from_iter(removed.map(|it| it.as_ref().clone()));
+
+        let count = written.len() + removed.len();
+        if count == 0 && file.outputs == present.outputs {
+            return Ok(0);
+        }
+        let is_empty = stored.is_empty() && present.outputs.0.is_empty();
+        if !force && !is_empty {
+            refuse_unless_newer(&file.stamp, &present.stamp)?;
+        }
+
+        let outputs = OutputChanges {
+            set: file.outputs.0,
+            removed: present.outputs.0.into_keys().collect(),
+        };
+        let written = Vec::from_iter(written.iter().map(|(new, old)| (new, *old)));
+        context.wait(editor(context)?.push_records(&written, &removed, Some(&outputs)))?;
+        Ok(count)
+    }
+}
+
+fn parse(text: &str) -> Result<Whole, Error> {
+    Whole::parse(text).map_err(|problem| Error::failed(format!("the state file {problem}")))
+}
+
+/// Returns the lineage and the serial that a pull has now.
+fn stamp(
+    context: &Context,
+    state: &pravo_store::State,
+    is_temporary: bool,
+) -> Result<Stamp, Error> {
+    let taken_over = link(state).and_then(|it| it.tfstate.clone());
+    let mut stamp = taken_over.unwrap_or_else(|| Stamp {
+        lineage: state.lineage().unwrap_or_default().to_owned(),
+        ..Stamp::default()
+    });
+
+    if !is_temporary {
+        let transactions = context.wait(state.keys("txn/", ".json"))?;
+        stamp.serial = stamp.serial.saturating_add(transactions.len() as u64);
+    }
+    Ok(stamp)
+}
+
+fn refuse_unless_newer(file: &Stamp, state: &Stamp) -> Result<(), Error> {
+    let problem = if file.lineage != state.lineage {
+        format!(
+            "has the lineage {:?}, and the state has {:?}",
+            file.lineage, state.lineage
+        )
+    } else if file.serial <= state.serial {
+        format!(
+            "has the serial {}, and the state is at {} already",
+            file.serial, state.serial
+        )
+    } else {
+        return Ok(());
+    };
+    Err(Error::failed(format!(
+        "the state file {problem}; pull the state again and raise its serial, or overwrite it with \
+         -force"
+    )))
+}
+
+/// Returns a record in a form in which the order and the spacing of attributes do not count.
+fn as_json(record: &Record) -> Option<Value> {
+    serde_json::from_str(&record.to_text()).ok()
+}
+
+/// Returns the record to write. It keeps the protections that a state file has no place for.
+fn in_place_of(new: &Record, old: Option<&Record>, generation: &TransactionId) -> Record {
+    Record {
+        generation: Some(generation.clone()),
+        prevent_destroy: old.is_some_and(|it| it.prevent_destroy),
+        forget: old.is_some_and(|it| it.forget),
+        ..new.clone()
+    }
+}

@@ -1,0 +1,329 @@
+//! The text of a plan.
+
+use super::{Style, block_header, name_of, values};
+use crate::diff::{Glyph, Pair, Shape, Slot};
+use crate::plan::{glyph, policies_line, push_lines, push_policy};
+use crate::text;
+use crate::written::with_written;
+use pravo_plan::document::policy_changes;
+use pravo_plan::saved::Saved;
+use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
+use pravo_state::command::When;
+use pravo_state::{Address, Data};
+use std::collections::{BTreeSet, HashSet};
+
+const NO_CHANGES: &str = "No changes. ";
+
+const ONLY_OUTPUTS: &str = "
+You can apply this plan to save these new output values to the OpenTofu
+state, without changing any real infrastructure.
+";
+
+const ONLY_REFRESH: &str = "
+This is a refresh-only plan, so OpenTofu will not take any actions to undo
+these. An apply records them, and changes no object.
+";
+
+/// The glyphs of changes, with their meanings.
+const LEGEND: [(&str, &str); 8] = [
+    ("  +", "create"),
+    ("  ~", "update in-place"),
+    ("  -", "destroy"),
+    ("-/+", "destroy and then create replacement"),
+    ("+/-", "create replacement and then destroy"),
+    ("+/.", "create replacement and then forget"),
+    (" <=", "read (data resources)"),
+    ("  .", "forget"),
+];
+
+/// Returns the text of a plan.
+pub fn plan(saved: &Saved, style: Style) -> String {
+    let plan = &saved.plan;
+    let mut out = String::new();
+    push_drift(&mut out, saved, style);
+
+    let mut actions = String::new();
+    for change in &plan.changes {
+        push_change(&mut actions, change, plan, style);
+    }
+    for change in &plan.policies {
+        let own = crate::plan::Style {
+            paint: style.paint,
+            verbose: style.verbose,
+        };
+        push_policy(&mut actions, change, own);
+    }
+
+    if !actions.is_empty() {
+        push_legend(&mut out, plan, style);
+        out += "\nOpenTofu will perform the following actions:\n\n";
+        out += &format!("{actions}{}\n", counts_line(plan));
+    }
+    push_outputs(&mut out, plan, style);
+
+    if !plan.drift.is_empty() {
+        out += ONLY_REFRESH;
+    } else if actions.is_empty() && plan.outputs.is_empty() {
+        out += &no_changes(plan);
+    } else if actions.is_empty() {
+        out += ONLY_OUTPUTS;
+    }
+
+    out += &format!("\n{}\n", plan.summary.graph_line());
+    out += &policies_line(&policy_changes(plan));
+    out.extend(plan.summary.left_line().map(|line| line + "\n"));
+    out
+}
+
+/// Returns the line `Plan: …`, with nothing after the counts.
+pub(super) fn counts_line(plan: &Plan) -> String {
+    let summary = Summary {
+        left: Vec::new(),
+        ..plan.summary.clone()
+    };
+    summary.plan_line()
+}
+
+/// Returns OpenTofu's sentence for a plan without changes, and what pravo has to add to it.
+fn no_changes(plan: &Plan) -> String {
+    let summary = &plan.summary;
+    let own = summary.no_changes_sentence();
+
+    // A client would take OpenTofu's sentence to mean that nothing is left to do.
+    if summary.in_flight > 0 || plan.has_work() {
+        return format!("\n{own}\n");
+    }
+    if plan.is_destroy() {
+        return format!("\n{NO_CHANGES}No objects need to be destroyed.\n");
+    }
+    if summary.refresh_only {
+        return format!("\n{NO_CHANGES}Your infrastructure still matches the configuration.\n");
+    }
+
+    let usual = Summary::default().no_changes_sentence();
+    if own == usual {
+        format!("\n{usual}\n")
+    } else {
+        format!("\n{usual}\n\n{}\n", own.trim_start_matches(NO_CHANGES))
+    }
+}
+
+fn push_legend(out: &mut String, plan: &Plan, style: Style) {
+    let shown = plan
+        .changes
+        .iter()
+        .filter(|it| it.is_change() || it.deferred());
+    let used = HashSet::<&str>::from_iter(shown.map(glyph));
+    if used.is_empty() {
+        return;
+    }
+
+    *out += "\nOpenTofu used the selected providers to generate the following execution\n\
+             plan. Resource actions are indicated with the following symbols:\n";
+    for (glyph, meaning) in LEGEND.iter().filter(|(glyph, _)| used.contains(glyph)) {
+        *out += &format!("{} {meaning}\n", style.paint.glyph(glyph));
+    }
+}
+
+/// Writes the drift that a plan accepts, or that causes changes of other resources.
+fn push_drift(out: &mut String, saved: &Saved, style: Style) {
+    let plan = &saved.plan;
+    let changed = plan.changes.iter().filter(|it| it.is_change());
+    let changed = HashSet::<&Address>::from_iter(changed.map(|it| &it.address));
+    let has_effects = |change: &&Change| {
+        (change.drifted || change.gone) && change.dependents.iter().any(|it| changed.contains(it))
+    };
+
+    let drifted = Vec::from_iter(plan.changes.iter().filter(has_effects).chain(&plan.drift));
+    if !drifted.is_empty() {
+        *out += "\nNote: Objects have changed outside of OpenTofu\n";
+    }
+    for change in drifted {
+        let present = change.before.as_deref();
+        let pair = Pair {
+            before: saved.before_drift.get(&change.address).or(present),
+            after: present.filter(|_| !change.gone),
+        };
+        let (outcome, glyph) = if change.gone {
+            ("has been deleted", Glyph::Remove)
+        } else {
+            ("has changed", Glyph::Change)
+        };
+
+        out.push('\n');
+        push_heading(
+            out,
+            &format!("{} {outcome}", plan.address_of(change)),
+            style,
+        );
+        push_block(out, change, glyph.columns(), pair, style);
+    }
+}
+
+fn push_change(out: &mut String, change: &Change, plan: &Plan, style: Style) {
+    let address = plan.address_of(change);
+    for id in &change.extras.deposed {
+        push_heading(
+            out,
+            &format!("{address} (deposed object) will be destroyed"),
+            style,
+        );
+        let id = id.as_deref().map(|id| ("id", Data::from(id)));
+        let pair = Pair {
+            before: Some(&Data::Map(id.into_iter().collect())),
+            after: None,
+        };
+        push_block(out, change, Glyph::Remove.columns(), pair, style);
+        out.push('\n');
+    }
+
+    let Some(heading) = heading(change, plan) else {
+        return;
+    };
+    push_heading(out, &heading, style);
+    for remark in remarks(change, plan) {
+        *out += &format!("  # ({})\n", text::one_line(&remark));
+    }
+
+    let written = &change.extras.write_only_set;
+    let before = with_written(change.before.as_deref(), written);
+    let after = with_written(change.after.as_deref(), written);
+    let (before, after) = match change.action {
+        Action::Create | Action::Read => (None, after.as_deref()),
+        Action::Delete => (before.as_deref(), None),
+        Action::Forget | Action::NoOp => (before.as_deref(), before.as_deref()),
+        Action::Update | Action::Replace => (before.as_deref(), after.as_deref()),
+    };
+    push_block(out, change, glyph(change), Pair { before, after }, style);
+    out.push('\n');
+}
+
+/// Returns the line above a change, or `None` if it is not shown.
+fn heading(change: &Change, plan: &Plan) -> Option<String> {
+    let address = plan.address_of(change);
+    let outcome = match change.action {
+        Action::Create => "will be created",
+        Action::Update => "will be updated in-place",
+        Action::Delete => "will be destroyed",
+        Action::Forget => "will be removed from the OpenTofu state but will not be destroyed",
+        Action::Replace if change.is_tainted() => "is tainted, so it must be replaced",
+        Action::Replace if change.reasons.contains(&Reason::ReplacementRequested) => {
+            "will be replaced, as requested"
+        }
+        Action::Replace if change.is_triggered() => {
+            "will be replaced due to changes in replace_triggered_by"
+        }
+        Action::Replace => "must be replaced",
+        Action::Read if change.deferred() => "will be read during apply",
+        Action::Read => return None,
+        Action::NoOp => match former_address(change, plan) {
+            Some(former) => return Some(format!("{former} has moved to {address}")),
+            None if change.extras.imported.is_some() => "will be imported",
+            None => &change.heading(plan.is_destroy(), plan.header.syntax)?,
+        },
+    };
+    Some(format!("{address} {outcome}"))
+}
+
+fn former_address(change: &Change, plan: &Plan) -> Option<String> {
+    let syntax = plan.header.syntax;
+    Some(syntax.address(change.moved_from()?, change.mode, &change.type_name))
+}
+
+/// Returns the lines below the heading of a change.
+fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
+    let mut remarks = Vec::new();
+    let cause = change.reasons.iter().find_map(|reason| match reason {
+        Reason::Undeclared(cause) => Some(cause.to_string()),
+        _ => None,
+    });
+
+    match change.action {
+        Action::Delete if !plan.is_destroy() => {
+            let block = name_of(&change.address, change.mode, &change.type_name).block();
+            let cause = cause.unwrap_or_else(|| format!("{block} is not in configuration"));
+            remarks.push(format!("because {cause}"));
+        }
+        Action::Read if change.awaited_changes().is_empty() => {
+            remarks.push("config refers to values not yet known".to_owned());
+        }
+        Action::Read => {
+            remarks.push("depends on a resource or a module with changes pending".to_owned());
+        }
+        Action::Replace if change.order == Order::LeaveOld => {
+            remarks.push("the old object stays".to_owned());
+        }
+        Action::Create | Action::Forget if change.gone => {
+            remarks.push("the object is gone".to_owned());
+        }
+        _ => {}
+    }
+
+    if change.action != Action::NoOp {
+        remarks.extend(former_address(change, plan).map(|it| format!("moved from {it}")));
+        let id = change.extras.imported.as_deref();
+        remarks.extend(id.map(|id| format!("imported from {}", text::quote(id))));
+    }
+    remarks.extend(change.lifecycle());
+    remarks.extend(change.extras.commands.iter().map(|it| match it.when {
+        When::Create => format!("runs after the create: {}", it.text),
+        When::Destroy => format!("runs before the destroy: {}", it.text),
+    }));
+    remarks
+}
+
+fn push_heading(out: &mut String, heading: &str, style: Style) {
+    *out += &format!("  {}\n", style.paint.bold(&format!("# {heading}")));
+}
+
+/// Writes the block of a resource, with the differences between two of its objects.
+fn push_block(out: &mut String, change: &Change, glyph: &str, pair: Pair<'_>, style: Style) {
+    let extras = &change.extras;
+    let forcing = extras.requires_replace.iter().map(ToString::to_string);
+
+    // A value that is sensitive on either side is hidden on both.
+    let mut differ = style.differ(forcing.collect());
+    differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
+    values::body(&mut differ, pair, values::top(Shape::Block(&change.schema)));
+
+    let header = block_header(&name_of(&change.address, change.mode, &change.type_name));
+    *out += &format!("{} {header} {{\n", style.paint.glyph(glyph));
+    push_lines(out, &differ.lines, style.paint);
+    *out += "    }\n";
+}
+
+fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
+    let syntax = plan.header.syntax;
+    let labels = Vec::from_iter(plan.outputs.keys().map(|name| syntax.output_name(name)));
+    let Some(width) = labels.iter().map(|it| it.chars().count()).max() else {
+        return;
+    };
+
+    let mut differ = style.differ(BTreeSet::new());
+    for (change, label) in plan.outputs.values().zip(&labels) {
+        let pair = Pair {
+            before: change.before.as_ref(),
+            after: change.after.as_ref(),
+        };
+        let slot = Slot {
+            path: label,
+            head: &format!("{label:<width$} = "),
+            tail: if pair.after.is_none() { " -> null" } else { "" },
+            ..values::top(Shape::Free)
+        };
+
+        let start = differ.lines.len();
+        if change.sensitive && !style.shows_secrets {
+            values::masked(&mut differ, pair, slot);
+        } else {
+            values::value(&mut differ, pair, slot);
+        }
+        // Only its sensitivity changes.
+        if pair.glyph() == Glyph::None {
+            differ.lines[start].glyph = Glyph::Change;
+        }
+    }
+
+    *out += "\nChanges to Outputs:\n";
+    push_lines(out, &differ.lines, style.paint);
+}
