@@ -1,6 +1,7 @@
 //! The grammar of the command line. `spelling` handles the forms of flags, and `refusal` the usage
 //! errors.
 
+mod folder;
 mod hints;
 mod keys;
 mod plans;
@@ -9,7 +10,9 @@ mod spelling;
 mod state;
 mod terraform;
 
+use crate::voice::Voice;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+pub(crate) use folder::{Metadata, Providers, Refresh, Workspace};
 pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
     Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
@@ -19,7 +22,7 @@ pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
 use std::path::PathBuf;
-pub(crate) use terraform::{FolderFlags, Workspace};
+pub(crate) use terraform::FolderFlags;
 
 /// Plans and applies infrastructure from CUE or a Terraform folder, as a graph of resources.
 #[derive(Debug, Parser)]
@@ -89,6 +92,16 @@ pub(crate) struct Global {
     /// The flags that only a Terraform folder has.
     #[arg(skip)]
     pub(crate) folder: FolderFlags,
+    /// The program whose manners the command has.
+    #[arg(skip)]
+    pub(crate) voice: Voice,
+}
+
+impl Global {
+    /// Returns true if results have OpenTofu's forms. Only those can show sensitive values.
+    pub(crate) fn prints_as_opentofu(&self) -> bool {
+        self.voice == Voice::OpenTofu || self.folder.shows_secrets
+    }
 }
 
 /// Arguments of `import`.
@@ -206,6 +219,9 @@ pub(crate) enum Command {
     /// Evaluate the specification and find its resources, without the state
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
     Validate(Validate),
+    /// Lay out the files of both languages in their standard style
+    #[command(after_help = "Example:\n  pravo fmt -check -recursive")]
+    Fmt(Fmt),
     /// Search the providers' types, or print one with its attributes and a skeleton
     #[command(after_help = "Example:\n  pravo schema aws_s3_bucket.lifecycle_rule")]
     Schema(Schema),
@@ -221,7 +237,7 @@ pub(crate) enum Command {
     /// Say why each resource is changed or left alone
     #[command(after_help = "Example:\n  pravo why web")]
     Why(Why),
-    /// Print a saved plan
+    /// Print a saved plan, or the state of a Terraform folder
     #[command(after_help = "Example:\n  pravo show next.plan")]
     Show(Show),
     /// Show the resources, plans and log in the browser
@@ -239,6 +255,16 @@ pub(crate) enum Command {
     /// Import an existing object into a declared resource
     #[command(after_help = "Example:\n  pravo import web i-0abc123")]
     Import(Import),
+    /// In a Terraform folder: record what has changed outside pravo, and change no object
+    #[command(after_help = "Example:\n  pravo refresh")]
+    Refresh(Refresh),
+    /// In a Terraform folder: have the next apply replace an object
+    #[command(after_help = "Example:\n  pravo taint aws_instance.web")]
+    Taint {
+        /// The resource
+        #[arg(value_parser = Address::parse)]
+        address: Address,
+    },
     /// Keep an object whose creation failed halfway, instead of replacing it
     #[command(after_help = "Example:\n  pravo untaint db")]
     Untaint {
@@ -255,6 +281,34 @@ pub(crate) enum Command {
     /// List, create and select the workspaces of a Terraform folder
     #[command(subcommand)]
     Workspace(Workspace),
+    /// In a Terraform folder: release all locks of one command
+    #[command(after_help = "Example:\n  pravo force-unlock 0198c5d2-7c1e-7b3a-9f10-5e2a41d0c6b7")]
+    ForceUnlock {
+        /// The transaction that holds them, or the address of one lock
+        id: String,
+        /// Do not ask
+        #[arg(long)]
+        force: bool,
+    },
+    /// In a Terraform folder: install the modules, and nothing else
+    #[command(after_help = "Example:\n  pravo get -update")]
+    Get {
+        /// Choose the newest versions that are allowed
+        #[arg(long)]
+        update: bool,
+    },
+    /// In a Terraform folder: list the providers that each module needs
+    #[command(after_help = "Example:\n  pravo providers")]
+    Providers {
+        #[command(subcommand)]
+        command: Option<Providers>,
+    },
+    /// In a Terraform folder: print the dependencies between its blocks for Graphviz
+    #[command(after_help = "Example:\n  pravo graph > blocks.dot")]
+    Graph,
+    /// In a Terraform folder: describe the language to other programs
+    #[command(subcommand)]
+    Metadata(Metadata),
     /// Inspect the policies that the state records
     #[command(subcommand)]
     Policy(Policy),
@@ -307,6 +361,29 @@ pub(crate) struct Validate {
     /// Also have the plugins check each configuration, as they always do in a Terraform folder
     #[arg(long)]
     pub(crate) providers: bool,
+}
+
+/// Arguments of `fmt`.
+#[derive(Debug, Args)]
+pub(crate) struct Fmt {
+    /// Files and directories, or - for a .tf file on standard input [default: .]
+    #[arg(value_name = "PATH")]
+    pub(crate) paths: Vec<String>,
+    /// Change nothing, and exit with 3 if a file would change
+    #[arg(long)]
+    pub(crate) check: bool,
+    /// Print the changes
+    #[arg(long)]
+    pub(crate) diff: bool,
+    /// Also format the directories below
+    #[arg(long)]
+    pub(crate) recursive: bool,
+    /// Do not list the files that change; the same as -list=false
+    #[arg(long)]
+    pub(crate) no_list: bool,
+    /// Do not write them; the same as -write=false
+    #[arg(long)]
+    pub(crate) no_write: bool,
 }
 
 /// Arguments of `eval`.
@@ -367,21 +444,49 @@ pub(crate) fn whole_grammar() -> clap::Command {
     Cli::command().mut_args(|arg| arg.hide(false))
 }
 
+/// Returns the voice that a command line gets if this one is asked for.
+pub(crate) fn voice(arguments: &[String], wanted: Voice) -> Voice {
+    match wanted {
+        Voice::Pravo => wanted,
+        Voice::OpenTofu => terraform::voice(&built_grammar(), arguments, wanted),
+    }
+}
+
+/// Replaces OpenTofu's other names of `version`, such as `-v`, in a line that has no command.
+pub(crate) fn with_version_command(arguments: &[String]) -> Vec<String> {
+    let is_alias = |word: &String| matches!(word.as_str(), "-v" | "-version" | "--version");
+    let mut words = arguments.to_vec();
+    if let Some(alias) = words.iter_mut().find(|it| is_alias(it))
+        && !terraform::has_command(&built_grammar(), arguments)
+    {
+        "version".clone_into(alias);
+    }
+    words
+}
+
+fn built_grammar() -> clap::Command {
+    let mut grammar = Cli::command();
+    grammar.build();
+    grammar
+}
+
 /// Reads a command line, without the name of the program.
 ///
 /// # Errors
 /// Returns the help text if that was requested, or the usage error.
-pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, EarlyExit> {
-    let mut grammar = Cli::command();
-    grammar.build();
-    let translated = terraform::translate(&grammar, arguments).map_err(EarlyExit::Usage)?;
+pub(crate) fn parse(arguments: &[String], voice: Voice) -> Result<Parsed, EarlyExit> {
+    let mut grammar = built_grammar();
+    let translated = terraform::translate(&grammar, arguments, voice).map_err(EarlyExit::Usage)?;
     let (words, folder) = translated.unzip();
     let arguments = words.as_deref().unwrap_or(arguments);
 
     let mut line = spelling::read(&grammar, arguments);
-    line.is_terraform = folder.is_some();
-    if line.command.starts_with("workspace") && !line.is_terraform && !asks_for_help(arguments) {
-        return Err(refusal::no_workspaces());
+
+    // `fmt` has OpenTofu's flags in any directory.
+    line.is_terraform = folder.is_some() && line.command != "fmt";
+    let first = line.command.split(' ').next().unwrap_or_default();
+    if folder::COMMANDS.contains(&first) && !line.is_terraform && !asks_for_help(arguments) {
+        return Err(refusal::only_in_folders(first));
     }
 
     let words = std::iter::once("pravo").chain(line.words.iter().map(String::as_str));
@@ -397,6 +502,8 @@ pub(crate) fn parse(arguments: &[String]) -> Result<Parsed, EarlyExit> {
             }
             cli.global.is_terraform = line.is_terraform;
             cli.global.folder = folder.unwrap_or_default();
+            cli.global.voice = voice;
+            refusal::missing_in_cue(&cli)?;
             refusal::unfit_for_json(&cli)?;
             Ok(Parsed {
                 cli,

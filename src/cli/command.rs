@@ -2,10 +2,13 @@
 
 mod adopt;
 mod apply;
+mod backup;
 mod console;
 pub(crate) mod cue;
+mod describe;
 mod drift;
 mod eval;
+pub(crate) mod fmt;
 mod import;
 mod init;
 mod keys;
@@ -18,15 +21,18 @@ pub(crate) mod shell;
 mod show;
 mod state;
 mod stored;
-mod untaint;
+mod taint;
+mod unlock;
 mod validate;
+pub(crate) mod version;
 mod view;
 mod why;
 mod workspace;
 
-use crate::args::{Command, Plugin, Policy};
+use crate::args::{Command, Metadata, Plugin, Policy, Providers};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::voice::Voice;
 
 /// Runs a command that needs a root.
 ///
@@ -39,6 +45,19 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     ) {
         warn_of_names(context);
     }
+    if let Some(path) = &context.global.folder.backup {
+        backup::write(context, path)?;
+    }
+
+    dispatch(context, command).map_err(|failure| match failure.code {
+        Code::Locked if context.global.voice == Voice::OpenTofu => {
+            unlock::with_id(context, failure)
+        }
+        _ => failure,
+    })
+}
+
+fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
     match command {
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Adopt(arguments) => adopt::run(context, arguments),
@@ -61,16 +80,24 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
         Command::Destroy(arguments) => apply::destroy(context, &arguments),
         Command::Drift(arguments) => drift::run(context, &arguments),
         Command::Import(arguments) => import::run(context, &arguments),
-        Command::Untaint { address } => untaint::run(context, &address),
+        Command::Refresh(arguments) => apply::refresh(context, arguments),
+        Command::Taint { address } => taint::taint(context, &address),
+        Command::Untaint { address } => taint::untaint(context, &address),
+        Command::ForceUnlock { id, force } => unlock::run(context, &id, force),
+        Command::Get { update } => init::get(context, update),
+        Command::Providers { command: None } => describe::providers(context),
+        Command::Providers {
+            command: Some(Providers::Schema),
+        } => describe::schemas(context),
+        Command::Metadata(Metadata::Functions) => describe::functions(context),
+        Command::Graph => describe::graph(context),
         Command::Output(arguments) => output::run(context, &arguments),
         Command::State(command) => state::run(context, command),
         Command::Workspace(command) => workspace::run(context, command),
-        Command::Version => {
-            context.reporter.version();
-            Ok(Code::Done)
-        }
+        Command::Version => version::run(context),
         Command::Completions { .. }
         | Command::Manual { .. }
+        | Command::Fmt(_)
         | Command::Cue(_)
         | Command::Plugin(Plugin::Serve { .. }) => {
             Err(Failure::new("this command runs in no root"))

@@ -7,12 +7,18 @@ use crate::render::named;
 use crate::report::Reporter;
 use crate::system;
 use crate::ui::Ui;
-use pravo_engine::{CancelToken, Diagnostic, Event, Listener, LogMask, Project, ProjectOptions};
+use crate::voice::Voice;
+use pravo_engine::{
+    CancelToken, Diagnostic, Error, Event, Listener, LogMask, Project, ProjectOptions,
+};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The interval at which a terminal shows that silent work is still running.
 const BUSY_INTERVAL: Duration = Duration::from_secs(3);
+
+/// The pause between two attempts of an edit whose records are locked.
+const LOCK_PAUSE: Duration = Duration::from_secs(1);
 
 /// The context of one command.
 pub(crate) struct Context {
@@ -49,6 +55,8 @@ impl Context {
         options.allow_local_exec = global.allow_local_exec;
         options.variables = global.folder.variables.clone();
         options.workspace = global.folder.workspace.clone();
+        options.state_file = global.folder.state_file.clone();
+        options.shares_lock_file = global.voice == Voice::OpenTofu;
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;
@@ -80,6 +88,22 @@ impl Context {
             record.terraform_address()
         } else {
             record.address().to_string()
+        }
+    }
+
+    /// Runs an edit of records, and tries again for as long as `-lock-timeout` allows.
+    pub(crate) fn waiting_for_locks<T>(
+        &self,
+        mut edit: impl FnMut() -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let started = Instant::now();
+        loop {
+            match edit() {
+                Err(Error::Locked(_)) if started.elapsed() < self.global.folder.lock_timeout => {
+                    std::thread::sleep(LOCK_PAUSE);
+                }
+                result => return result,
+            }
         }
     }
 

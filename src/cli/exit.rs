@@ -1,6 +1,7 @@
 //! The exit codes, and the failures that lead to them.
 
 use crate::render::named::with_runnable_commands;
+use crate::voice::Voice;
 use pravo_engine::Diagnostic;
 use pravo_render::text::pretty_json;
 
@@ -44,6 +45,15 @@ impl Failure {
 }
 
 impl Code {
+    /// Returns the code that ends the process. Clients of OpenTofu take any code but 1 for a
+    /// success.
+    pub(crate) fn in_voice(self, voice: Voice) -> Self {
+        match (self, voice) {
+            (Self::Done | Self::Changes, _) | (_, Voice::Pravo) => self,
+            (_, Voice::OpenTofu) => Self::Error,
+        }
+    }
+
     /// Returns the code that an error of the engine names by its number.
     pub(crate) fn of(number: u8) -> Self {
         let mut known = [

@@ -7,6 +7,8 @@
 //! Whatever fails, `--json` still prints its one document, and a stream of events still has its
 //! end.
 //!
+//! Under the name `tofu` it speaks as OpenTofu; see `voice.rs`.
+//!
 //! Read next: `command.rs` has one file for each command, and `context.rs` opens the project.
 
 mod args;
@@ -20,6 +22,7 @@ mod render;
 mod report;
 mod system;
 mod ui;
+mod voice;
 
 use args::{Command, EarlyExit, Global, Parsed, Plugin};
 use context::Context;
@@ -27,28 +30,39 @@ use exit::{Code, Failure};
 use pravo_engine::LogMask;
 use std::sync::Arc;
 use ui::Ui;
+use voice::Voice;
 
 /// Runs the command line of this process and returns its exit code.
 pub fn main() -> u8 {
-    let log_mask = logging::start();
     let ui = Ui::default();
 
     let code = match system::arguments() {
-        Ok(arguments) => dispatch(ui, &arguments, log_mask),
+        Ok(arguments) => dispatch(ui, &arguments),
         Err(problem) => fail(ui, &Failure::new(problem)) as u8,
     };
     ui.end(code)
 }
 
-fn dispatch(ui: Ui, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
+fn dispatch(ui: Ui, arguments: &[String]) -> u8 {
     let program = arguments.first().map_or("", String::as_str);
     let words = arguments.get(1..).unwrap_or_default();
 
     // Plugins and editors start pravo often, so they are served before the grammar is built.
     let plugin = command::plugin::called_as(program).or_else(|| command::plugin::asked_for(words));
     if let Some(name) = plugin {
+        logging::start(Voice::Pravo).ok();
         return command::plugin::serve(name);
     }
+
+    let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start(it)?)));
+    match started {
+        Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask),
+        Ok((wanted, log_mask)) => run(ui, &args::with_version_command(words), wanted, log_mask),
+        Err(problem) => fail(ui, &Failure::new(problem)) as u8,
+    }
+}
+
+fn run(ui: Ui, words: &[String], wanted: Voice, log_mask: Option<LogMask>) -> u8 {
     if let [first, rest @ ..] = words
         && first == "cue"
         && !args::asks_for_help(rest)
@@ -56,9 +70,10 @@ fn dispatch(ui: Ui, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
         return run_cue(ui, rest);
     }
 
-    let Parsed { cli, recorded } = match args::parse(words) {
+    let voice = args::voice(words, wanted);
+    let Parsed { cli, recorded } = match args::parse(words, voice) {
         Ok(parsed) => parsed,
-        Err(early) => return exit_early(ui, early, words) as u8,
+        Err(early) => return exit_early(ui, early, words, voice) as u8,
     };
 
     match cli.command {
@@ -75,7 +90,14 @@ fn dispatch(ui: Ui, arguments: &[String], log_mask: Option<LogMask>) -> u8 {
             Ok(flags) => run_cue(ui, &[flags, inner.arguments].concat()),
             Err(failure) => fail(ui, &failure) as u8,
         },
-        command => run_in_root(cli.global, recorded, command, log_mask) as u8,
+        Command::Version if wanted == Voice::OpenTofu => {
+            command::version::as_opentofu(ui, &cli.global);
+            Code::Done as u8
+        }
+        Command::Fmt(ref arguments) => {
+            command::fmt::run(Ui::new(&cli.global, &cli.command), &cli.global, arguments)
+        }
+        command => run_in_root(cli.global, recorded, command, log_mask).in_voice(voice) as u8,
     }
 }
 
@@ -111,7 +133,7 @@ fn run_in_root(
 }
 
 /// Prints the help, or the mistake in the command line.
-fn exit_early(ui: Ui, early: EarlyExit, words: &[String]) -> Code {
+fn exit_early(ui: Ui, early: EarlyExit, words: &[String], voice: Voice) -> Code {
     match early {
         EarlyExit::Help(text) => {
             ui.result(&text);
@@ -120,7 +142,7 @@ fn exit_early(ui: Ui, early: EarlyExit, words: &[String]) -> Code {
         EarlyExit::Usage(text) => {
             // The flags did not parse, but a script still expects JSON.
             let json = words.iter().any(|word| word == "--json" || word == "-json");
-            report::plain(ui, json).failure(&Failure::new(text))
+            report::plain(ui, json && voice == Voice::Pravo).failure(&Failure::new(text))
         }
     }
 }

@@ -1,19 +1,35 @@
 //! Sets up the log that `PRAVO_LOG` asks for. No secret may reach it.
 
 use crate::system;
+use crate::voice::Voice;
 use pravo_engine::LogMask;
+use std::fs::File;
+use std::os::unix::fs::OpenOptionsExt;
 use tracing::field::Field;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::filter_fn;
 use tracing_subscriber::fmt::format::{Writer, debug_fn};
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::prelude::*;
 
 /// The libraries that may log credentials and whole objects. No filter turns them on.
 const SILENCED: [&str; 5] = ["aws_", "oci_client", "opendal", "reqsign", "reqwest"];
 
-/// Sends log lines to standard error if `PRAVO_LOG` is set. Returns the mask to add secrets to.
-pub(crate) fn start() -> Option<LogMask> {
-    let wanted = system::variable("PRAVO_LOG")?;
+/// Starts the log if `PRAVO_LOG` is set, or in OpenTofu's voice `TF_LOG`. Returns the mask to add
+/// secrets to.
+///
+/// # Errors
+/// Fails if the file that `TF_LOG_PATH` names can't be opened.
+pub(crate) fn start(voice: Voice) -> Result<Option<LogMask>, String> {
+    let of_opentofu = |name| system::variable(name).filter(|_| voice == Voice::OpenTofu);
+    let level = || level_of(&of_opentofu("TF_LOG")?);
+    let Some(wanted) = system::variable("PRAVO_LOG").or_else(level) else {
+        return Ok(None);
+    };
+
+    let file = of_opentofu("TF_LOG_PATH").map(open).transpose()?;
+    let is_terminal = file.is_none() && system::stderr_is_terminal();
+    let writer = file.map_or_else(|| BoxMakeWriter::new(std::io::stderr), BoxMakeWriter::new);
 
     // HTTP/2 logs every frame, so it is shown only to those who name it.
     let filter = EnvFilter::new(format!("h2=off,{wanted}"));
@@ -27,12 +43,30 @@ pub(crate) fn start() -> Option<LogMask> {
     tracing_subscriber::fmt()
         .with_env_filter(filter)
         .fmt_fields(fields.delimited(" "))
-        .with_writer(std::io::stderr)
-        .with_ansi(system::stderr_is_terminal() && system::variable("NO_COLOR").is_none())
+        .with_writer(writer)
+        .with_ansi(is_terminal && system::variable("NO_COLOR").is_none())
         .finish()
         .with(unless_silenced)
         .init();
-    Some(mask)
+    Ok(Some(mask))
+}
+
+/// Returns the filter for a value of `TF_LOG`. As in OpenTofu, an unknown one asks for everything.
+fn level_of(text: &str) -> Option<String> {
+    match text.to_lowercase().as_str() {
+        "off" => None,
+        level @ ("debug" | "info" | "warn" | "error") => Some(level.to_owned()),
+        _ => Some("trace".to_owned()),
+    }
+}
+
+fn open(path: String) -> Result<File, String> {
+    let file = File::options()
+        .create(true)
+        .append(true)
+        .mode(0o600)
+        .open(&path);
+    file.map_err(|error| format!("cannot open {path}, which TF_LOG_PATH names: {error}"))
 }
 
 /// Writes one field of a log line, with secrets masked and without escape sequences.

@@ -6,16 +6,40 @@ mod applied;
 mod events;
 mod export;
 mod json;
+mod opentofu;
+mod outputs;
+mod stream;
 mod text;
+mod validation;
 
 use crate::args::{Command, Global};
 use crate::exit::{Code, Failure};
 use crate::ui::Ui;
 use json::Json;
-use pravo_engine::{Applied, Diagnostic, Event, PlanDocument, Project, State, Validation};
+use opentofu::OpenTofu;
+pub(crate) use outputs::TypedOutputs;
+use pravo_engine::{
+    Applied, Diagnostic, Event, InitReport, PlanDocument, PlanRef, Project, State, Validation,
+};
+use pravo_render::text::{counted, pretty_json};
 use serde_json::Value;
 use std::sync::Arc;
+use stream::Stream;
 use text::Text;
+
+/// The result of a command that OpenTofu has its own words for.
+pub(crate) enum Outcome<'a> {
+    Initialised(&'a InitReport),
+    Imported,
+    Tainted(&'a str),
+    Untainted(&'a str),
+    Removed(usize),
+    Moved(usize),
+    Unlocked,
+    WorkspaceCreated(&'a str),
+    WorkspaceSelected(&'a str),
+    WorkspaceDeleted(&'a str),
+}
 
 /// Prints the progress and the results of a command in one form.
 pub(crate) trait Reporter: Send + Sync {
@@ -37,26 +61,52 @@ pub(crate) trait Reporter: Send + Sync {
     /// Prints a plan as the one document of a command, when nothing can fail any more.
     fn plan(&self, project: &Project, plan: PlanDocument);
 
+    /// Returns the question that a person answers before a plan is applied.
+    fn question(&self, plan: &PlanDocument) -> String {
+        if plan.is_destroy() {
+            let resources = counted(plan.summary().destroy, "resource");
+            format!("\nThis destroys {resources}. Type \"yes\" to go on: ")
+        } else {
+            "\nDo you want pravo to perform these actions? Only \"yes\" is accepted: ".to_owned()
+        }
+    }
+
+    /// Prints what comes before the apply of a saved plan.
+    fn will_apply(&self, _project: &Project, _plan: &PlanRef) {}
+
     /// Prints the result of an apply that has succeeded.
-    fn applied(&self, applied: &Applied) -> Result<(), Failure>;
+    fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure>;
 
     /// Prints the errors and the counts of an apply that has failed, and returns the exit code.
     fn apply_failed(&self, applied: &Applied, failure: &Failure) -> Code;
 
     /// Prints all recorded outputs.
-    fn outputs(&self, state: &State) -> Result<(), Failure>;
+    fn outputs(&self, state: &State) -> Result<(), Failure> {
+        self.document(serde_json::json!(state.outputs()?));
+        Ok(())
+    }
 
     /// Prints the value of one output.
-    fn output(&self, value: &Value) -> Result<(), Failure>;
+    fn output(&self, _state: &State, _name: &str, value: &Value) -> Result<(), Failure> {
+        self.document(value.clone());
+        Ok(())
+    }
 
     /// Prints the result of a validation that has found no error.
-    fn validation(&self, validation: &Validation);
-
-    /// Prints the version of pravo.
-    fn version(&self);
+    fn validation(&self, _validation: &Validation) {}
 
     /// Prints the result of any other command, which has it as text and as a document.
     fn result(&self, text: &str, document: &Value);
+
+    /// Like [`Reporter::result`], for a result that OpenTofu words in its own way.
+    fn outcome(&self, _outcome: Outcome<'_>, text: &str, document: &Value) {
+        self.result(text, document);
+    }
+
+    /// Prints a document in one of Terraform's formats, whatever the flags ask for.
+    fn document(&self, document: Value) {
+        self.result(&pretty_json(&document), &document);
+    }
 
     /// Prints the errors that end a command, and returns the exit code.
     fn failure(&self, failure: &Failure) -> Code;
@@ -68,10 +118,30 @@ pub(crate) trait Reporter: Send + Sync {
 /// Returns the reporter that the flags of a command ask for.
 pub(crate) fn pick(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> {
     let formatting = command.formatting().copied().unwrap_or_default();
+    if global.prints_as_opentofu() {
+        return of_opentofu(ui, global, command);
+    }
+
     match command {
         _ if !global.json => Arc::new(Text::new(ui, formatting)),
-        Command::Apply(_) | Command::Destroy(_) => Arc::new(Json::stream(ui)),
+        Command::Apply(_) | Command::Destroy(_) | Command::Refresh(_) => Arc::new(Json::stream(ui)),
         _ => Arc::new(Json::document(ui, formatting.redact, global.is_terraform)),
+    }
+}
+
+fn of_opentofu(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> {
+    let text = OpenTofu::new(ui, global, command);
+    match command {
+        _ if !global.json => Arc::new(text),
+        Command::Validate(_) => Arc::new(text.collecting_diagnostics()),
+        Command::Plan(plan) if plan.stored.is_some() => Arc::new(text),
+        Command::Init(_)
+        | Command::Get { .. }
+        | Command::Plan(_)
+        | Command::Apply(_)
+        | Command::Destroy(_)
+        | Command::Refresh(_) => Arc::new(Stream::new(ui)),
+        _ => Arc::new(text),
     }
 }
 

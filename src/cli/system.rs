@@ -5,7 +5,7 @@
     reason = "the other files get the environment from this one"
 )]
 
-use pravo_engine::{Project, ProjectOptions};
+use pravo_engine::{Project, ProjectOptions, Time};
 use std::ffi::OsString;
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -62,6 +62,12 @@ pub(crate) fn holds_terminal() -> bool {
 /// Returns true if the environment says that there is no module registry.
 pub(crate) fn has_no_registry() -> bool {
     variable("CUE_REGISTRY").is_some_and(|name| name == "none")
+}
+
+/// Returns the present time.
+pub(crate) fn now() -> Option<Time> {
+    let since = std::time::UNIX_EPOCH.elapsed().ok()?;
+    Time::from_unix_ms(since.as_millis().try_into().ok()?)
 }
 
 /// Returns the path of this executable.

@@ -36,6 +36,8 @@ pub(crate) struct Ui {
     pub(crate) error_paint: Paint,
     /// If true, warnings and errors show their lines of source.
     pub(crate) quotes_source: bool,
+    /// If true, they have OpenTofu's form.
+    pub(crate) prints_as_opentofu: bool,
     /// If true, standard output is kept for a document or a protocol.
     pub(crate) is_reserved: bool,
     /// True if progress is left out.
@@ -61,6 +63,7 @@ impl Ui {
                 on: colour(system::stderr_is_terminal()),
             },
             quotes_source: system::stderr_is_terminal() && system::variable("CI").is_none(),
+            prints_as_opentofu: global.prints_as_opentofu(),
             quiet: global.quiet || matches!(command, Command::Why(_)),
             verbose: global.verbose > 0,
             is_reserved: global.json || command.reserves_output(),
@@ -83,6 +86,15 @@ impl Ui {
     /// Prints a result. A failed write is reported later, by [`Ui::end`].
     pub(crate) fn result(self, text: &str) {
         self.raw(&self.paint.printable(text));
+    }
+
+    /// Prints the text of a file: as it is for a program, and escaped for a terminal.
+    pub(crate) fn verbatim(self, text: &str) {
+        if system::stdout_is_terminal() {
+            self.result(text);
+        } else {
+            self.raw(text);
+        }
     }
 
     /// Prints to standard output without escaping anything.
@@ -136,7 +148,9 @@ impl Ui {
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
         let diagnostic = with_runnable_commands(diagnostic);
-        let text = if self.quotes_source {
+        let text = if self.prints_as_opentofu {
+            pravo_render::opentofu::diagnostic::text(&diagnostic, self.error_paint)
+        } else if self.quotes_source {
             for_terminal(&diagnostic, self.error_paint, &source_to_quote)
         } else {
             for_log(&diagnostic, self.error_paint)
@@ -161,7 +175,7 @@ impl Ui {
 }
 
 /// Reads a file that a position names. The working directory is the root.
-fn source_to_quote(file: &str) -> Option<String> {
+pub(crate) fn source_to_quote(file: &str) -> Option<String> {
     if EXCERPTS.fetch_add(1, Ordering::Relaxed) >= MAX_EXCERPTS
         || !std::path::Path::new(file).is_file()
     {

@@ -20,7 +20,7 @@ pub struct Applied {
     pub destroyed: usize,
     /// The number of records that were removed without touching their objects.
     pub forgotten: usize,
-    /// In a Terraform folder, the number of imports that the plan has.
+    /// The number of imports that the plan asked for.
     pub imported: usize,
     /// The number of changes that failed.
     pub failed: usize,
@@ -65,14 +65,12 @@ pub struct SavedProgress {
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
     pub(crate) fn expected(plan: &Plan) -> Self {
-        let is_import = |it: &&pravo_plan::Change| it.extras.imported.is_some() && !it.removed;
+        let imports = plan
+            .changes
+            .iter()
+            .filter_map(pravo_plan::Change::planned_import);
         Self {
-            imported: plan
-                .changes
-                .iter()
-                .filter(is_import)
-                .count()
-                .min(plan.summary.to_import),
+            imported: imports.count(),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
             needs_another_apply: !plan.open.is_empty() && !plan.is_empty(),

@@ -548,8 +548,15 @@ fn relay_events(events: &Receiver<Event>, ended: &Receiver<()>, emit: impl Fn(Ev
 /// Fails if that part is wrong.
 pub(crate) fn load(context: &Context, destroy: bool) -> Result<CachedConfig, Error> {
     if destroy {
-        context.for_destroy()
-    } else {
-        validate::load(context)
+        return context.for_destroy();
     }
+
+    // A caller may take any directory for a folder, and an empty one would plan to destroy all.
+    if context.is_folder() && !pravo_spec::terraform::has_configuration_file(&context.root) {
+        return Err(Error::failed(
+            "the directory has no configuration files; write a .tf file, or destroy what the state \
+             records with \"pravo destroy\"",
+        ));
+    }
+    validate::load(context)
 }

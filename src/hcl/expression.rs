@@ -169,6 +169,12 @@ impl Parser<'_> {
             } else if self.take_if("[") {
                 match self.bracketed(|parser| parser.closed_by("]", Self::key))? {
                     Some(key) => Kind::Index(value, key),
+                    None if self.is_strict
+                        && !self.ignores_line_ends
+                        && self.line > step_start.line =>
+                    {
+                        return self.fail_at(step_start.offset, "expected [*] on one line");
+                    }
                     None => Kind::Splat(
                         value,
                         self.nested(self.ignores_line_ends, |it| {

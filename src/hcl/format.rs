@@ -8,6 +8,7 @@ mod rewrite;
 mod tests;
 mod tokens;
 
+use crate::scanner::Parser;
 use crate::{Body, Error, parse};
 
 /// Returns the formatted text of a file, without a byte order mark.
@@ -16,7 +17,9 @@ use crate::{Body, Error, parse};
 /// Fails on a syntax error, and if the result would not mean the same.
 pub fn format(text: &str) -> Result<String, Error> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let body = parse(text)?;
+    let mut parser = Parser::new(text)?;
+    parser.is_strict = true;
+    let body = parser.file()?;
     check_braces(text, &body)?;
 
     let tokens = rewrite::modernise(&tokens::of(text), &body);

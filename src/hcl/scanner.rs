@@ -24,6 +24,8 @@ pub(crate) struct Parser<'a> {
     token_end: usize,
     /// True inside brackets, where a line end is white space.
     pub(crate) ignores_line_ends: bool,
+    /// True if text is refused that has one meaning, but that OpenTofu does not take.
+    pub(crate) is_strict: bool,
     depth: usize,
     /// The comments that no item has taken yet.
     comments: Vec<String>,
@@ -43,6 +45,7 @@ impl<'a> Parser<'a> {
             token_line: 1,
             token_end: 0,
             ignores_line_ends: false,
+            is_strict: false,
             depth: 0,
             comments: Vec::new(),
             has_passed_empty_line: false,

@@ -10,7 +10,7 @@ use crate::web::Web;
 use crate::{Event, InstallError};
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
-use pravo_provider::lock::{Lock, Locked};
+use pravo_provider::lock::{Lock, LockFile, Locked};
 use pravo_provider::package::{INSTALLED, cached_checksum};
 use pravo_provider::{Constraint, FindError, Origin, Source, Version};
 use std::cell::{OnceCell, RefCell};
@@ -173,8 +173,26 @@ impl<'a> Installer<'a> {
         }
         let (taken, locked) = self.provide(&source, &wanted, fixed)?;
         self.record(&source, wanted, locked)?;
+        if self.options.plugins.lock_file == LockFile::Shared {
+            self.link_if_mirrored(&source)?;
+        }
         self.done.insert(source, taken);
         Ok(taken)
+    }
+
+    /// Links a package that lies in a mirror into the root, as OpenTofu does. Terragrunt names its
+    /// mirror only to `init`.
+    fn link_if_mirrored(&self, source: &Source) -> Result<(), InstallError> {
+        let found = find(&source.to_string(), "", &self.options.plugins)?;
+        if let (Origin::Mirror, Some(package), Some(locked)) =
+            (found.origin, &found.package, self.lock.get(source))
+        {
+            let link = self
+                .plugin_dir()?
+                .link(&package.directory, source, &locked.version);
+            link.map_err(|error| InstallError::file(&package.directory, error))?;
+        }
+        Ok(())
     }
 
     /// Ends with a lock file that holds these providers alone, each with what the specification

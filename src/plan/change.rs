@@ -142,6 +142,9 @@ pub struct ChangeExtras {
     /// The import id, if no apply has written the record since the import. It is empty if the id is
     /// a secret.
     pub imported: Option<String>,
+    /// True if a plan made that import, and false if a command did.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_planned_import: bool,
     /// The node that creates an object with the same configuration as the one destroyed here. That
     /// may be the very same object, so the node waits for this destroy.
     #[serde(rename = "heir")]
@@ -178,6 +181,7 @@ impl Usual for ChangeExtras {
         spared: Vec::new(),
         keeps_deposed: false,
         imported: None,
+        is_planned_import: false,
         successor: None,
         indirect_users: Vec::new(),
         created: None,
@@ -260,6 +264,12 @@ impl Change {
             heading.push_str(&format!(" ({remark})"));
         }
         Some(heading)
+    }
+
+    /// Returns the import id, if the apply confirms an import that the configuration asks for.
+    pub fn planned_import(&self) -> Option<&str> {
+        let id = self.extras.imported.as_deref();
+        id.filter(|_| self.extras.is_planned_import && !self.removed)
     }
 
     /// Returns the address that its record had before this plan.

@@ -327,7 +327,7 @@ fn push_heading(out: &mut String, subject: &str, outcome: &str, paint: Paint) {
 }
 
 /// Writes each line with its glyph and its indentation, and without spaces at its end.
-pub(crate) fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
+fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
     for line in lines {
         let start = out.len();
         out.extend([&*paint.glyph(line.glyph.columns()), " "]);

@@ -83,6 +83,13 @@ pub fn is_folder(root: &Path) -> bool {
     !names.iter().any(|name| is_cue_file(name)) && names.iter().any(|it| is_configuration_file(it))
 }
 
+/// Returns true if a directory has a file in Terraform's language.
+pub fn has_configuration_file(root: &Path) -> bool {
+    file_names(root)
+        .iter()
+        .any(|name| is_configuration_file(name))
+}
+
 /// Returns true if a directory has a file that makes it a root in CUE.
 pub fn has_cue_file(root: &Path) -> bool {
     file_names(root).iter().any(|name| is_cue_file(name))

@@ -100,7 +100,25 @@ pub fn signatures() -> std::collections::BTreeMap<String, pravo_state::schema::F
         };
         (name.clone(), signature)
     });
-    signatures.collect()
+    let mut signatures = std::collections::BTreeMap::from_iter(signatures);
+
+    // These two evaluate their own arguments, so they are not in the table.
+    let expression = describe(&AS_IT_IS, "expression".to_owned());
+    let special = |parameters, variadic, result| pravo_state::schema::Function {
+        parameters,
+        variadic,
+        result,
+        summary: String::new(),
+    };
+    signatures.insert(
+        "can".to_owned(),
+        special(vec![expression.clone()], None, Type::Bool),
+    );
+    signatures.insert(
+        "try".to_owned(),
+        special(Vec::new(), Some(expression), Type::Dynamic),
+    );
+    signatures
 }
 
 /// Returns the names of all functions, each with the number of arguments that it needs.

@@ -25,6 +25,7 @@ mod question;
 mod rules;
 mod saved;
 mod team;
+mod terragrunt;
 mod tfstate;
 mod tidy;
 mod transcript;

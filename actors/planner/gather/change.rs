@@ -69,6 +69,7 @@ pub(crate) fn declared_change(
             keeps_deposed,
             spared: findings.spared_keys(&address).to_vec(),
             imported: record.and_then(|it| it.extras.imported.clone()),
+            is_planned_import: record.is_some_and(|it| it.extras.is_planned_import),
             warnings: findings.warnings.get(&address).cloned().unwrap_or_default(),
             ..Default::default()
         }

@@ -28,8 +28,7 @@ pub(super) fn count(
         summary.moved += usize::from(change.moved_from().is_some());
     }
     if graph.conventions.counts_moves_and_imports {
-        let is_import = |it: &&Change| it.extras.imported.is_some() && !it.removed;
-        summary.to_import = changes.iter().filter(is_import).count();
+        summary.to_import = changes.iter().filter_map(Change::planned_import).count();
         summary.to_move = summary.moved;
     }
     let mut undeclared = 0;

@@ -68,8 +68,7 @@ const PEER_FLAGS: [(&[&str], &str); 13] = [
 ];
 
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_COMMANDS: [(&str, &str); 13] = [
-    ("fmt", "use \"pravo cue fmt\""),
+const PEER_COMMANDS: [(&str, &str); 12] = [
     ("graph", "use \"pravo state graph\""),
     (
         "refresh",
@@ -103,26 +102,24 @@ const PEER_COMMANDS: [(&str, &str); 13] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 14] = [
+const IN_FOLDER: [(&[&str], &str); 7] = [
+    (&["test"], "pravo does not run the tests of a folder yet"),
     (
-        &["show", "state pull"],
-        "\"pravo state export-tfstate FILE\" writes the state in Terraform's form",
-    ),
-    (&["fmt", "test"], "use tofu for that; it needs no state"),
-    (
-        &["get", "modules", "-get", "-from-module"],
+        &["modules"],
         "\"pravo init\" installs the modules, and lists them in pravo.modules.lock",
     ),
     (
-        &["metadata"],
-        "\"pravo schema\" describes types and functions",
+        &["providers lock"],
+        "\"pravo init\" locks the checksums of all platforms that a registry has signed",
+    ),
+    (
+        &["providers mirror"],
+        "pravo reads mirrors, and does not make them yet",
     ),
     (
         &[
             "-state",
-            "-state-out",
             "-backup",
-            "-backup-out",
             "-backend-config",
             "-reconfigure",
             "-migrate-state",
@@ -131,40 +128,12 @@ const IN_FOLDER: [(&[&str], &str); 14] = [
         "the backend block and \"pravo init -backend-config\" say where the state is",
     ),
     (
-        &["-lockfile"],
-        "pravo never writes .terraform.lock.hcl, and only -upgrade moves a locked version",
-    ),
-    (
-        &["-generate-config-out", "-config"],
-        "write the resource block in this folder; \"pravo schema TYPE\" lists its arguments",
-    ),
-    (
-        &["-target-file", "-exclude-file"],
-        "use -target ADDRESS or -exclude ADDRESS",
-    ),
-    (&["-plan"], "use \"pravo show FILE\""),
-    (
-        &["-dry-run"],
-        "\"pravo state list ADDRESS\" shows the records that it would change",
-    ),
-    (&["-id"], "use \"pravo state query\""),
-    (
         &["-force"],
         "pravo forces nothing; \"pravo state rm\" forgets resources, and -auto-approve asks nothing",
     ),
     (
         &["-lock-timeout"],
-        "leave it out: only plan, apply and destroy wait for locks",
-    ),
-    (
-        &[
-            "-concise",
-            "-deprecation",
-            "-ignore-remote-version",
-            "-allow-missing",
-            "-suppress-forget-errors",
-        ],
-        "leave it out; -quiet prints no progress",
+        "leave it out: this command takes no lock",
     ),
 ];
 

@@ -195,8 +195,8 @@ pub(crate) struct Why {
 /// Arguments of `show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
-    /// A file that "pravo plan -out FILE" wrote
-    pub(crate) file: PathBuf,
+    /// A file that "pravo plan -out FILE" wrote; in a Terraform folder also a state file, or none
+    pub(crate) file: Option<PathBuf>,
     /// The output format.
     #[command(flatten)]
     pub(crate) formatting: Formatting,

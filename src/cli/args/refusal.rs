@@ -1,7 +1,7 @@
 //! Formats help texts and usage errors.
 
 use super::spelling::Line;
-use super::{Cli, Command, Global, hints};
+use super::{Cli, Command, Global, Show, State, hints};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args, Error};
 use std::error::Error as _;
@@ -38,11 +38,7 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit 
         },
         ErrorKind::MissingRequiredArgument => match error.get(ContextKind::InvalidArg) {
             Some(ContextValue::Strings(missing)) => {
-                let text = format!("\"{}\" needs {}", called(line), missing.join(" and "));
-                match hints::in_folder(&line.command).filter(|_| line.is_terraform) {
-                    Some(hint) => format!("{text}; {hint}"),
-                    None => text,
-                }
+                format!("\"{}\" needs {}", called(line), missing.join(" and "))
             }
             _ => sentence(error),
         },
@@ -99,10 +95,21 @@ pub(super) fn flags_before_subcommand(matches: &clap::ArgMatches) -> Result<(), 
     }
 }
 
-/// Refuses `workspace` in a root in CUE.
-pub(super) fn no_workspaces() -> EarlyExit {
-    let advice = hints::peer_command("workspace").unwrap_or_default();
-    EarlyExit::Usage(format!("there is no command \"pravo workspace\"; {advice}"))
+/// Refuses a command that only a Terraform folder has.
+pub(super) fn only_in_folders(command: &str) -> EarlyExit {
+    let advice = hints::peer_command(command).unwrap_or_default();
+    EarlyExit::Usage(format!("there is no command \"pravo {command}\"; {advice}"))
+}
+
+/// Refuses a command without an argument that only a Terraform folder can do without.
+pub(super) fn missing_in_cue(cli: &Cli) -> Result<(), EarlyExit> {
+    let text = match &cli.command {
+        _ if cli.global.is_terraform => return Ok(()),
+        Command::Show(Show { file: None, .. }) => "\"pravo show\" needs <FILE>",
+        Command::State(State::Pull { dir: None, .. }) => "\"pravo state pull\" needs <DIR>",
+        _ => return Ok(()),
+    };
+    Err(EarlyExit::Usage(text.to_owned()))
 }
 
 /// Returns the flags of every command, for the end of a help text.

@@ -9,8 +9,9 @@ pub(crate) enum State {
     /// List the addresses of the recorded resources and data sources
     #[command(after_help = "Example:\n  pravo state list -type random_pet web.")]
     List {
-        /// Only addresses that start with this
-        prefix: Option<String>,
+        /// Only addresses that start with one of these
+        #[arg(value_name = "PREFIX")]
+        prefixes: Vec<String>,
         /// Only this type
         #[arg(long = "type", value_name = "TYPE")]
         kind: Option<String>,
@@ -118,8 +119,9 @@ pub(crate) enum State {
     /// Copy the state into a directory, without locks and stored plans
     #[command(after_help = "Example:\n  pravo state pull backup")]
     Pull {
-        /// A directory that is empty, missing, or an earlier copy
-        dir: PathBuf,
+        /// A directory that is empty, missing, or an earlier copy; without one, a Terraform folder
+        /// prints a state file
+        dir: Option<PathBuf>,
         /// Also overwrite a copy that is newer than the state, or a copy of another state
         #[arg(long)]
         force: bool,
@@ -127,7 +129,7 @@ pub(crate) enum State {
     /// Copy a directory into the state
     #[command(after_help = "Example:\n  pravo state push pravo.state")]
     Push {
-        /// A directory that holds a state
+        /// A directory that holds a state; in a Terraform folder also a state file, or -
         dir: PathBuf,
         /// Also overwrite what is newer, damaged or of another lineage, and remove what DIR lacks
         #[arg(long)]

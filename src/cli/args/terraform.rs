@@ -3,11 +3,23 @@
 //! [`translate`] rewrites it into pravo's own before the grammar sees it, and takes out the flags
 //! that only such a folder has. So the value of a `-var` never reaches a lock, the log or a
 //! message. A root in CUE is not affected.
+//!
+//! Read next: `table.rs` lists OpenTofu's flags.
+
+mod table;
+#[cfg(test)]
+mod tests;
+mod words;
 
 use super::plans::between_commas;
-use clap::{Command, Subcommand};
-use pravo_engine::{Assignment, BackendChange, parse_terraform_address};
-use std::path::PathBuf;
+use crate::system;
+use crate::voice::Voice;
+use clap::Command;
+use pravo_engine::{Assignment, BackendChange, parse_duration, parse_terraform_address};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use table::{Effect, Form};
+use words::{Word, command_of, root_of, split};
 
 /// The end of each help text in a folder.
 pub(super) const HELP: &str = "
@@ -19,11 +31,13 @@ Flags in a Terraform folder:
       --reconfigure             With init: take a changed backend, and leave the old state
       --migrate-state           With init: take a changed backend, and copy the state to it
       --chdir, --target and --exclude are other names of -C, --only and --except
+      OpenTofu's other flags are accepted too, or refused with a reason
 ";
 
 /// The commands whose arguments are addresses. `import` has only one.
-const WITH_ADDRESSES: [&str; 9] = [
+const WITH_ADDRESSES: [&str; 10] = [
     "why",
+    "taint",
     "untaint",
     "state list",
     "state show",
@@ -39,69 +53,77 @@ const WITH_ADDRESSES: [&str; 9] = [
 pub(crate) struct FolderFlags {
     pub(crate) variables: Vec<Assignment>,
     pub(crate) workspace: Option<String>,
+    pub(crate) state_file: Option<String>,
+    /// The file that gets a copy of the state before the command.
+    pub(crate) backup: Option<PathBuf>,
+    /// The time for which an edit of records waits for their locks.
+    pub(crate) lock_timeout: Duration,
+    /// The `id` that `state list` looks for.
+    pub(crate) id: Option<String>,
+    pub(crate) shows_secrets: bool,
+    pub(crate) is_dry_run: bool,
+    pub(crate) allows_missing: bool,
+    pub(crate) takes_no_lock: bool,
+    /// True if a saved plan has to be that of a destroy.
+    pub(crate) expects_destroy: bool,
+
     pub(crate) backend: Option<Vec<Assignment>>,
     pub(crate) backend_change: BackendChange,
+    pub(crate) plugin_dirs: Option<Vec<PathBuf>>,
+    pub(crate) is_lock_file_readonly: bool,
+    pub(crate) keeps_modules: bool,
 }
 
-/// Commands below `workspace`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum Workspace {
-    /// List the workspaces, and mark the current one
-    #[command(after_help = "Example:\n  pravo workspace list")]
-    List,
-    /// Print the name of the current workspace
-    #[command(after_help = "Example:\n  pravo workspace show")]
-    Show,
-    /// Create a workspace and select it
-    #[command(after_help = "Example:\n  pravo workspace new staging")]
-    New {
-        /// Its name
-        name: String,
-    },
-    /// Make a workspace the current one
-    #[command(after_help = "Example:\n  pravo workspace select -or-create staging")]
-    Select {
-        /// Its name
-        name: String,
-        /// Create it if it does not exist
-        #[arg(long)]
-        or_create: bool,
-    },
-    /// Delete a workspace that has no resources, with its log
-    #[command(after_help = "Example:\n  pravo workspace delete staging")]
-    Delete {
-        /// Its name
-        name: String,
-    },
+/// Returns the voice of a command line. A root in CUE has only pravo's own.
+pub(super) fn voice(grammar: &Command, arguments: &[String], wanted: Voice) -> Voice {
+    let root = root_of(&split(grammar, arguments));
+    match system::plain_project(root) {
+        Some(project) if project.is_cue() => Voice::Pravo,
+        _ => wanted,
+    }
 }
 
-/// One flag with its value, or another word.
-enum Word {
-    Flag(String, Option<String>),
-    Command(String),
-    Argument(String),
+/// Returns true if a command line has a command.
+pub(super) fn has_command(grammar: &Command, arguments: &[String]) -> bool {
+    !command_of(&split(grammar, arguments)).is_empty()
 }
 
 /// Returns the command line in pravo's words, or `None` if it does not run in a Terraform folder.
 pub(super) fn translate(
     grammar: &Command,
     arguments: &[String],
+    voice: Voice,
 ) -> Result<Option<(Vec<String>, FolderFlags)>, String> {
     let words = split(grammar, arguments);
     let command = command_of(&words);
-    if matches!(command.as_str(), "adopt" | "cue")
-        || !crate::system::plain_project(root_of(&words)).is_some_and(|it| it.is_terraform())
-    {
+    let root = root_of(&words);
+    let has_opentofu_flags = match command.as_str() {
+        "adopt" | "cue" => false,
+        "fmt" => true,
+        _ if voice == Voice::OpenTofu => true,
+        _ => system::plain_project(&root).is_some_and(|it| it.is_terraform()),
+    };
+    if !has_opentofu_flags {
         return Ok(None);
     }
 
+    let mut words = split(grammar, &words::with_environment(arguments, &command)?);
+    words::keep_last_switches(&mut words, &command);
+    let mut translator = Translator {
+        command: &command,
+        root: &root,
+        voice,
+        has_saved_plan: command == "apply"
+            && words.iter().any(|it| matches!(it, Word::Argument(_))),
+        flags: FolderFlags::default(),
+    };
+
     let mut line = Vec::new();
-    let mut flags = FolderFlags::default();
     let mut is_first_argument = true;
-    for word in split(grammar, &with_environment(arguments, &command)?) {
+    for word in words {
         match word {
             Word::Command(name) => line.push(name),
-            Word::Flag(flag, value) => line.extend(flags.take(&command, &flag, value)?),
+            Word::Flag(flag, value) => line.extend(translator.flag(&flag, value.as_deref())?),
             Word::Argument(text) if text == "--" => line.push(text),
             Word::Argument(text) => {
                 let is_address = WITH_ADDRESSES.contains(&command.as_str())
@@ -115,68 +137,162 @@ pub(super) fn translate(
             }
         }
     }
-    Ok(Some((line, flags)))
+    Ok(Some((line, translator.flags)))
+}
+
+/// Translates the flags of one command. Each method returns the word for pravo's grammar, unless it
+/// has taken the flag.
+struct Translator<'a> {
+    command: &'a str,
+    root: &'a Path,
+    voice: Voice,
+    has_saved_plan: bool,
+    flags: FolderFlags,
+}
+
+impl Translator<'_> {
+    fn flag(&mut self, flag: &str, value: Option<&str>) -> Result<Option<String>, String> {
+        let name = flag.trim_start_matches('-');
+        if value.is_none() && words::takes_value(self.command, name) {
+            return Err(format!("-{name} needs a value"));
+        }
+
+        let known = table::find(self.command, name).map(|it| (it.effect, it.form));
+        match (known, value, words::is_on(value)) {
+            (Some((Effect::Ignored, _)), ..) => Ok(None),
+            (Some((Effect::Refused(reason), _)), ..) => Err(format!(
+                "pravo does not support -{name} of {}: {reason}",
+                self.command
+            )),
+            (Some((_, Form::Value)), Some(text), _) => self.with_value(name, text),
+
+            // pravo's own value may follow as the next word.
+            (_, None, _) if name == "refresh" && self.voice == Voice::Pravo => {
+                Ok(Some(flag.into()))
+            }
+            (Some((_, Form::Switch)), _, Some(is_on)) => self.switch(name, is_on),
+            _ => Ok(self.own(flag, value)),
+        }
+    }
+
+    fn own(&mut self, flag: &str, value: Option<&str>) -> Option<String> {
+        match (flag.trim_start_matches('-'), value) {
+            ("workspace", Some(name)) => {
+                self.flags.workspace = Some(name.to_owned());
+                None
+            }
+            (name @ ("only" | "except" | "replace"), Some(text)) => {
+                Some(format!("--{name}={}", own_spellings(text)))
+            }
+            ("refresh", Some("true")) => Some("--refresh=all".to_owned()),
+            (_, Some(text)) => Some(format!("{flag}={text}")),
+            (_, None) => Some(flag.to_owned()),
+        }
+    }
+
+    fn switch(&mut self, name: &str, is_on: bool) -> Result<Option<String>, String> {
+        let flags = &mut self.flags;
+        match (name, is_on) {
+            ("refresh", _) if self.has_saved_plan => {}
+            // Clients write out this default, which must not overrule the settings of the folder.
+            ("refresh", true) if self.voice == Voice::OpenTofu => {}
+            ("refresh", true) => return Ok(Some("--refresh=all".to_owned())),
+            ("refresh", false) => return Ok(Some("--refresh=false".to_owned())),
+            ("list" | "write", false) => return Ok(Some(format!("--no-{name}"))),
+            ("concise", true) => return Ok(Some("--quiet".to_owned())),
+            ("json", true) if self.command == "show" => {
+                return Ok(Some("--format=terraform-json".to_owned()));
+            }
+
+            ("destroy", true) if self.has_saved_plan => flags.expects_destroy = true,
+            ("lock", _) => flags.takes_no_lock = !is_on,
+            ("get", _) => flags.keeps_modules = !is_on,
+            ("show-sensitive", _) => flags.shows_secrets = is_on,
+            ("dry-run", _) => flags.is_dry_run = is_on,
+            ("allow-missing", _) => flags.allows_missing = is_on,
+            ("reconfigure", true) => flags.change_backend(BackendChange::Reconfigure)?,
+            ("migrate-state" | "force-copy", true) => {
+                flags.change_backend(BackendChange::MigrateState)?;
+            }
+            ("backend", false) if flags.backend_change == BackendChange::Refuse => {
+                flags.backend_change = BackendChange::Ignore;
+            }
+
+            ("backend" | "list" | "write", _) | (_, false) => {}
+            (_, true) => return Ok(Some(format!("--{name}"))),
+        }
+        Ok(None)
+    }
+
+    fn with_value(&mut self, name: &str, text: &str) -> Result<Option<String>, String> {
+        let flags = &mut self.flags;
+        match name {
+            "var" => {
+                let given = assignment(text).ok_or("-var: want NAME=VALUE")?;
+                flags.variables.push(given);
+            }
+            "var-file" => flags.variables.push(Assignment::File(text.to_owned())),
+            "backend-config" => {
+                let given = assignment(text).unwrap_or_else(|| Assignment::File(text.to_owned()));
+                flags.backend.get_or_insert_default().push(given);
+            }
+            "plugin-dir" => flags.plugin_dirs.get_or_insert_default().push(text.into()),
+            "lockfile" if matches!(text, "readonly" | "") => {
+                flags.is_lock_file_readonly = !text.is_empty();
+            }
+            "lockfile" => return Err(format!("invalid -lockfile value {text:?}: want readonly")),
+            "state" => flags.state_file = (!text.is_empty()).then(|| text.to_owned()),
+            "backup" => flags.backup = (!matches!(text, "-" | "")).then(|| text.into()),
+            "id" => flags.id = Some(text.to_owned()),
+            "config" => self.require_root(text)?,
+            "lock-timeout" if table::is_edit(self.command) => {
+                flags.lock_timeout = parse_duration(&own_duration(text))?;
+            }
+            _ => return self.rewritten(name, text).map(Some),
+        }
+        Ok(None)
+    }
+
+    fn rewritten(&self, name: &str, text: &str) -> Result<String, String> {
+        Ok(match name {
+            "chdir" => format!("-C={text}"),
+            "plan" => text.to_owned(),
+            "lock-timeout" => format!("--lock-timeout={}", own_duration(text)),
+            "target" => format!("--only={}", own_spellings(text)),
+            "exclude" => format!("--except={}", own_spellings(text)),
+            "replace" => format!("--replace={}", own_spellings(text)),
+            "target-file" => format!("--only={}", self.addresses_in(text)?),
+            "exclude-file" => format!("--except={}", self.addresses_in(text)?),
+            _ => format!("--{name}={text}"),
+        })
+    }
+
+    /// Reads a file with one address a line, and returns them with commas between them.
+    fn addresses_in(&self, path: &str) -> Result<String, String> {
+        let bytes = std::fs::read(self.root.join(path));
+        let bytes = bytes.map_err(|error| format!("cannot read {path}: {error}"))?;
+        let text = pravo_load::decode(bytes).text;
+
+        let lines = text.lines().map(str::trim);
+        let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+        match Vec::from_iter(lines.map(own_spelling)).join(",") {
+            addresses if addresses.is_empty() => Err(format!("{path} has no address")),
+            addresses => Ok(addresses),
+        }
+    }
+
+    fn require_root(&self, directory: &str) -> Result<(), String> {
+        if self.root.join(directory).canonicalize().ok() == self.root.canonicalize().ok() {
+            return Ok(());
+        }
+        Err(format!(
+            "-config names {directory}, and pravo imports only into the folder that it runs in; \
+             use -chdir"
+        ))
+    }
 }
 
 impl FolderFlags {
-    /// Takes a flag, or returns it as pravo's grammar has it.
-    fn take(
-        &mut self,
-        command: &str,
-        flag: &str,
-        value: Option<String>,
-    ) -> Result<Option<String>, String> {
-        let rewritten = match (flag.trim_start_matches('-'), value.as_deref()) {
-            (name, None) if takes_value(name) => return Err(format!("-{name} needs a value")),
-            ("var", Some(text)) => {
-                self.variables
-                    .push(assignment(text).ok_or("-var: want NAME=VALUE")?);
-                None
-            }
-            ("var-file", Some(path)) => {
-                self.variables.push(Assignment::File(path.to_owned()));
-                None
-            }
-            ("workspace", Some(_)) => {
-                self.workspace = value;
-                None
-            }
-            ("backend-config", Some(text)) if command == "init" => {
-                let given = assignment(text).unwrap_or_else(|| Assignment::File(text.to_owned()));
-                self.backend.get_or_insert_default().push(given);
-                None
-            }
-            ("reconfigure", None | Some("true")) if command == "init" => {
-                self.change_backend(BackendChange::Reconfigure)?;
-                None
-            }
-            ("migrate-state" | "force-copy", None | Some("true")) if command == "init" => {
-                self.change_backend(BackendChange::MigrateState)?;
-                None
-            }
-            ("backend", Some("false")) if command == "init" => {
-                if self.backend_change == BackendChange::Refuse {
-                    self.backend_change = BackendChange::Ignore;
-                }
-                None
-            }
-
-            // pravo does anyway what these ask for.
-            ("input" | "compact-warnings", _) | ("lock", None | Some("true")) => None,
-            ("backend", _) | ("get", None | Some("true")) if command == "init" => None,
-
-            ("refresh", Some("true")) => Some("--refresh=all".to_owned()),
-            ("chdir", Some(directory)) => Some(format!("-C={directory}")),
-            ("json", None) if command == "show" => Some("--format=terraform-json".to_owned()),
-            ("target" | "only", Some(text)) => Some(format!("--only={}", own_spellings(text))),
-            ("exclude" | "except", Some(text)) => Some(format!("--except={}", own_spellings(text))),
-            ("replace", Some(text)) => Some(format!("--replace={}", own_spellings(text))),
-            (_, Some(text)) => Some(format!("{flag}={text}")),
-            (_, None) => Some(flag.to_owned()),
-        };
-        Ok(rewritten)
-    }
-
     fn change_backend(&mut self, change: BackendChange) -> Result<(), String> {
         let before = std::mem::replace(&mut self.backend_change, change);
         if before != change && !matches!(before, BackendChange::Refuse | BackendChange::Ignore) {
@@ -188,101 +304,17 @@ impl FolderFlags {
     }
 }
 
-fn takes_value(name: &str) -> bool {
-    matches!(
-        name,
-        "var" | "var-file" | "workspace" | "backend-config" | "chdir" | "target" | "exclude"
-    )
-}
-
-/// Joins each flag with its value, and tells commands from their arguments.
-fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
-    let mut words = Vec::new();
-    let mut command = grammar;
-    let mut rest = arguments.iter().cloned();
-
-    while let Some(word) = rest.next() {
-        if word == "--" {
-            words.extend([word].into_iter().chain(rest).map(Word::Argument));
-            break;
-        }
-
-        words.push(if let Some(inner) = command.find_subcommand(&word) {
-            command = inner;
-            Word::Command(word)
-        } else if !word.starts_with('-') {
-            Word::Argument(word)
-        } else if let Some((flag, value)) = word.split_once('=') {
-            Word::Flag(flag.to_owned(), Some(value.to_owned()))
-        } else {
-            let name = word.trim_start_matches('-');
-            let own = command
-                .get_arguments()
-                .find(|it| it.get_long() == Some(name) || name.chars().eq(it.get_short()));
-            let needs_value = own
-                .and_then(clap::Arg::get_num_args)
-                .is_some_and(|it| it.min_values() > 0);
-            let value = if needs_value || takes_value(name) {
-                rest.next()
-            } else {
-                None
-            };
-            Word::Flag(word, value)
-        });
-    }
-    words
-}
-
-/// Returns the names of the command, such as `state list`.
-fn command_of(words: &[Word]) -> String {
-    let names = words.iter().filter_map(|word| match word {
-        Word::Command(name) => Some(name.as_str()),
-        _ => None,
-    });
-    Vec::from_iter(names).join(" ")
-}
-
-fn root_of(words: &[Word]) -> PathBuf {
-    let named = words.iter().rev().find_map(|word| match word {
-        Word::Flag(flag, Some(directory))
-            if matches!(flag.trim_start_matches('-'), "C" | "chdir") =>
-        {
-            Some(directory.clone())
-        }
-        Word::Flag(flag, Some(rest)) => Some(format!("{}={rest}", flag.strip_prefix("-C")?)),
-        Word::Flag(flag, None) => flag.strip_prefix("-C").map(str::to_owned),
-        _ => None,
-    });
-    named.map_or_else(|| ".".into(), PathBuf::from)
-}
-
-/// Puts the words of `TF_CLI_ARGS` and `TF_CLI_ARGS_command` after the command, as Terraform does.
-fn with_environment(arguments: &[String], command: &str) -> Result<Vec<String>, String> {
-    let mut all = arguments.to_vec();
-    let last = command.rsplit(' ').next().unwrap_or_default();
-    let is_command = |at: &usize| {
-        arguments[*at] == last
-            && (*at == 0 || !matches!(arguments[at - 1].as_str(), "-C" | "-chdir"))
-    };
-    let Some(at) = (0..arguments.len()).find(is_command) else {
-        return Ok(all);
-    };
-
-    for name in [
-        "TF_CLI_ARGS".to_owned(),
-        format!("TF_CLI_ARGS_{}", command.replace([' ', '-'], "_")),
-    ] {
-        let text = crate::system::variable(&name).unwrap_or_default();
-        let words =
-            shlex::split(&text).ok_or_else(|| format!("{name} has a quote that is not closed"))?;
-        all.splice(at + 1..at + 1, words);
-    }
-    Ok(all)
-}
-
 fn assignment(text: &str) -> Option<Assignment> {
     let (name, value) = text.split_once('=')?;
     Some(Assignment::Value(name.to_owned(), value.to_owned()))
+}
+
+/// Rewrites a duration that only Go can read.
+fn own_duration(text: &str) -> String {
+    match words::seconds(text) {
+        Some(seconds) if parse_duration(text).is_err() => format!("{seconds}s"),
+        _ => text.to_owned(),
+    }
 }
 
 fn own_spellings(list: &str) -> String {

@@ -12,7 +12,7 @@ fn take(line: &str) -> Result<Parsed, String> {
 }
 
 fn take_words(arguments: &[String]) -> Result<Parsed, String> {
-    parse(arguments).map_err(|refusal| match refusal {
+    parse(arguments, crate::voice::Voice::Pravo).map_err(|refusal| match refusal {
         EarlyExit::Help(text) => format!("help: {text}"),
         EarlyExit::Usage(text) => text,
     })
@@ -55,7 +55,9 @@ fn long_flags_take_one_dash_or_two_and_are_recorded_with_two() {
 fn arguments_are_quoted_as_a_shell_needs() {
     let arguments = ["state", "show", "a[\"b c\"]'"].map(str::to_owned);
     assert_eq!(
-        parse(&arguments).unwrap().recorded,
+        parse(&arguments, crate::voice::Voice::Pravo)
+            .unwrap()
+            .recorded,
         "pravo state show 'a[\"b c\"]'\\'''"
     );
 }
@@ -148,7 +150,10 @@ fn habits_from_the_peers_are_told_the_way_it_is_done_here() {
         ("apply -lock=false", "no flag -lock; "),
         ("apply -input=false", "-auto-approve"),
         ("init -backend-config=x", "$settings.state"),
-        ("fmt", "no command \"pravo fmt\"; use \"pravo cue fmt\""),
+        (
+            "graph",
+            "no command \"pravo graph\"; use \"pravo state graph\"",
+        ),
         ("workspace list", "no command \"pravo workspace\"; "),
     ] {
         let text = take(line).unwrap_err();

@@ -1,4 +1,4 @@
-//! `pravo apply` and `pravo destroy`: plan, show, ask, apply.
+//! `pravo apply`, `destroy` and `refresh`: plan, show, ask, apply.
 //!
 //! `command.rs` calls [`run`] or [`destroy`]. The library waits for locks, plans again and enforces
 //! the policies. This file adds the person: without `-auto-approve` or a saved plan, no change is
@@ -10,10 +10,18 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
-use pravo_engine::{
-    Applied, ApplyOptions, Error, PlanDocument, PlanOptions, PlanRef, Planned, Purpose,
-};
-use pravo_render::text::counted;
+use crate::voice::Voice;
+use pravo_engine::{Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose};
+
+/// The variables that make Terragrunt read state files itself.
+const FETCH_VARIABLES: [&str; 3] = [
+    "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE",
+    "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE",
+    "TG_EXPERIMENT",
+];
+
+/// The name that this has among Terragrunt's experiments.
+const FETCH_EXPERIMENT: &str = "dependency-fetch-output-from-state";
 
 /// Runs `apply`.
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
@@ -27,6 +35,13 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
         None => return plan_and_apply(context, &arguments.doing, planning),
     };
 
+    refuse_mock_outputs(context)?;
+    if context.global.folder.expects_destroy && !plan.read(project)?.as_document().is_destroy() {
+        return Err(Failure::new(
+            "-destroy is given, and the saved plan is no destroy",
+        ));
+    }
+
     let mut options = ApplyOptions::default();
     options.selection = planning.selection;
     options.lock_timeout = planning.lock_timeout;
@@ -35,6 +50,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     options.policies = arguments.doing.policy.clone();
     options.cancel = context.cancel.clone();
 
+    context.reporter.will_apply(project, &plan);
     match project.apply(&plan, &options) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
@@ -50,12 +66,47 @@ pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Co
     plan_and_apply(context, &arguments.doing, options)
 }
 
+/// Runs `refresh`, which is `apply -refresh-only -auto-approve`.
+pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Code, Failure> {
+    let mut options = arguments.planning.options(&context.project, false);
+    options.refresh_only = true;
+    options.selection = arguments.part.selection();
+
+    let applying = args::Applying {
+        auto_approve: true,
+        policy: Vec::new(),
+        reserve: None,
+        planning: arguments.planning,
+    };
+    plan_and_apply(context, &applying, options)
+}
+
+/// Fails if Terragrunt reads the outputs of other units from their state files. pravo does not
+/// write those, so Terragrunt would pass on its mock outputs in silence.
+fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
+    let is_on = |name: &&str| {
+        let value = system::variable(name).unwrap_or_default().to_lowercase();
+        matches!(value.as_str(), "true" | "t" | "1") || value.contains(FETCH_EXPERIMENT)
+    };
+    match FETCH_VARIABLES.into_iter().find(is_on) {
+        Some(name) if context.global.voice == Voice::OpenTofu => Err(Failure::new(format!(
+            "{name} makes Terragrunt read state files, which pravo does not write, so mock or old \
+             outputs would be applied; turn that off"
+        ))),
+        _ => Ok(()),
+    }
+}
+
 fn plan_and_apply(
     context: &Context,
     arguments: &args::Applying,
     mut options: PlanOptions,
 ) -> Result<Code, Failure> {
-    if !arguments.auto_approve && !system::stdin_is_terminal() {
+    refuse_mock_outputs(context)?;
+
+    // OpenTofu takes the answer from a pipe too.
+    let can_ask = system::stdin_is_terminal() || context.global.voice == Voice::OpenTofu;
+    if !arguments.auto_approve && !can_ask {
         let command = if options.destroy { "destroy" } else { "apply" };
         return Err(Failure::new(format!(
             "{command} asks for a confirmation and stdin is not a terminal; use -auto-approve or \
@@ -77,6 +128,9 @@ fn plan_and_apply(
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
         Ok(Some(applied)) => succeeded(context, &applied),
+        Ok(None) if context.global.voice == Voice::OpenTofu => {
+            Err(Failure::new("the apply is cancelled; nothing was changed"))
+        }
         Ok(None) => {
             context.ui.result("Apply cancelled; nothing was changed.\n");
             Ok(Code::Error)
@@ -86,7 +140,7 @@ fn plan_and_apply(
 }
 
 fn succeeded(context: &Context, applied: &Applied) -> Result<Code, Failure> {
-    context.reporter.applied(applied)?;
+    context.reporter.applied(&context.project, applied)?;
     Ok(Code::Done)
 }
 
@@ -112,21 +166,13 @@ fn show_and_ask(
     if let Some(span) = arguments.reserve {
         planned.reserve(span)?;
     }
-    if arguments.auto_approve || !planned.has_changes() {
+    let needs_consent = planned.has_changes() || planned.as_document().accepts_drift();
+    if arguments.auto_approve || !needs_consent {
         return Ok(true);
     }
 
     planned.pause();
-    let question = question_for(planned.as_document());
+    let question = context.reporter.question(planned.as_document());
     let answer = context.interrupts.question.ask(context.ui, &question);
     Ok(answer.as_deref() == Some("yes"))
-}
-
-fn question_for(plan: &PlanDocument) -> String {
-    if plan.is_destroy() {
-        let resources = counted(plan.summary().destroy, "resource");
-        format!("\nThis destroys {resources}. Type \"yes\" to go on: ")
-    } else {
-        "\nDo you want pravo to perform these actions? Only \"yes\" is accepted: ".to_owned()
-    }
 }

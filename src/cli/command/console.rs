@@ -36,8 +36,7 @@ fn converse(context: &Context, mut console: Console) -> Result<Code, Failure> {
         };
 
         match console.evaluate(expression) {
-            Ok(text) if system::stdout_is_terminal() => ui.result(&text),
-            Ok(text) => ui.raw(&text),
+            Ok(text) => ui.verbatim(&text),
             Err(error) if is_interactive => {
                 for diagnostic in error.diagnostics() {
                     ui.report(diagnostic);

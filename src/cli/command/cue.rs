@@ -9,6 +9,9 @@ mod place;
 mod plan;
 mod vet;
 
+pub(crate) use diff::unified;
+pub(crate) use fmt::{formatted, replace};
+
 use flags::{Flags, Word};
 use std::io::Write;
 use std::path::PathBuf;

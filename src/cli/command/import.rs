@@ -3,6 +3,7 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::report::Outcome;
 use pravo_engine::{Action, Address, ImportOptions};
 use serde_json::json;
 
@@ -13,7 +14,8 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
     options.generate = arguments.generate.clone();
     options.cancel = context.cancel.clone();
 
-    let imported = context.project.import(&address, &arguments.id, &options);
+    let import = || context.project.import(&address, &arguments.id, &options);
+    let imported = context.waiting_for_locks(import);
     context.reporter.end_progress();
     let imported = imported?;
 
@@ -42,6 +44,8 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
     };
 
     let document = json!({"addr": address, "txn": imported.transaction, "next": next});
-    context.report(&text, &document);
+    context
+        .reporter
+        .outcome(Outcome::Imported, &text, &document);
     Ok(Code::Done)
 }

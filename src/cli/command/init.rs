@@ -3,6 +3,7 @@
 use crate::args::Init;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::report::Outcome;
 use pravo_engine::{InitOptions, InitReport};
 use serde_json::json;
 
@@ -10,10 +11,28 @@ use serde_json::json;
 pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> {
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
-    options.backend = context.global.folder.backend.clone();
-    options.backend_change = context.global.folder.backend_change;
+    let flags = &context.global.folder;
+    options.backend = flags.backend.clone();
+    options.backend_change = flags.backend_change;
+    options.plugin_dirs = flags.plugin_dirs.clone();
+    options.is_lock_file_readonly = flags.is_lock_file_readonly;
+    options.keeps_modules = flags.keeps_modules;
+
     let report = context.project.init_with_report(&options)?;
-    context.report(&text(&report), &json!(report));
+    context.reporter.outcome(
+        Outcome::Initialised(&report),
+        &text(&report),
+        &json!(report),
+    );
+    Ok(Code::Done)
+}
+
+/// Runs `get`.
+pub(super) fn get(context: &Context, update: bool) -> Result<Code, Failure> {
+    let mut options = InitOptions::default();
+    options.upgrade = update;
+    context.project.install_modules(&options)?;
+    context.report("", &json!({}));
     Ok(Code::Done)
 }
 

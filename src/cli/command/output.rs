@@ -25,7 +25,7 @@ pub(super) fn run(context: &Context, arguments: &args::Output) -> Result<Code, F
     let value = outputs.get(&name).ok_or_else(|| unknown(&outputs, &name))?;
 
     match value {
-        _ if !arguments.raw => context.reporter.output(value)?,
+        _ if !arguments.raw => context.reporter.output(&state, label, value)?,
         Value::String(text) => context.ui.raw(text),
         Value::Number(_) | Value::Bool(_) if context.global.is_terraform => {
             context.ui.raw(&value.to_string());

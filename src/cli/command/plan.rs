@@ -63,7 +63,10 @@ fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOptions {
         .scope
         .options(&context.project, &arguments.planning);
     options.policies = arguments.policy.clone();
-    options.read_only = arguments.read_only;
+
+    // A plan that is kept needs a state that lasts, so it has to write whatever `-lock` says.
+    let is_kept = arguments.out.is_some() || arguments.store || arguments.reserve.is_some();
+    options.read_only = arguments.read_only || context.global.folder.takes_no_lock && !is_kept;
     options.include_skipped = arguments.include_skipped;
     options.rewrite_warning = Some(runnable);
     options.cancel = context.cancel.clone();

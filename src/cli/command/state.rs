@@ -9,7 +9,7 @@ mod lock;
 mod log;
 pub(super) mod policies;
 mod provider;
-mod show;
+pub(super) mod show;
 mod tfstate;
 mod verify;
 
@@ -22,9 +22,18 @@ use pravo_engine::state::Listing;
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
     match command {
-        State::List { prefix, kind, mode } => {
-            list::run(context, &list::Filter { prefix, kind, mode })
-        }
+        State::List {
+            prefixes,
+            kind,
+            mode,
+        } => list::run(
+            context,
+            &list::Filter {
+                prefixes,
+                kind,
+                mode,
+            },
+        ),
         State::Show { address } => show::run(context, &address),
         State::Graph {
             format: Some(_), ..
@@ -75,9 +84,14 @@ pub(super) fn run(context: &Context, command: State) -> Result<Code, Failure> {
                 file.ok_or_else(|| Failure::new("\"pravo state import-tfstate\" needs <FILE>"))?;
             tfstate::run(context, &file, map.as_deref(), dry_run)
         }
-        State::Pull { dir, force } => {
-            copy::print(context, &context.project.edit_state().pull(dir, force)?)
+        State::Pull { dir: None, .. } => tfstate::pull(context),
+        State::Push { dir, force } if context.global.is_terraform && !dir.is_dir() => {
+            tfstate::push(context, &dir, force)
         }
+        State::Pull {
+            dir: Some(dir),
+            force,
+        } => copy::print(context, &context.project.edit_state().pull(dir, force)?),
         State::Push { dir, force } => {
             copy::print(context, &context.project.edit_state().push(dir, force)?)
         }

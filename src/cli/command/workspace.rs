@@ -3,12 +3,13 @@
 use crate::args::Workspace;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::report::Outcome;
 use serde_json::json;
 
 /// Runs one of the commands.
 pub(super) fn run(context: &Context, command: Workspace) -> Result<Code, Failure> {
     let workspaces = context.project.workspaces();
-    let text = match command {
+    let (outcome, text) = match &command {
         Workspace::List => {
             let names = workspaces.list()?;
             let current = workspaces.current()?;
@@ -21,28 +22,41 @@ pub(super) fn run(context: &Context, command: Workspace) -> Result<Code, Failure
             );
             return Ok(Code::Done);
         }
-        Workspace::Show => workspaces.current()?,
+        Workspace::Show => {
+            let current = workspaces.current()?;
+            context.report(&format!("{current}\n"), &json!({"current": current}));
+            return Ok(Code::Done);
+        }
         Workspace::New { name } => {
-            workspaces.create(&name)?;
-            workspaces.select(&name)?;
-            format!("Created the workspace {name}, and switched to it.")
+            workspaces.create(name)?;
+            workspaces.select(name)?;
+            let text = format!("Created the workspace {name}, and switched to it.\n");
+            (Outcome::WorkspaceCreated(name), text)
         }
         Workspace::Select { name, or_create } => {
-            if or_create && !workspaces.exists(&name)? {
-                workspaces.create(&name)?;
+            if *or_create && !workspaces.exists(name)? {
+                workspaces.create(name)?;
             }
-            workspaces.select(&name)?;
-            format!("Switched to the workspace {name}.")
+            workspaces.select(name)?;
+            (
+                Outcome::WorkspaceSelected(name),
+                format!("Switched to the workspace {name}.\n"),
+            )
         }
-        Workspace::Delete { name } => {
-            workspaces.delete(&name)?;
-            format!("Deleted the workspace {name}.")
+        Workspace::Delete { name, force } => {
+            if *force {
+                workspaces.force_delete(name)?;
+            } else {
+                workspaces.delete(name)?;
+            }
+            (
+                Outcome::WorkspaceDeleted(name),
+                format!("Deleted the workspace {name}.\n"),
+            )
         }
     };
 
-    context.report(
-        &format!("{text}\n"),
-        &json!({"current": workspaces.current()?}),
-    );
+    let document = json!({"current": workspaces.current()?});
+    context.reporter.outcome(outcome, &text, &document);
     Ok(Code::Done)
 }

@@ -11,7 +11,11 @@ pub(super) fn completion(ui: Ui, applied: &Applied) {
     if let Some(id) = &applied.transaction {
         ui.say(&format!("\n{} [txn {id}]\n", counts(applied)));
     }
+    remainder(ui, applied);
+}
 
+/// Says why an apply has left changes of its plan.
+pub(super) fn remainder(ui: Ui, applied: &Applied) {
     if let Some(sentence) = &applied.superseded {
         ui.say(&format!("Nothing more is applied: {sentence}.\n"));
     }
@@ -69,7 +73,8 @@ pub(super) fn failure(ui: Ui, applied: &Applied) {
     }
 }
 
-fn counts(applied: &Applied) -> String {
+/// Returns the line with the counts of an apply that has succeeded.
+pub(super) fn counts(applied: &Applied) -> String {
     if !applied.is_destroy {
         let policies = policies_line(&applied.policies);
         return format!(
@@ -83,4 +88,14 @@ fn counts(applied: &Applied) -> String {
         counts += &format!(", {} forgotten", applied.forgotten);
     }
     format!("Destroy complete! Resources: {counts}.")
+}
+
+/// Like [`counts`], as OpenTofu has it.
+pub(super) fn counts_with_imports(applied: &Applied) -> String {
+    match applied.imported {
+        0 => counts(applied),
+        count => {
+            counts(applied).replacen("Resources:", &format!("Resources: {count} imported,"), 1)
+        }
+    }
 }

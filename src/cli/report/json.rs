@@ -86,7 +86,7 @@ impl Reporter for Json {
         self.ui.result(&format!("{document:#}\n"));
     }
 
-    fn applied(&self, applied: &Applied) -> Result<(), Failure> {
+    fn applied(&self, _: &Project, applied: &Applied) -> Result<(), Failure> {
         self.emit(events::of_applied(applied));
         self.emit(applied.superseded.as_deref().map(events::superseded));
         applied::completion(self.ui, applied);
@@ -110,21 +110,11 @@ impl Reporter for Json {
         Ok(())
     }
 
-    fn output(&self, value: &Value) -> Result<(), Failure> {
-        self.ui.result(&pretty_json(value));
-        Ok(())
-    }
-
     fn validation(&self, validation: &Validation) {
         self.ui.result(&pretty_json(&validation_document(
             &validation.declared,
             &validation.warnings,
         )));
-    }
-
-    fn version(&self) {
-        let document = json!({"version": env!("CARGO_PKG_VERSION")});
-        self.ui.result(&pretty_json(&document));
     }
 
     fn result(&self, _: &str, document: &Value) {

@@ -51,7 +51,7 @@ impl Reporter for Text {
         export::print(self.ui, project, self.formatting, plan);
     }
 
-    fn applied(&self, applied: &Applied) -> Result<(), Failure> {
+    fn applied(&self, _: &Project, applied: &Applied) -> Result<(), Failure> {
         applied::completion(self.ui, applied);
         if !applied.outputs.is_empty() {
             let outputs = aligned(&applied.outputs)?;
@@ -72,18 +72,13 @@ impl Reporter for Text {
         Ok(())
     }
 
-    fn output(&self, value: &Value) -> Result<(), Failure> {
+    fn output(&self, _: &State, _: &str, value: &Value) -> Result<(), Failure> {
         self.ui.result(&format!("{}\n", value_text(value)?));
         Ok(())
     }
 
     fn validation(&self, validation: &Validation) {
         self.ui.result(&success(&validation.declared));
-    }
-
-    fn version(&self) {
-        self.ui
-            .result(concat!("pravo ", env!("CARGO_PKG_VERSION"), "\n"));
     }
 
     fn result(&self, text: &str, _: &Value) {

@@ -36,7 +36,12 @@ fn each_rule_gives_the_layout_of_opentofu() {
 
 #[test]
 fn a_mistake_is_named_with_its_line() {
-    for text in ["\na = 1 +\n", "\na { b = 1\n}\n", "\na { b {} }\n"] {
+    for text in [
+        "\na = 1 +\n",
+        "\na { b = 1\n}\n",
+        "\na { b {} }\n",
+        "\na = b[\n*]",
+    ] {
         assert_eq!(format(text).map_err(|it| it.line), Err(2), "{text}");
     }
 }

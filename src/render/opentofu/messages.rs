@@ -68,7 +68,7 @@ fn instance(change: &Change) -> InstanceName {
 fn action(change: &Change) -> Option<&'static str> {
     match change.action {
         Action::NoOp if change.moved_from().is_some() => Some("move"),
-        Action::NoOp => change.extras.imported.as_ref().map(|_| "import"),
+        Action::NoOp => change.planned_import().map(|_| "import"),
         Action::Read => change.deferred().then_some("read"),
         Action::Forget => Some("remove"),
         other => Some(other.as_str()),
@@ -82,7 +82,7 @@ fn planned(change: &Change, action: &str) -> Value {
     if let Some(former) = change.moved_from() {
         entry["previous_resource"] = resource(&name_of(former, change.mode, &change.type_name));
     }
-    if let Some(id) = &change.extras.imported {
+    if let Some(id) = change.planned_import() {
         entry["importing"] = json!({ "id": id });
     }
     if let Some(reason) = action_reason(change) {

@@ -1,8 +1,9 @@
 //! The text of a plan.
 
 use super::{Style, block_header, name_of, values};
-use crate::diff::{Glyph, Pair, Shape, Slot};
-use crate::plan::{glyph, policies_line, push_lines, push_policy};
+use crate::diff::{Glyph, Line, Pair, Shape, Slot};
+use crate::paint::Paint;
+use crate::plan::{glyph, policies_line, push_policy};
 use crate::text;
 use crate::written::with_written;
 use pravo_plan::document::policy_changes;
@@ -10,6 +11,7 @@ use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
 use pravo_state::command::When;
 use pravo_state::{Address, Data};
+use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashSet};
 
 const NO_CHANGES: &str = "No changes. ";
@@ -27,7 +29,7 @@ these. An apply records them, and changes no object.
 /// The glyphs of changes, with their meanings.
 const LEGEND: [(&str, &str); 8] = [
     ("  +", "create"),
-    ("  ~", "update in-place"),
+    ("  ~", "update in-place (current -> planned)"),
     ("  -", "destroy"),
     ("-/+", "destroy and then create replacement"),
     ("+/-", "create replacement and then destroy"),
@@ -43,7 +45,7 @@ pub fn plan(saved: &Saved, style: Style) -> String {
     push_drift(&mut out, saved, style);
 
     let mut actions = String::new();
-    for change in &plan.changes {
+    for change in in_order(&plan.changes) {
         push_change(&mut actions, change, plan, style);
     }
     for change in &plan.policies {
@@ -73,6 +75,21 @@ pub fn plan(saved: &Saved, style: Style) -> String {
     out += &policies_line(&policy_changes(plan));
     out.extend(plan.summary.left_line().map(|line| line + "\n"));
     out
+}
+
+/// Sorts changes by their modules, then data sources first, then by their addresses.
+fn in_order(changes: &[Change]) -> Vec<&Change> {
+    let mut changes = Vec::from_iter(changes);
+    changes.sort_by_cached_key(|change| {
+        let name = name_of(&change.address, change.mode, &change.type_name);
+        (
+            name.modules.len(),
+            name.modules.clone(),
+            Reverse(name.mode),
+            name,
+        )
+    });
+    changes
 }
 
 /// Returns the line `Plan: …`, with nothing after the counts.
@@ -194,7 +211,16 @@ fn push_change(out: &mut String, change: &Change, plan: &Plan, style: Style) {
         Action::Forget | Action::NoOp => (before.as_deref(), before.as_deref()),
         Action::Update | Action::Replace => (before.as_deref(), after.as_deref()),
     };
-    push_block(out, change, glyph(change), Pair { before, after }, style);
+
+    // Nobody has seen the attributes of an imported object yet.
+    let verbose = style.verbose || change.planned_import().is_some();
+    push_block(
+        out,
+        change,
+        glyph(change),
+        Pair { before, after },
+        Style { verbose, ..style },
+    );
     out.push('\n');
 }
 
@@ -218,7 +244,8 @@ fn heading(change: &Change, plan: &Plan) -> Option<String> {
         Action::Read => return None,
         Action::NoOp => match former_address(change, plan) {
             Some(former) => return Some(format!("{former} has moved to {address}")),
-            None if change.extras.imported.is_some() => "will be imported",
+            None if change.planned_import().is_some() => "will be imported",
+            None if change.extras.imported.is_some() && !change.needs_consent() => return None,
             None => &change.heading(plan.is_destroy(), plan.header.syntax)?,
         },
     };
@@ -261,7 +288,7 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
 
     if change.action != Action::NoOp {
         remarks.extend(former_address(change, plan).map(|it| format!("moved from {it}")));
-        let id = change.extras.imported.as_deref();
+        let id = change.planned_import();
         remarks.extend(id.map(|id| format!("imported from {}", text::quote(id))));
     }
     remarks.extend(change.lifecycle());
@@ -326,4 +353,14 @@ fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
 
     *out += "\nChanges to Outputs:\n";
     push_lines(out, &differ.lines, style.paint);
+}
+
+/// Writes each line with its glyph right before its text.
+fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
+    for line in lines {
+        let indent = "    ".repeat(line.depth);
+        let glyph = paint.glyph(line.glyph.columns());
+        *out += format!("{indent}{glyph} {}", line.text).trim_end();
+        out.push('\n');
+    }
 }

@@ -55,7 +55,8 @@ fn write_attributes<'a>(
         }
 
         let becomes_null = pair.glyph() == Glyph::Remove
-            && (whole.after.is_some() || matches!(slot.shape, Shape::Block(_)));
+            && (whole.after.is_some() && !matches!(slot.shape, Shape::Free)
+                || matches!(slot.shape, Shape::Block(_)));
         let inner = Slot {
             shape: slot.shape.field(name),
             path: &join(slot.path, name, has_keys),
@@ -92,6 +93,7 @@ fn write_blocks<'a>(
             ..slot
         };
         let is_masked = differ.masks(outer);
+        let is_forcing = differ.replace.contains(outer.path);
 
         let mut is_first = true;
         for block in blocks_in(*all, name, outer) {
@@ -110,6 +112,9 @@ fn write_blocks<'a>(
                 head: &block.head,
                 tail: "",
             };
+            if is_forcing {
+                differ.replace.insert(block.path.clone());
+            }
             if is_masked {
                 masked(differ, block.pair, inner);
             } else {
@@ -197,8 +202,8 @@ pub(super) fn value<'a>(differ: &mut Differ, pair: Pair<'a>, mut slot: Slot<'_, 
     if differ.masks(slot) {
         return masked(differ, pair, slot);
     }
-    if let Some(Data::Dynamic(kind, _)) = pair.after.or(pair.before) {
-        slot.shape = Shape::Typed(kind);
+    if let Some(Data::Dynamic(..)) = pair.before.or(pair.after) {
+        slot.shape = Shape::Free;
     }
 
     let glyph = pair.glyph();
@@ -280,7 +285,7 @@ fn scalars<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
         ..pair
     };
     let start = differ.lines.len();
-    match (text::scalar(before), text::scalar(after)) {
+    match (one_line(before), one_line(after)) {
         (Some(old), Some(new)) => line(differ, Glyph::Change, &format!("{old} -> {new}"), slot),
         (Some(old), None) => {
             let head = &format!("{}{old} -> ", slot.head);
@@ -296,6 +301,14 @@ fn scalars<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
         }
     }
     differ.lines[start].glyph = Glyph::Change;
+}
+
+/// Returns the text of a value, unless it takes several lines.
+fn one_line(value: &Data) -> Option<String> {
+    match value {
+        Data::String(text) if text.contains('\n') || lines::json_value(text).is_some() => None,
+        other => text::scalar(other),
+    }
 }
 
 fn elements<'a>(pair: Pair<'a>, shape: Shape<'_>) -> Vec<pairs::Matched<'a>> {

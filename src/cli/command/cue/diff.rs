@@ -6,7 +6,7 @@ use std::collections::HashMap;
 const CONTEXT: usize = 3;
 
 /// Returns the changes from one text to another; `None` if they are equal.
-pub(super) fn unified(old_name: &str, old: &[u8], new_name: &str, new: &[u8]) -> Vec<u8> {
+pub(crate) fn unified(old_name: &str, old: &[u8], new_name: &str, new: &[u8]) -> Vec<u8> {
     if old == new {
         return Vec::new();
     }

@@ -52,6 +52,27 @@ pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Fai
     Ok(())
 }
 
+/// Returns the formatted text of one file in a directory, or prints its errors.
+pub(crate) fn formatted(directory: &Path, path: &str) -> Option<String> {
+    let mut formatter = Formatter {
+        ev: Evaluator::new(Arc::new(StandardLibrary)),
+        flags: &Flags::default(),
+        context: &mut CueContext {
+            dir: directory.to_owned(),
+            variables: Vec::new,
+            language: String::new(),
+            stdin: Vec::new,
+            out: &mut std::io::sink(),
+            err: &mut std::io::stderr(),
+        },
+        found: false,
+    };
+    let mut source = formatter
+        .read(path.to_owned(), path, &Options::default())
+        .ok()?;
+    Some(formatter.text_of(&mut source))
+}
+
 impl Formatter<'_, '_> {
     fn packages(&mut self) -> Result<(), Failed> {
         let dir = self.context.dir.clone();
@@ -195,7 +216,7 @@ impl Formatter<'_, '_> {
         Failed
     }
 
-    fn source(&mut self, mut source: Source) -> Result<(), Failed> {
+    fn text_of(&mut self, source: &mut Source) -> String {
         let style = Style {
             simplify: self.flags.simplify,
             spaces: false,
@@ -203,7 +224,11 @@ impl Formatter<'_, '_> {
         if style.simplify {
             simplify_labels(&mut source.tree, &mut self.ev.names);
         }
-        let text = format(&source.tree, &self.ev.names, Node::File, style).into_bytes();
+        format(&source.tree, &self.ev.names, Node::File, style)
+    }
+
+    fn source(&mut self, mut source: Source) -> Result<(), Failed> {
+        let text = self.text_of(&mut source).into_bytes();
         let (diff, check) = (self.flags.diff, self.flags.check);
         let stdin = source.name == "-";
         if stdin && !diff && !check {
@@ -241,7 +266,7 @@ impl Formatter<'_, '_> {
 }
 
 /// Replaces the content of a file in one step: a reader sees the old or the new text.
-fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
+pub(crate) fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
     // A link stays a link.
     let path: PathBuf = path.canonicalize()?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();

@@ -3,6 +3,7 @@
 use super::address;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
+use crate::report::Outcome;
 use crate::system;
 use crate::ui;
 use pravo_engine::state::Recovered;
@@ -21,7 +22,14 @@ pub(super) fn remove(
         .iter()
         .map(|text| address(text))
         .collect::<Result<Vec<_>, _>>()?;
-    let removal = context.project.edit_state().prepare_removal(&wanted)?;
+    let editor = context.project.edit_state();
+    let removal = editor.prepare_removal(&wanted)?;
+    if context.global.folder.is_dry_run {
+        let names = Vec::from_iter(removal.records().iter().map(|it| context.address_of(it)));
+        let lines = names.iter().map(|name| format!("Would remove {name}\n"));
+        context.report(&String::from_iter(lines), &json!({"would_remove": names}));
+        return Ok(Code::Done);
+    }
 
     if !auto_approve && (context.global.json || !system::stdin_is_terminal()) {
         let why = if context.global.json {
@@ -49,19 +57,41 @@ pub(super) fn remove(
         context.ui.result("Cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
-    removal.run()?;
+
+    // Only a folder can wait for locks, and there nobody has confirmed these very records.
+    let mut prepared = Some(removal);
+    context.waiting_for_locks(|| match prepared.take() {
+        Some(removal) => removal.run(),
+        None => editor.prepare_removal(&wanted)?.run(),
+    })?;
+
     let lines = records
         .iter()
         .map(|it| format!("Removed {}\n", context.address_of(it)));
     let names: Vec<&str> = records.iter().map(|it| it.address().as_str()).collect();
-    context.report(&lines.collect::<String>(), &json!({"removed": names}));
+    let outcome = Outcome::Removed(records.len());
+    context.reporter.outcome(
+        outcome,
+        &String::from_iter(lines),
+        &json!({"removed": names}),
+    );
     Ok(Code::Done)
 }
 
 /// Moves a record, or all records below a path, to another address.
 pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, Failure> {
     let (from, to) = (address(from)?, address(to)?);
-    let moves = context.project.edit_state().move_records(&from, &to)?;
+    let editor = context.project.edit_state();
+    if context.global.folder.is_dry_run {
+        let moves = editor.find_moves(&from, &to)?;
+        let lines = moves
+            .iter()
+            .map(|(from, to)| format!("Would move {from} to {to}\n"));
+        context.report(&String::from_iter(lines), &json!({"would_move": moves}));
+        return Ok(Code::Done);
+    }
+
+    let moves = context.waiting_for_locks(|| editor.move_records(&from, &to))?;
     let mut document = json!({"moved": {"from": from.as_str(), "to": to.as_str()}});
     let moved = moves.iter().map(|(from, to)| (from.as_str(), to.as_str()));
     document["records"] = moved
@@ -71,7 +101,9 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
     let lines: String = moved
         .map(|(from, to)| format!("Moved {from} to {to}\n"))
         .collect();
-    context.report(&lines, &document);
+    context
+        .reporter
+        .outcome(Outcome::Moved(moves.len()), &lines, &document);
     Ok(Code::Done)
 }
 

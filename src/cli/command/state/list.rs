@@ -2,13 +2,14 @@
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::state::RecordedResource;
+use crate::voice::Voice;
+use pravo_engine::state::{Attribute, RecordedResource};
 use pravo_render::text::pretty_json;
 
 /// Selects the records to list.
 pub(super) struct Filter {
-    /// Only addresses that start with this.
-    pub(super) prefix: Option<String>,
+    /// Only addresses that start with one of these.
+    pub(super) prefixes: Vec<String>,
     /// Only this type.
     pub(super) kind: Option<String>,
     /// Only this mode.
@@ -17,13 +18,9 @@ pub(super) struct Filter {
 
 impl Filter {
     fn takes(&self, record: &RecordedResource) -> bool {
-        self.prefix
+        self.kind
             .as_ref()
-            .is_none_or(|prefix| record.address().as_str().starts_with(prefix.as_str()))
-            && self
-                .kind
-                .as_ref()
-                .is_none_or(|kind| record.type_name() == kind)
+            .is_none_or(|kind| record.type_name() == kind)
             && self
                 .mode
                 .as_ref()
@@ -31,10 +28,11 @@ impl Filter {
     }
 
     /// Returns the message for a filter that matches no record.
-    fn nothing(&self, count: usize) -> String {
+    fn nothing(&self, count: usize, id: Option<&str>) -> String {
         let mut wanted = Vec::new();
-        if let Some(prefix) = &self.prefix {
-            wanted.push(format!("an address that starts with {prefix}"));
+        if !self.prefixes.is_empty() {
+            let prefixes = self.prefixes.join(" or ");
+            wanted.push(format!("an address that starts with {prefixes}"));
         }
         if let Some(kind) = &self.kind {
             wanted.push(format!("the type {kind}"));
@@ -42,6 +40,7 @@ impl Filter {
         if let Some(mode) = &self.mode {
             wanted.push(format!("the mode {mode}"));
         }
+        wanted.extend(id.map(|id| format!("the id {id}")));
         format!("None of {count} records has {}.", wanted.join(" and "))
     }
 }
@@ -50,16 +49,35 @@ impl Filter {
 pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     let state = context.project.state()?;
     let records = state.records()?;
-    let mut listed = Vec::from_iter(records.iter().filter(|it| filter.takes(it)));
-    if context.global.is_terraform {
-        // As in Terraform, a whole address selects no other that only begins like it.
-        if let Some(whole) = filter
-            .prefix
-            .as_ref()
-            .filter(|it| it.contains('.') && !it.ends_with('.'))
-        {
-            listed.retain(|it| it.address().is_in(whole));
+
+    // As in Terraform, a whole address selects no other that only begins like it.
+    let is_below = |record: &RecordedResource, prefix: &str| {
+        if context.global.is_terraform && prefix.contains('.') && !prefix.ends_with('.') {
+            record.address().is_in(prefix)
+        } else {
+            record.address().as_str().starts_with(prefix)
         }
+    };
+    if context.global.voice == Voice::OpenTofu
+        && let Some(unknown) =
+            (filter.prefixes.iter()).find(|prefix| !records.iter().any(|it| is_below(it, prefix)))
+    {
+        return Err(Failure::new(format!(
+            "the state has no record of {unknown}"
+        )));
+    }
+
+    let mut listed = Vec::from_iter(records.iter().filter(|it| filter.takes(it)));
+    if !filter.prefixes.is_empty() {
+        listed.retain(|it| filter.prefixes.iter().any(|prefix| is_below(it, prefix)));
+    }
+    let id = context.global.folder.id.as_deref();
+    if let Some(id) = id {
+        let is_id =
+            |it: &Attribute| it.name == "id" && it.value.as_ref().is_some_and(|it| it == id);
+        listed.retain(|record| state.attributes(record).iter().any(is_id));
+    }
+    if context.global.is_terraform {
         listed.sort_by_cached_key(|it| it.terraform_sort_key());
     }
     let shown = if context.global.json {
@@ -72,7 +90,7 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
     };
     context.ui.result(&shown);
     if listed.is_empty() && !records.is_empty() {
-        context.ui.note(&filter.nothing(records.len()));
+        context.ui.note(&filter.nothing(records.len(), id));
     }
     Ok(Code::Done)
 }

@@ -12,7 +12,7 @@ pub(super) fn replace(context: &Context, from: &str, to: &str) -> Result<Code, F
         to,
         records: names,
         ..
-    } = context.project.edit_state().replace_provider(from, to)?;
+    } = context.waiting_for_locks(|| context.project.edit_state().replace_provider(from, to))?;
     let lines: String = names.iter().map(|name| format!("  {name}\n")).collect();
     context.report(
         &format!("Replaced {from} with {to} in:\n{lines}"),

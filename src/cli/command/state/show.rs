@@ -3,8 +3,8 @@
 use super::address;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::Time;
 use pravo_engine::state::{Attribute, RecordedResource};
+use pravo_engine::{Error, State, Time};
 use pravo_render::text::{brief_span, json_value, label, with_version};
 
 /// Runs the command.
@@ -17,12 +17,31 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
         return Ok(Code::Done);
     }
 
+    if context.ui.prints_as_opentofu {
+        context.ui.result(&as_opentofu(context, &state, &record)?);
+        return Ok(Code::Done);
+    }
+
     let attributes = as_struct(state.attributes(&record))
         .map_err(|error| format!("the record of {address}: {error}"))?;
     context
         .ui
         .result(&(comments(&record, state.now()) + &attributes));
     Ok(Code::Done)
+}
+
+/// Returns a record as a block of Terraform's language.
+pub(in crate::command) fn as_opentofu(
+    context: &Context,
+    state: &State,
+    record: &RecordedResource,
+) -> Result<String, Error> {
+    let options = context.ui.text_options();
+    if context.global.folder.shows_secrets {
+        state.opentofu_text_with_secrets(record, options)
+    } else {
+        state.opentofu_text(record, options)
+    }
 }
 
 fn comments(record: &RecordedResource, now: Time) -> String {

@@ -1,4 +1,4 @@
-//! `pravo state import-tfstate` and `export-tfstate`: state files of OpenTofu and Terraform.
+//! The commands below `pravo state` that read or write a state file of OpenTofu or Terraform.
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -80,6 +80,31 @@ pub(super) fn export(context: &Context, path: &Path) -> Result<Code, Failure> {
         "providers": renames(&export.providers),
     });
     context.report(&text, &document);
+    Ok(Code::Done)
+}
+
+/// Runs `pull` without a directory.
+pub(super) fn pull(context: &Context) -> Result<Code, Failure> {
+    let text = context.project.state()?.to_tfstate_with_secrets()?;
+    context.ui.verbatim(&text.unwrap_or_default());
+    Ok(Code::Done)
+}
+
+/// Runs `push` with a file, or with `-` for standard input.
+pub(super) fn push(context: &Context, path: &Path, force: bool) -> Result<Code, Failure> {
+    let bytes = if path == Path::new("-") {
+        crate::ui::stdin()
+    } else {
+        std::fs::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?
+    };
+
+    let editor = context.project.edit_state();
+    let count = context.waiting_for_locks(|| editor.push_tfstate(&bytes, force))?;
+    let text = format!(
+        "Pushed the state file: {} changed.\n",
+        counted(count, "record")
+    );
+    context.report(&text, &json!({"records": count}));
     Ok(Code::Done)
 }
 

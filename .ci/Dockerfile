@@ -1,0 +1,9 @@
+# The image that the workflows of docs/guides/ci.md run in. Its context holds amd64/pravo and arm64/pravo.
+FROM debian:bookworm-slim
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends ca-certificates curl gh git openssh-client \
+    && rm -rf /var/lib/apt/lists/* \
+    && git config --system --add safe.directory '*'
+ARG TARGETARCH
+COPY $TARGETARCH/pravo /usr/local/bin/pravo
+CMD ["pravo", "--help"]

@@ -1,0 +1,80 @@
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  archive:
+    strategy:
+      matrix:
+        # The oldest Ubuntu, because the binary needs at least the glibc that it was built with.
+        runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15-intel, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install stable --profile minimal
+      - run: .ci/release
+      - name: Check that the tag is the version
+        run: test "v$(target/release/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
+      - name: Apply a folder with the unpacked archive
+        run: |
+          tar -xzf target/pravo-*.tar.gz -C "$RUNNER_TEMP" --strip-components 1
+          cd "$RUNNER_TEMP"
+          echo 'resource "random_pet" "a" {}' > main.tf
+          ./pravo init
+          ./pravo apply -auto-approve
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.runner }}
+          path: target/pravo-*.tar.gz*
+          if-no-files-found: error
+
+  publish:
+    needs: archive
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          path: archives
+          merge-multiple: true
+      - name: Check the archives, and unpack those for the image
+        working-directory: archives
+        run: |
+          cat ./*.sha256 > SHA256SUMS
+          sha256sum --check SHA256SUMS
+          mkdir -p ../image/amd64 ../image/arm64
+          tar -xzf pravo-*-x86_64-unknown-linux-gnu.tar.gz -C ../image/amd64 --strip-components 1
+          tar -xzf pravo-*-aarch64-unknown-linux-gnu.tar.gz -C ../image/arm64 --strip-components 1
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - uses: docker/login-action@v3
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - id: names
+        uses: docker/metadata-action@v5
+        with:
+          images: ghcr.io/${{ github.repository }}
+          tags: type=semver,pattern={{version}}
+      - uses: docker/build-push-action@v6
+        with:
+          context: image
+          file: .ci/Dockerfile
+          platforms: linux/amd64,linux/arm64
+          push: true
+          tags: ${{ steps.names.outputs.tags }}
+          labels: ${{ steps.names.outputs.labels }}
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes archives/*.tar.gz archives/SHA256SUMS
+        env:
+          GH_TOKEN: ${{ github.token }}

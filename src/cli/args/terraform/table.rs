@@ -1,0 +1,200 @@
+//! The flags of OpenTofu 1.11, each with its commands and its effect in pravo. A test compares the
+//! table with OpenTofu's help.
+
+use Effect::{Ignored, Kept, Refused};
+use Form::{Switch, Value};
+
+/// A flag of some commands.
+pub(super) struct Flag {
+    name: &'static str,
+    pub(super) form: Form,
+    pub(super) effect: Effect,
+    commands: &'static [&'static str],
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// It is on unless `=false` follows.
+    Switch,
+    /// Its value follows an `=`, or is the next argument.
+    Value,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Effect {
+    /// It has the meaning that it has in OpenTofu.
+    Kept,
+    /// It is accepted, and has nothing to do in pravo.
+    Ignored,
+    /// It is refused with this reason.
+    Refused(&'static str),
+}
+
+/// Stands for every command.
+const ALL: &[&str] = &[];
+
+const PLANS: &[&str] = &["plan", "apply", "destroy", "refresh"];
+
+/// The commands that change records without a plan.
+const EDITS: &[&str] = &[
+    "import",
+    "taint",
+    "untaint",
+    "state mv",
+    "state rm",
+    "state push",
+    "state replace-provider",
+];
+
+/// The commands that take no lock in pravo.
+const WITHOUT_LOCKS: &[&str] = &["init", "workspace new", "workspace delete"];
+
+const READS: &[&str] = &["console", "output", "state list", "state show"];
+
+const ONE_STATE: &str = "a command works on one state; move records with \"state pull\" and \
+                         \"state push\"";
+
+const ONLY_PLANS_AND_STATES: &str = "the JSON of a plan has the configuration";
+
+const FLAGS: &[Flag] = &[
+    flag("allow-missing", Switch, Kept, &["taint", "untaint"]),
+    flag(
+        "auto-approve",
+        Switch,
+        Kept,
+        &["apply", "destroy", "state replace-provider"],
+    ),
+    flag("backend", Switch, Kept, &["init"]),
+    flag("backend-config", Value, Kept, &["init"]),
+    flag("backup", Value, Ignored, &["plan"]),
+    flag("backup", Value, Kept, PLANS),
+    flag("backup", Value, Kept, EDITS),
+    flag("backup-out", Value, Refused(ONE_STATE), &["state mv"]),
+    flag("chdir", Value, Kept, ALL),
+    flag("check", Switch, Kept, &["fmt"]),
+    flag("compact-warnings", Switch, Ignored, ALL),
+    flag("concise", Switch, Kept, ALL),
+    flag("config", Value, Kept, &["import"]),
+    flag("config", Switch, Refused(ONLY_PLANS_AND_STATES), &["show"]),
+    flag("consolidate-errors", Switch, Ignored, ALL),
+    flag("consolidate-warnings", Switch, Ignored, ALL),
+    flag("deprecation", Value, Ignored, ALL),
+    flag("destroy", Switch, Kept, &["plan", "apply"]),
+    flag("detailed-exitcode", Switch, Kept, &["plan"]),
+    flag("diff", Switch, Kept, &["fmt"]),
+    flag("draw-cycles", Switch, Ignored, &["graph"]),
+    flag("dry-run", Switch, Kept, &["state mv", "state rm"]),
+    flag("exclude", Value, Kept, ALL),
+    flag("exclude-file", Value, Kept, PLANS),
+    flag(
+        "force",
+        Switch,
+        Kept,
+        &["force-unlock", "state push", "workspace delete"],
+    ),
+    flag("force-copy", Switch, Kept, &["init"]),
+    flag(
+        "from-module",
+        Value,
+        Refused("copy the module yourself"),
+        &["init"],
+    ),
+    flag(
+        "generate-config-out",
+        Value,
+        Refused("write the resource block; \"pravo schema TYPE\" lists its arguments"),
+        &["plan"],
+    ),
+    flag("get", Switch, Kept, &["init"]),
+    flag("id", Value, Kept, &["state list"]),
+    flag("ignore-remote-version", Switch, Ignored, ALL),
+    flag("input", Switch, Ignored, ALL),
+    flag("json", Switch, Kept, ALL),
+    flag("list", Switch, Kept, &["fmt"]),
+    flag("lock", Switch, Kept, &["plan"]),
+    flag("lock", Switch, Ignored, ALL),
+    flag("lock-timeout", Value, Kept, PLANS),
+    flag("lock-timeout", Value, Kept, EDITS),
+    flag("lock-timeout", Value, Ignored, WITHOUT_LOCKS),
+    flag("lockfile", Value, Kept, &["init"]),
+    flag("migrate-state", Switch, Kept, &["init"]),
+    flag("module", Value, Refused(ONLY_PLANS_AND_STATES), &["show"]),
+    flag("module-depth", Value, Ignored, &["graph"]),
+    flag("no-color", Switch, Kept, ALL),
+    flag("no-tests", Switch, Ignored, &["validate"]),
+    flag("or-create", Switch, Kept, &["workspace select"]),
+    flag("out", Value, Kept, &["plan"]),
+    flag("parallelism", Value, Kept, ALL),
+    flag("plan", Value, Kept, &["show"]),
+    flag(
+        "plan",
+        Value,
+        Refused("\"pravo view FILE\" draws a plan"),
+        &["graph"],
+    ),
+    flag("plugin-dir", Value, Kept, &["init"]),
+    flag("raw", Switch, Kept, &["output"]),
+    flag("reconfigure", Switch, Kept, &["init"]),
+    flag("recursive", Switch, Kept, &["fmt"]),
+    flag("refresh", Switch, Kept, PLANS),
+    flag("refresh-only", Switch, Kept, &["plan", "apply"]),
+    flag("replace", Value, Kept, &["plan", "apply"]),
+    flag("show-sensitive", Switch, Kept, PLANS),
+    flag(
+        "show-sensitive",
+        Switch,
+        Kept,
+        &["output", "show", "state show"],
+    ),
+    flag("state", Value, Kept, PLANS),
+    flag("state", Value, Kept, EDITS),
+    flag("state", Value, Kept, READS),
+    flag("state", Switch, Ignored, &["show"]),
+    flag(
+        "state",
+        Value,
+        Refused("create it, then use \"state push\""),
+        &["workspace new"],
+    ),
+    flag("state-out", Value, Refused(ONE_STATE), ALL),
+    flag("suppress-forget-errors", Switch, Ignored, PLANS),
+    flag("target", Value, Kept, ALL),
+    flag("target-file", Value, Kept, PLANS),
+    flag(
+        "test-directory",
+        Value,
+        Ignored,
+        &["init", "validate", "get", "providers"],
+    ),
+    flag("type", Value, Ignored, &["graph"]),
+    flag("update", Switch, Kept, &["get"]),
+    flag("upgrade", Switch, Kept, &["init"]),
+    flag("var", Value, Kept, ALL),
+    flag("var-file", Value, Kept, ALL),
+    flag("write", Switch, Kept, &["fmt"]),
+];
+
+const fn flag(
+    name: &'static str,
+    form: Form,
+    effect: Effect,
+    commands: &'static [&'static str],
+) -> Flag {
+    Flag {
+        name,
+        form,
+        effect,
+        commands,
+    }
+}
+
+/// Returns the first entry for a flag of a command.
+pub(super) fn find(command: &str, name: &str) -> Option<&'static Flag> {
+    let has_command = |flag: &Flag| flag.commands.is_empty() || flag.commands.contains(&command);
+    FLAGS.iter().find(|it| it.name == name && has_command(it))
+}
+
+/// Returns true if a command changes records without a plan.
+pub(super) fn is_edit(command: &str) -> bool {
+    EDITS.contains(&command)
+}

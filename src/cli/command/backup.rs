@@ -1,0 +1,25 @@
+//! `-backup=FILE`: saves the state of a Terraform folder as a state file, before a command changes
+//! it.
+
+use crate::context::Context;
+use crate::exit::Failure;
+use std::io::{self, Write};
+use std::path::Path;
+use tempfile::NamedTempFile;
+
+/// Writes a file that only its owner can read, unless there is no state yet.
+pub(super) fn write(context: &Context, path: &Path) -> Result<(), Failure> {
+    let Some(text) = context.project.state()?.to_tfstate_with_secrets()? else {
+        return Ok(());
+    };
+
+    let target = context.project.root().join(path);
+    let attempt = || -> io::Result<()> {
+        let mut file = NamedTempFile::new_in(target.parent().unwrap_or(&target))?;
+        file.write_all(text.as_bytes())?;
+        file.as_file().sync_all()?;
+        file.persist(&target)?;
+        Ok(())
+    };
+    attempt().map_err(|error| Failure::new(format!("cannot write {}: {error}", path.display())))
+}

@@ -1,0 +1,70 @@
+//! `pravo force-unlock`, and the error that gives it its ID.
+//!
+//! OpenTofu has one lock for a state, and pravo one for each record. So the ID stands for all locks
+//! of one transaction.
+
+use crate::context::Context;
+use crate::exit::{Code, Failure};
+use crate::report::Outcome;
+use pravo_engine::Diagnostic;
+use pravo_engine::state::Lock;
+use pravo_render::text::{counted, one_line};
+use serde_json::json;
+
+pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Code, Failure> {
+    let mut locks = context.project.state()?.locks()?.found;
+    locks.retain(|lock| id_of(lock) == id || lock.address().as_str() == id);
+    let Some(first) = locks.first() else {
+        return Err(Failure::new(format!(
+            "no lock has the ID {id}; \"pravo state locks\" lists those that are held"
+        )));
+    };
+
+    let question = format!(
+        "This releases {} of {}, who may still be at work.\nOnly 'yes' is accepted.\n\n  \
+         Enter a value: ",
+        counted(locks.len(), "lock"),
+        one_line(first.holder().name())
+    );
+    let ask = || context.interrupts.question.ask(context.ui, &question);
+    if !is_confirmed && ask().as_deref() != Some("yes") {
+        return Err(Failure::new("cancelled; no lock was released"));
+    }
+
+    let addresses = Vec::from_iter(locks.iter().map(Lock::address));
+    for address in &addresses {
+        context.project.edit_state().unlock(Some(address), true)?;
+    }
+    let text = String::from_iter(addresses.iter().map(|it| format!("Released {it}\n")));
+    context
+        .reporter
+        .outcome(Outcome::Unlocked, &text, &json!({"released": addresses}));
+    Ok(Code::Done)
+}
+
+/// Words the failure at a held lock as OpenTofu does, since rules for retries look for that.
+pub(super) fn with_id(context: &Context, failure: Failure) -> Failure {
+    let locks = context.project.state().and_then(|state| state.locks());
+    let locks = locks.map(|it| it.found).unwrap_or_default();
+
+    let errors = failure.errors.iter().map(|cause| {
+        let mut error = Diagnostic::error("Error acquiring the state lock");
+        error.detail = format!("Error message: {}\n{}\n", cause.summary, cause.detail);
+
+        let is_named = |lock: &&Lock| cause.address.as_ref() == Some(lock.address());
+        if let Some(lock) = locks.iter().find(is_named) {
+            error.detail += &format!("Lock Info:\n    ID:        {}\n", id_of(lock));
+        }
+        error
+    });
+    Failure {
+        errors: errors.collect(),
+        ..failure
+    }
+}
+
+/// Returns the transaction of a lock, or its address if it has none.
+fn id_of(lock: &Lock) -> String {
+    let transaction = lock.transaction().map(ToString::to_string);
+    transaction.unwrap_or_else(|| lock.address().to_string())
+}
