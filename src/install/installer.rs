@@ -335,7 +335,7 @@ impl<'a> Installer<'a> {
             return Ok(());
         }
         let plugins = &self.options.plugins;
-        let path = plugins.root.join(plugins.lock_file.name());
+        let path = PathBuf::from(plugins.lock_file.name());
         if !self.options.is_lock_readonly {
             let written = plugins.lock_file.write(&plugins.root, &lock);
             written.map_err(|error| InstallError::file(&path, error))?;

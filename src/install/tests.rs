@@ -109,7 +109,7 @@ const WRONG: &[Case] = &[
         "versions",
         |_| Reply::status(401),
         "",
-        ["answered 401", "credentials \"127.0.0.1"],
+        ["answered 401", "credentials \"localhost\""],
     ),
     (
         "versions",

@@ -320,7 +320,7 @@ fn chosen(
         }
     }?;
     let directory = located.path.parent()?.to_owned();
-    let package = Package::new(directory, locked.hashes.clone(), options.checksums.clone());
+    let package = Package::new(directory, locked.hashes.clone(), options);
     located.package = Some(Arc::new(package));
     Some(located)
 }

@@ -4,6 +4,8 @@ mod cache;
 
 pub use cache::cached_checksum;
 
+use crate::Options;
+use crate::lock::LockFile;
 use crate::{Source, Version};
 use aws_lc_rs::digest;
 use base64::Engine;
@@ -24,6 +26,7 @@ pub struct Package {
     pub directory: PathBuf,
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
+    lock_file: LockFile,
     /// The directory for [`cached_checksum`].
     cache: Option<PathBuf>,
     /// The result of the check, which runs only once.
@@ -32,11 +35,12 @@ pub struct Package {
 
 impl Package {
     /// A package and the checksums it may have.
-    pub fn new(directory: PathBuf, hashes: BTreeSet<String>, cache: Option<PathBuf>) -> Self {
+    pub fn new(directory: PathBuf, hashes: BTreeSet<String>, options: &Options) -> Self {
         Self {
             directory,
             hashes,
-            cache,
+            lock_file: options.lock_file,
+            cache: options.checksums.clone(),
             checked: OnceLock::new(),
         }
     }
@@ -63,8 +67,9 @@ impl Package {
             match self.checksum() {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
-                    "the files in {directory} are not those whose checksum the lock file holds; run \
-                     \"pravo init\""
+                    "the files in {directory} are not those whose checksum {} holds; run \
+                     \"pravo init\"",
+                    self.lock_file.name()
                 )),
                 Err(error) => Err(format!("the files in {directory} can't be read: {error}")),
             }

@@ -1,3 +1,5 @@
+//! Tests of the formatter: its rules, and that it keeps the meaning.
+
 use super::format;
 use crate::{Body, Item, parse};
 use proptest::prelude::*;

@@ -21,6 +21,15 @@ You can apply this plan to save these new output values to the OpenTofu
 state, without changing any real infrastructure.
 ";
 
+/// Clients take the start of this sentence for the end of the drift.
+const AFTER_DRIFT: &str = "
+Unless you have made equivalent changes to your configuration, the plan may
+undo these or respond to them.
+";
+
+/// The width of the line that ends OpenTofu's part of the text.
+const RULE_WIDTH: usize = 77;
+
 const ONLY_REFRESH: &str = "
 This is a refresh-only plan, so OpenTofu will not take any actions to undo
 these. An apply records them, and changes no object.
@@ -63,12 +72,13 @@ pub fn plan(saved: &Saved, style: Style) -> String {
     }
     push_outputs(&mut out, plan, style);
 
-    if !plan.drift.is_empty() {
-        out += ONLY_REFRESH;
-    } else if actions.is_empty() && plan.outputs.is_empty() {
+    if actions.is_empty() && plan.drift.is_empty() && plan.outputs.is_empty() {
         out += &no_changes(plan);
-    } else if actions.is_empty() {
-        out += ONLY_OUTPUTS;
+    } else {
+        if actions.is_empty() && plan.drift.is_empty() {
+            out += ONLY_OUTPUTS;
+        }
+        out += &format!("\n{}\n", "─".repeat(RULE_WIDTH));
     }
 
     out += &format!("\n{}\n", plan.summary.graph_line());
@@ -152,9 +162,11 @@ fn push_drift(out: &mut String, saved: &Saved, style: Style) {
     };
 
     let drifted = Vec::from_iter(plan.changes.iter().filter(has_effects).chain(&plan.drift));
-    if !drifted.is_empty() {
-        *out += "\nNote: Objects have changed outside of OpenTofu\n";
+    if drifted.is_empty() {
+        return;
     }
+
+    *out += "\nNote: Objects have changed outside of OpenTofu\n";
     for change in drifted {
         let present = change.before.as_deref();
         let pair = Pair {
@@ -175,6 +187,11 @@ fn push_drift(out: &mut String, saved: &Saved, style: Style) {
         );
         push_block(out, change, glyph.columns(), pair, style);
     }
+    *out += if plan.drift.is_empty() {
+        AFTER_DRIFT
+    } else {
+        ONLY_REFRESH
+    };
 }
 
 fn push_change(out: &mut String, change: &Change, plan: &Plan, style: Style) {

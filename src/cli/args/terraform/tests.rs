@@ -1,3 +1,5 @@
+//! Tests that OpenTofu's command lines are understood.
+
 use super::table;
 use crate::args::{EarlyExit, parse};
 use crate::voice::Voice;

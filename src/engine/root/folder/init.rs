@@ -1,7 +1,7 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! A backend is contacted only if it has changed. Terraform's lock file is written only if the folder
-//! shares it.
+//! A backend is contacted only if it has changed. Terraform's lock file is written only if the
+//! folder shares it.
 
 use super::installation::{Installed, wanted};
 use crate::context::Context;
