@@ -322,7 +322,7 @@ impl Change {
             Action::Read => match self.read {
                 Some(ReadKind::Differs) => "was read and differs from its record",
                 Some(ReadKind::First) => "was read",
-                _ if !self.awaited_changes().is_empty() => {
+                _ if !self.awaited_changes().is_empty() && syntax.names_pending_changes() => {
                     "will be read (it depends on a resource with pending changes)"
                 }
                 _ => "will be read (configuration depends on values known after apply)",

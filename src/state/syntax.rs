@@ -160,6 +160,11 @@ impl Syntax {
         }
     }
 
+    /// Returns true if a plan tells a read that waits for changes from one with unknown arguments.
+    pub fn names_pending_changes(self) -> bool {
+        self == Self::Terraform
+    }
+
     /// Returns true if `${…}` in a string is a reference. Otherwise it is likely a mistake.
     pub fn interpolates_with_dollar(self) -> bool {
         self == Self::Terraform
