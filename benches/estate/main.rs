@@ -1,0 +1,143 @@
+//! Plans an estate of teams that call modules, with pravo and with OpenTofu.
+//!
+//! `PRAVO_BENCH_MIRROR=DIR cargo bench --bench estate [-- TEAMS] [first]` (22 teams by default,
+//! which have 990 resources). DIR is a filesystem mirror with the released AWS provider. `tofu` and
+//! `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's first plan is
+//! measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to that row.
+//!
+//! It needs Linux, because it reads the use of each process from `/proc`.
+
+#![allow(clippy::print_stdout, reason = "a bench prints its figures")]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "a bench reads its own environment"
+)]
+
+mod folder;
+mod tool;
+mod usage;
+
+use folder::Estate;
+use tool::{Cloud, Cost, Tool};
+
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
+const APPLY: &str = "apply -auto-approve -parallelism=60";
+
+fn main() -> Result<()> {
+    let words = Vec::from_iter(std::env::args().skip(1));
+    let teams = words.iter().find_map(|it| it.parse().ok()).unwrap_or(22);
+    let plain = Estate {
+        teams,
+        ..Estate::default()
+    };
+
+    let cloud = Cloud::start()?;
+    let pravo = Tool::new(PRAVO, &cloud, plain)?;
+    println!(
+        "{:<26} elapsed  engine  plugin  engine plugin    calls  cloud bucket | OpenTofu's, as a multiple",
+        ""
+    );
+    println!(
+        "{:<26}       s   CPU s   CPU s     MiB    MiB                        | elapsed    CPU  cloud",
+        ""
+    );
+
+    println!("the first plan of {teams} teams");
+    if let Ok(earlier) = std::env::var("PRAVO_BENCH_BEFORE") {
+        print_row(
+            "the earlier build",
+            &Tool::new(&earlier, &cloud, plain)?.plan(plain)?,
+            None,
+        );
+    }
+    if words.iter().any(|it| it == "first") {
+        print_row("pravo", &pravo.plan(plain)?, None);
+        return Ok(());
+    }
+
+    let peer = Tool::new("tofu", &cloud, plain)?;
+    compare(&pravo, &peer, plain)?;
+
+    // Both tools manage the same objects, each with a state of its own.
+    pravo.run(APPLY)?;
+    peer.take_state_of(&pravo)?;
+
+    let ordered = Estate {
+        has_depends_on: true,
+        ..plain
+    };
+    for (title, estate) in [
+        (
+            "one role edited",
+            Estate {
+                edits_role: true,
+                ..plain
+            },
+        ),
+        (
+            "one rule edited",
+            Estate {
+                edits_rule: true,
+                ..plain
+            },
+        ),
+        (
+            "the same, with depends_on",
+            Estate {
+                edits_rule: true,
+                ..ordered
+            },
+        ),
+    ] {
+        if estate.has_depends_on {
+            pravo.write(ordered)?;
+            pravo.run(APPLY)?;
+        }
+        println!("{title}: {} edges", pravo.edges()?);
+
+        let theirs = compare(&pravo, &peer, estate)?;
+        let scoped = pravo.plan(Estate {
+            is_scoped: true,
+            ..estate
+        })?;
+        print_row("pravo, refresh: \"always\"", &scoped, Some(&theirs));
+    }
+    Ok(())
+}
+
+/// Plans an estate with the default settings of both tools, and returns the cost of OpenTofu.
+fn compare(pravo: &Tool<'_>, peer: &Tool<'_>, estate: Estate) -> Result<Cost> {
+    let theirs = peer.plan(estate)?;
+    print_row("OpenTofu", &theirs, None);
+
+    let ours = pravo.plan(estate)?;
+    print_row("pravo", &ours, Some(&theirs));
+    Ok(theirs)
+}
+
+fn print_row(name: &str, cost: &Cost, theirs: Option<&Cost>) {
+    let usage = &cost.usage;
+    let ratios = theirs.map_or_else(String::new, |theirs| {
+        assert_eq!(cost.summary, theirs.summary, "the plans differ");
+        format!(
+            " | {:>7.1} {:>6.1} {:>6.1}",
+            theirs.usage.seconds / usage.seconds,
+            theirs.usage.cpu_seconds() / usage.cpu_seconds(),
+            theirs.cloud_requests as f64 / cost.cloud_requests as f64,
+        )
+    });
+
+    println!(
+        "  {name:<24} {:>7.1} {:>7.2} {:>7.2} {:>7} {:>6} {:>8} {:>6} {:>6}{ratios}",
+        usage.seconds,
+        usage.engine.cpu_seconds,
+        usage.plugins.cpu_seconds,
+        usage.engine.mebibytes,
+        usage.plugins.mebibytes,
+        cost.provider_calls,
+        cost.cloud_requests,
+        cost.bucket_requests,
+    );
+}

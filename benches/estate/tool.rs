@@ -1,0 +1,211 @@
+//! Runs a tool in a folder of its own, against a bucket and a mock of AWS on loopback.
+
+use crate::Result;
+use crate::folder::Estate;
+use crate::usage::Usage;
+use pravo_test_bucket::{BUCKET, Server};
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+use std::net::{TcpListener, TcpStream};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+use tempfile::{NamedTempFile, TempDir};
+
+/// The time that the bucket takes for each request.
+const LATENCY: Duration = Duration::from_millis(30);
+
+/// A plan that takes fewer seconds is run five times, and the median counts.
+const SHORT: f64 = 10.0;
+
+/// The mock of AWS, which logs one line for each request.
+pub(crate) struct Cloud {
+    server: Child,
+    endpoint: String,
+    log: NamedTempFile,
+}
+
+pub(crate) struct Tool<'a> {
+    program: String,
+    directory: TempDir,
+    bucket: Server,
+    cloud: &'a Cloud,
+}
+
+/// The cost of one plan.
+pub(crate) struct Cost {
+    /// The line that begins with `Plan:`.
+    pub(crate) summary: String,
+    pub(crate) usage: Usage,
+    pub(crate) provider_calls: usize,
+    pub(crate) cloud_requests: usize,
+    pub(crate) bucket_requests: usize,
+}
+
+impl Cloud {
+    pub(crate) fn start() -> Result<Self> {
+        let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?;
+        let log = NamedTempFile::new()?;
+        let server = Command::new("moto_server")
+            .args(["-H", "127.0.0.1", "-p", &address.port().to_string()])
+            .stdout(Stdio::null())
+            .stderr(log.reopen()?)
+            .spawn()
+            .map_err(|error| format!("moto_server: {error}"))?;
+
+        let mut cloud = Self {
+            server,
+            endpoint: format!("http://{address}"),
+            log,
+        };
+        while TcpStream::connect(address).is_err() {
+            if cloud.server.try_wait()?.is_some() {
+                return Err(fs::read_to_string(&cloud.log)?.into());
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        Ok(cloud)
+    }
+
+    fn requests(&self) -> Result<usize> {
+        Ok(fs::read_to_string(&self.log)?.matches(" HTTP/1.1").count())
+    }
+}
+
+impl Drop for Cloud {
+    fn drop(&mut self) {
+        self.server.kill().and_then(|()| self.server.wait()).ok();
+    }
+}
+
+impl<'a> Tool<'a> {
+    pub(crate) fn new(program: &str, cloud: &'a Cloud, estate: Estate) -> Result<Self> {
+        let mirror =
+            std::env::var("PRAVO_BENCH_MIRROR").map_err(|_| "PRAVO_BENCH_MIRROR is not set")?;
+        let tool = Self {
+            program: program.to_owned(),
+            directory: TempDir::new()?,
+            bucket: Server::start(&[]),
+            cloud,
+        };
+        tool.bucket.store().latency = LATENCY;
+
+        let installation =
+            format!("provider_installation {{\n filesystem_mirror {{ path = {mirror:?} }}\n}}\n");
+        fs::write(tool.directory.path().join("cli.tfrc"), installation)?;
+        let backend = include_str!("folder/backend.tf").replace("BUCKET", BUCKET);
+        fs::write(
+            tool.directory.path().join("backend.tf"),
+            backend.replace("ENDPOINT", &tool.bucket.endpoint()),
+        )?;
+
+        tool.write(estate)?;
+        tool.run("init")?;
+        Ok(tool)
+    }
+
+    pub(crate) fn write(&self, estate: Estate) -> Result<()> {
+        Ok(estate.write(self.directory.path())?)
+    }
+
+    /// Runs a command, and returns its output.
+    pub(crate) fn run(&self, words: &str) -> Result<String> {
+        let output = self.command(words).output()?;
+        if !output.status.success() {
+            return Err(String::from_utf8_lossy(&output.stderr).into());
+        }
+        Ok(String::from_utf8(output.stdout)?)
+    }
+
+    pub(crate) fn take_state_of(&self, other: &Self) -> Result<()> {
+        fs::write(
+            self.directory.path().join("pulled"),
+            other.run("state pull")?,
+        )?;
+        self.run("state push -force pulled").map(drop)
+    }
+
+    /// Counts the recorded edges, with those from groups to their members.
+    pub(crate) fn edges(&self) -> Result<usize> {
+        Ok(self.run("state graph -format dot")?.matches(" -> ").count())
+    }
+
+    pub(crate) fn plan(&self, estate: Estate) -> Result<Cost> {
+        self.write(estate)?;
+        let mut runs = vec![self.timed_plan()?];
+        while runs[0].usage.seconds < SHORT && runs.len() < 5 {
+            runs.push(self.timed_plan()?);
+        }
+
+        runs.sort_by(|a, b| a.usage.cpu_seconds().total_cmp(&b.usage.cpu_seconds()));
+        Ok(Cost {
+            provider_calls: self.count_calls()?,
+            ..runs.swap_remove(runs.len() / 2)
+        })
+    }
+
+    fn timed_plan(&self) -> Result<Cost> {
+        let printed = self.directory.path().join("printed");
+        let earlier_requests = self.cloud.requests()?;
+        self.bucket.store().clear_counts();
+        let usage = Usage::of(
+            self.command("plan -no-color")
+                .stdout(File::create(&printed)?),
+        )?;
+
+        let printed = fs::read_to_string(printed)?;
+        let summary = printed.lines().find(|line| line.starts_with("Plan:"));
+        Ok(Cost {
+            summary: summary.ok_or("the plan has no changes")?.to_owned(),
+            usage,
+            provider_calls: 0,
+            cloud_requests: self.cloud.requests()? - earlier_requests,
+            bucket_requests: self.bucket.store().log.len(),
+        })
+    }
+
+    /// Counts the calls in the plugin's log. That takes a run of its own, because logging is slow.
+    fn count_calls(&self) -> Result<usize> {
+        let mut command = self.command("plan");
+        command.envs([
+            ("PRAVO_LOG", "pravo::plugin=trace"),
+            ("TF_LOG_PROVIDER", "trace"),
+            ("TF_LOG_SDK_PROTO", "trace"),
+            ("TF_LOG_SDK_FRAMEWORK", "off"),
+            ("TF_LOG_SDK_HELPER_SCHEMA", "off"),
+            ("TF_LOG_SDK_MUX", "off"),
+            ("TF_LOG_PROVIDER_AWS", "off"),
+        ]);
+        let mut child = command
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped())
+            .spawn()?;
+
+        let mut calls = 0;
+        for line in BufReader::new(child.stderr.take().ok_or("no log")?).lines() {
+            calls += usize::from(line?.contains("Received request"));
+        }
+        child.wait()?;
+        Ok(calls)
+    }
+
+    /// Returns a command that has made-up keys, and the mock as its endpoint and its proxy.
+    fn command(&self, words: &str) -> Command {
+        let mut command = Command::new(&self.program);
+        command
+            .current_dir(&self.directory)
+            .args(words.split(' '))
+            .stdin(Stdio::null());
+        command.env_clear().env("HOME", self.directory.path());
+        command.envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+        command.envs([
+            ("TF_CLI_CONFIG_FILE", "cli.tfrc"),
+            ("CHECKPOINT_DISABLE", "1"),
+            ("AWS_ACCESS_KEY_ID", "pravo-test"),
+            ("AWS_SECRET_ACCESS_KEY", "pravo-test-secret"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+            ("AWS_ENDPOINT_URL", &self.cloud.endpoint),
+            ("HTTPS_PROXY", &self.cloud.endpoint),
+        ]);
+        command
+    }
+}
