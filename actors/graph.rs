@@ -199,6 +199,18 @@ impl ResourceGraph {
         self.reads.any(reader, read, concerns)
     }
 
+    /// Returns the dependencies that the values of a node may come from. The others only order it.
+    pub(crate) fn inputs(&self, index: usize) -> impl Iterator<Item = usize> {
+        let inputs = self.nodes[index].decl.extras.inputs.as_ref();
+        self.graph
+            .upstream(index)
+            .iter()
+            .copied()
+            .filter(move |it| {
+                inputs.is_none_or(|inputs| inputs.binary_search(self.graph.address(*it)).is_ok())
+            })
+    }
+
     /// Returns what the dependents of a node see of it.
     pub(crate) fn dependents_see(&self, index: usize) -> NodeView {
         let own = self.nodes[index].decl.extras.dependents_see;

@@ -12,6 +12,8 @@ use pravo_provider::{LaunchOptions, Located, Options, find};
 use pravo_spec::generate::{read_schema, read_schema_of, schema_path};
 use pravo_state::Diagnostic;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::BufReader;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -100,12 +102,10 @@ impl Installer {
     /// See [`Installer::ask_schema`].
     pub fn one(&self, source: &str) -> Result<Found, RunError> {
         let mut located = self.locate(source)?;
-        let kept = schema_path(&self.schemas, source)
-            .ok()
-            .and_then(|path| std::fs::read(path).ok());
-        let read = |bytes: Vec<u8>| match &self.types {
-            Some(types) => read_schema_of(&bytes, types).ok(),
-            None => read_schema(&bytes).ok(),
+        let kept = schema_path(&self.schemas, source).ok();
+        let read = |path: PathBuf| match &self.types {
+            Some(types) => read_schema_of(BufReader::new(File::open(path).ok()?), types).ok(),
+            None => read_schema(&std::fs::read(path).ok()?).ok(),
         };
         match kept.and_then(read) {
             Some(stored) if stored.version.as_deref().unwrap_or_default() == located.version => {

@@ -1,9 +1,10 @@
 //! A run's view of the records: those that it loaded, plus its own writes.
 
 use crate::graph::ResourceGraph;
+use pravo_plan::uses::users_of;
 use pravo_state::{Address, Record};
 use pravo_store::{Records, Versioned};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Records by address and by node index. Cloning is cheap, and a clone does not see later changes.
@@ -80,13 +81,15 @@ impl Known {
     }
 
     /// Returns the records without a node, by address.
-    pub(crate) fn undeclared(&self) -> impl Iterator<Item = &Versioned<Record>> {
+    pub(crate) fn undeclared(&self) -> impl Iterator<Item = &Versioned<Record>> + Clone {
         self.undeclared.values().map(Arc::as_ref)
     }
 
     /// Returns all records with their node indexes: the declared ones in the order of the
     /// specification, then the others.
-    pub(crate) fn indexed(&self) -> impl Iterator<Item = (Option<usize>, &Versioned<Record>)> {
+    pub(crate) fn indexed(
+        &self,
+    ) -> impl Iterator<Item = (Option<usize>, &Versioned<Record>)> + Clone {
         let declared =
             (0..self.declared.len()).filter_map(|index| Some((Some(index), self.at(index)?)));
         declared.chain(self.undeclared().map(|kept| (None, kept)))
@@ -107,7 +110,41 @@ impl Known {
         all.into_iter()
     }
 
-    /// Returns the nodes that the object of a record, or a deposed one, may still use.
+    /// Returns each group that a record names, with the records that are used through it.
+    pub(crate) fn groups(&self) -> BTreeMap<Address, Vec<Address>> {
+        pravo_plan::uses::through_groups(self.indexed().map(|(_, stored)| &stored.value))
+    }
+
+    /// Returns pairs of an address and one that it needs, by which each object that `ends` needs
+    /// those of `users` that use it.
+    pub(crate) fn needed_users<'a>(
+        &'a self,
+        users: impl Iterator<Item = &'a Record>,
+        ends: impl Fn(&Address) -> bool,
+    ) -> Vec<(Address, Address)> {
+        let mut groups = self.groups();
+        groups.retain(|_, members| {
+            members.retain(&ends);
+            !members.is_empty()
+        });
+
+        let mut pairs = Vec::new();
+        for user in users {
+            for used in self.used_by(user) {
+                if ends(used) {
+                    pairs.push((used.clone(), user.addr.clone()));
+                } else if groups.contains_key(used) {
+                    pairs.push((users_of(used), user.addr.clone()));
+                }
+            }
+        }
+        for (group, members) in groups {
+            pairs.extend(members.into_iter().map(|member| (member, users_of(&group))));
+        }
+        pairs
+    }
+
+    /// Returns the nodes and groups that the object of a record, or a deposed one, may still use.
     ///
     /// A state file has edges only between blocks, so its records seem to use all instances. Where
     /// both ends of such an edge are declared, the text says if it is one.

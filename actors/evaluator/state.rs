@@ -6,6 +6,7 @@ mod constraints;
 mod describe;
 mod diff;
 mod ephemerals;
+mod groups;
 mod memory;
 mod opinion;
 mod outcome;
@@ -183,6 +184,8 @@ struct NodeEvalState {
     above: bool,
     /// The digest of all its inputs, or `None` while one of them waits for an apply.
     inputs: Option<InputDigest>,
+    /// The digest of its published values, once a dependent has needed it.
+    value_digest: std::cell::OnceCell<Option<InputDigest>>,
 }
 
 impl NodeEvalState {
@@ -208,6 +211,7 @@ pub(crate) struct EvalState {
     input: PlanInput,
 
     nodes: Vec<NodeEvalState>,
+    groups: FxHashMap<usize, groups::GroupState>,
     ranks: Vec<usize>,
 
     providers: FxHashMap<String, ProviderNow>,
@@ -241,6 +245,7 @@ impl EvalState {
             input: PlanInput::of(Known::new(&graph, Records::new()), Time::EPOCH),
             graph: Arc::clone(&graph),
             nodes: Vec::new(),
+            groups: FxHashMap::default(),
             ranks: Vec::new(),
             providers: FxHashMap::default(),
             secrets: None,
@@ -263,6 +268,7 @@ impl EvalState {
         self.providers.clear();
         self.secrets = None;
         self.settled.clear();
+        self.groups.clear();
         self.flow.add_sources(&graph);
         self.graph = graph;
     }
@@ -309,6 +315,10 @@ impl EvalState {
 
     fn take_input(&mut self, input: PlanInput) {
         self.input = input;
+        for node in &mut self.nodes {
+            node.value_digest.take();
+        }
+        self.groups.clear();
         self.settled.clear();
         self.reset_secrets();
         self.providers.clear();
@@ -349,6 +359,10 @@ impl EvalState {
             self.learn(index, object);
         }
         self.nodes[index].published = published;
+        self.nodes[index].value_digest.take();
+        for group in self.graph.graph.groups_around(index) {
+            self.groups.remove(group);
+        }
         self.settle(index);
         if !std::mem::take(&mut self.nodes[index].filled) {
             return;
@@ -500,7 +514,7 @@ impl EvalState {
 
     fn config_at(&mut self, index: usize) -> Result<Data, SpecErrors> {
         let graph = Arc::clone(&self.graph);
-        self.fill(graph.graph.upstream(index))?;
+        self.fill_dependencies(index)?;
         let node = &graph.nodes[index];
         let config = self
             .spec

@@ -130,12 +130,21 @@ impl Findings {
         let kept = kept.filter(|record| graph.open.keeps(record));
         self.held.extend(kept.map(|record| record.addr.clone()));
         let mut users: Vec<Address> = self.held.iter().cloned().collect();
+        if users.is_empty() {
+            return;
+        }
+
+        // The first user of a group holds its members for all.
+        let mut groups = self.records.groups();
         while let Some(user) = users.pop() {
-            let record = self.records.get(&user);
-            for used in record
-                .iter()
-                .flat_map(|record| self.records.used_by(record))
-            {
+            let Some(record) = self.records.get(&user) else {
+                continue;
+            };
+
+            let named = self.records.used_by(record);
+            let members =
+                Vec::from_iter(named.iter().filter_map(|it| groups.remove(*it)).flatten());
+            for used in named.into_iter().chain(&members) {
                 self.used_by_held.insert(used.clone());
                 if self.records.of(None, used).is_some() && self.held.insert(used.clone()) {
                     users.push(used.clone());

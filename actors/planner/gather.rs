@@ -77,6 +77,7 @@ pub(super) async fn gather(
 
     // The revisions are listed first, because the entries are then taken out of the findings.
     let expected = expected::list(graph, findings, options);
+    let scoped_reads = summary::scoped_reads(graph, findings, options);
     let (mut entries, blast_radius) = take_entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
 
@@ -153,6 +154,7 @@ pub(super) async fn gather(
         unused_answers: Vec::new(),
         stopped,
         seen: Seen::default(),
+        scoped_reads,
     };
 
     let splits = context

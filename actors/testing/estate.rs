@@ -503,6 +503,8 @@ impl Sketch {
                 imports: node.import.is_some(),
                 position: None,
                 extras: NodeExtras {
+                    groups: Vec::new(),
+                    inputs: None,
                     has_provisioners: false,
                     destroy_commands: None,
                     action_triggers: Vec::new(),

@@ -122,6 +122,13 @@ impl PlanDocument {
         self.plan().has_changes()
     }
 
+    /// Returns the number of resources that the plan has read, and the number that it would have
+    /// read with [`Refresh::Age`](crate::Refresh). Only a new plan with `Refresh::Expired` knows.
+    pub fn reads_if_scoped(&self) -> Option<(usize, usize)> {
+        let plan = self.plan();
+        Some((plan.summary.resources_read, plan.scoped_reads?))
+    }
+
     /// Returns true if it has changes or leaves a part undecided, so `-detailed-exitcode` gives 2.
     pub fn has_work(&self) -> bool {
         self.plan().has_work()

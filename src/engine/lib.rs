@@ -57,8 +57,8 @@ pub use pravo_state::policy::Demand;
 pub use pravo_state::time::parse_span as parse_duration;
 pub use pravo_state::transaction::Commit;
 pub use pravo_state::{
-    Address, Diagnostic, Event, Help, Label, Mode, Operation, Position, Severity, Step, Time,
-    TransactionId,
+    Address, Diagnostic, Event, Groups, Help, Label, Mode, Operation, Position, Severity, Step,
+    Time, TransactionId,
 };
 pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};

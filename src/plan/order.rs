@@ -9,6 +9,7 @@
 //! Read next: `order/steps.rs`, which turns changes into the steps of an apply.
 
 pub(crate) mod edges;
+mod groups;
 mod steps;
 mod successors;
 mod through;
@@ -18,15 +19,21 @@ pub use successors::{Making, ObjectChange, Successor, successors};
 
 use edges::Edges;
 use hashbrown::HashTable;
-use pravo_state::Address;
+use pravo_state::{Address, Groups};
 use rustc_hash::FxBuildHasher;
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeSet, BinaryHeap};
 use std::hash::BuildHasher;
 
 /// A dependency graph. Nodes are identified by their index in the list that it was built from.
+///
+/// The groups among the dependencies are numbered after the nodes, and depend on their members. An
+/// edge to a group orders a node after all of them, but makes none a direct dependency.
 #[derive(Clone, Debug, Default)]
 pub struct Graph {
+    /// The number of nodes.
+    nodes: usize,
+    /// The addresses of the nodes, and then those of the groups.
     addresses: Vec<Address>,
     /// The indexes, by the hash of their addresses.
     indexes: HashTable<u32>,
@@ -39,15 +46,21 @@ impl Graph {
     /// addresses and on the node itself.
     pub fn new<'a, D>(nodes: impl IntoIterator<Item = (Address, D)>) -> Self
     where
-        D: IntoIterator<Item = &'a Address>,
+        D: IntoIterator<Item = &'a Address> + Clone,
     {
-        let (addresses, dependency_lists): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
+        let (mut addresses, dependency_lists): (Vec<Address>, Vec<D>) = nodes.into_iter().unzip();
+        let nodes = addresses.len();
+
+        let dependencies = dependency_lists.iter().cloned().flatten();
+        let groups = BTreeSet::from_iter(dependencies.filter(|it| it.is_group()));
+        addresses.extend(groups.iter().copied().cloned());
 
         let mut indexes = HashTable::with_capacity(addresses.len());
         for (node, address) in (0_u32..).zip(&addresses) {
             indexes.insert_unique(hash(address), node, |node| hash(&addresses[*node as usize]));
         }
         let mut graph = Self {
+            nodes,
             addresses,
             indexes,
             ..Self::default()
@@ -58,7 +71,7 @@ impl Graph {
             edges.extend(
                 dependencies
                     .into_iter()
-                    .filter_map(|address| graph.index(address)),
+                    .filter_map(|address| graph.node_or_group(address)),
             );
             edges.sort_unstable();
             edges.dedup();
@@ -67,13 +80,20 @@ impl Graph {
                 .push(edges.drain(..).filter(|dependency| *dependency != node));
         }
 
+        let members = Groups::among(groups.iter().copied()).members(&graph.addresses[..nodes]);
+        for group in groups {
+            let members = members.get(group).into_iter().flatten();
+            edges.extend(members.filter_map(|member| graph.index(member)));
+            graph.upstream.push(edges.drain(..));
+        }
+
         graph.downstream = graph.upstream.reversed();
         graph
     }
 
     /// Returns the number of nodes.
     pub fn len(&self) -> usize {
-        self.addresses.len()
+        self.nodes
     }
 
     /// Returns true if the graph has no nodes.
@@ -86,21 +106,44 @@ impl Graph {
         &self.addresses[node]
     }
 
-    /// Returns the index of an address.
+    /// Returns the index of a node.
     pub fn index(&self, address: &Address) -> Option<usize> {
+        self.node_or_group(address).filter(|it| *it < self.nodes)
+    }
+
+    fn node_or_group(&self, address: &Address) -> Option<usize> {
         let has_address = |node: &u32| self.addresses[*node as usize] == *address;
         let found = self.indexes.find(hash(address), has_address)?;
         Some(*found as usize)
     }
 
-    /// Returns the direct dependencies of a node.
+    /// Returns the direct dependencies of a node, or the members of a group.
     pub fn upstream(&self, node: usize) -> &[usize] {
-        &self.upstream[node]
+        self.nodes_and_groups(&self.upstream[node]).0
     }
 
-    /// Returns the direct dependents of a node.
+    /// Returns the direct dependents of a node or a group.
     pub fn downstream(&self, node: usize) -> &[usize] {
-        &self.downstream[node]
+        self.nodes_and_groups(&self.downstream[node]).0
+    }
+
+    /// Returns the indexes of all groups.
+    pub fn groups(&self) -> std::ops::Range<usize> {
+        self.nodes..self.addresses.len()
+    }
+
+    /// Returns the groups that a node depends on.
+    pub fn groups_before(&self, node: usize) -> &[usize] {
+        self.nodes_and_groups(&self.upstream[node]).1
+    }
+
+    /// Returns the groups that a node is a member of.
+    pub fn groups_around(&self, node: usize) -> &[usize] {
+        self.nodes_and_groups(&self.downstream[node]).1
+    }
+
+    fn nodes_and_groups<'a>(&self, sorted: &'a [usize]) -> (&'a [usize], &'a [usize]) {
+        sorted.split_at(sorted.partition_point(|it| *it < self.nodes))
     }
 
     /// Sorts the nodes so that each follows its dependencies. Ties keep the order of the list.
@@ -108,13 +151,15 @@ impl Graph {
     /// # Errors
     /// Returns the nodes that are on cycles, sorted by address.
     pub fn sorted(&self) -> Result<Vec<usize>, Vec<Address>> {
-        sorted(&self.upstream, &self.downstream).ok_or_else(|| self.cycles())
+        let mut order = sorted(&self.upstream, &self.downstream).ok_or_else(|| self.cycles())?;
+        order.retain(|it| *it < self.nodes);
+        Ok(order)
     }
 
     /// Returns the nodes that lie on cycles, sorted by address.
     fn cycles(&self) -> Vec<Address> {
         let component_of = components(&self.upstream, &self.downstream);
-        let mut sizes = vec![0; self.len()];
+        let mut sizes = vec![0; component_of.len()];
         for component in &component_of {
             sizes[*component] += 1;
         }
@@ -130,12 +175,21 @@ impl Graph {
 
     /// Returns a mask of the given nodes and their transitive dependents.
     pub fn reachable(&self, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
-        closure(&self.downstream, from)
+        let mut mask = closure(&self.downstream, from);
+        mask.truncate(self.nodes);
+        mask
     }
 
     /// Returns a mask of the given nodes and their transitive dependencies.
     pub fn needed(&self, by: impl IntoIterator<Item = usize>) -> Vec<bool> {
-        closure(&self.upstream, by)
+        let mut mask = closure(&self.upstream, by);
+        mask.truncate(self.nodes);
+        mask
+    }
+
+    /// Like [`Graph::needed`], but does not pass through groups.
+    pub fn read(&self, by: impl IntoIterator<Item = usize>) -> Vec<bool> {
+        closure_by(self.nodes, by, |node| self.upstream(node))
     }
 }
 
@@ -213,14 +267,22 @@ fn post_order(edges: &Edges) -> Vec<usize> {
 
 /// Returns a mask of the nodes that the edges lead to from the given ones, which are included.
 fn closure(edges: &Edges, from: impl IntoIterator<Item = usize>) -> Vec<bool> {
-    let mut seen = vec![false; edges.len()];
+    closure_by(edges.len(), from, |node| &edges[node])
+}
+
+fn closure_by<'a>(
+    count: usize,
+    from: impl IntoIterator<Item = usize>,
+    neighbours: impl Fn(usize) -> &'a [usize],
+) -> Vec<bool> {
+    let mut seen = vec![false; count];
     let mut stack: Vec<usize> = from.into_iter().collect();
     for node in &stack {
         seen[*node] = true;
     }
 
     while let Some(node) = stack.pop() {
-        for next in &edges[node] {
+        for next in neighbours(node) {
             if !seen[*next] {
                 seen[*next] = true;
                 stack.push(*next);

@@ -232,6 +232,10 @@ pub struct Plan {
     /// The other jobs as they were during planning. Plans of earlier releases leave it empty.
     #[serde(default)]
     pub seen: Seen,
+    /// The number of resources that a scoped plan would have read, if this one has read all that
+    /// were due.
+    #[serde(skip)]
+    pub scoped_reads: Option<usize>,
 }
 
 impl Plan {

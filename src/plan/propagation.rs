@@ -19,6 +19,8 @@ pub struct Propagation<'a> {
     dependencies: &'a Edges,
     dependents: &'a Edges,
     nodes: Vec<NodeProgress>,
+    /// The index of the first group. A group is never handed out, and sends no message.
+    first_group: usize,
     /// The nodes whose dependencies are all finished, and that have not been handed out.
     ready: VecDeque<usize>,
     edges_passed: u64,
@@ -27,7 +29,10 @@ pub struct Propagation<'a> {
 impl<'a> Propagation<'a> {
     /// Prepares a plan. No node is visited before [`Propagation::begin`].
     pub fn of_nodes(graph: &'a Graph) -> Self {
-        Self::new(&graph.upstream, &graph.downstream)
+        Self {
+            first_group: graph.len(),
+            ..Self::new(&graph.upstream, &graph.downstream)
+        }
     }
 
     /// Begins an apply, which visits all its steps.
@@ -43,6 +48,7 @@ impl<'a> Propagation<'a> {
             dependencies,
             dependents,
             nodes: vec![NodeProgress::default(); dependencies.len()],
+            first_group: dependencies.len(),
             ready: VecDeque::new(),
             edges_passed: 0,
         }
@@ -69,7 +75,7 @@ impl<'a> Propagation<'a> {
                 // This dependency won't be visited again, so its last outcome stands.
                 let sent = self.nodes[from].sent;
                 progress.received = progress.received.max(sent);
-                if sent == Status::Changed {
+                if sent == Status::Changed && to < self.first_group {
                     messages.push(Message::about_all(from, to));
                 }
             }
@@ -110,6 +116,7 @@ impl<'a> Propagation<'a> {
             } = self.nodes[node];
 
             match (received, dirty) {
+                _ if node >= self.first_group => self.pass_group(node, received),
                 (Status::Failed, _) => return Some((node, Visit::Blocked)),
                 (Status::Changed, _) | (_, Some(DirtyReason::Changed)) => {
                     return Some((node, Visit::Work));
@@ -119,6 +126,32 @@ impl<'a> Propagation<'a> {
                 }
                 (Status::Same, None) => self.finish_unchanged(node),
             }
+        }
+    }
+
+    /// Lets the dependents of a group go on. After a change in it they are checked, because a data
+    /// source may have to wait.
+    fn pass_group(&mut self, group: usize, received: Status) {
+        let status = match received {
+            Status::Changed => Status::Uncertain,
+            other => other,
+        };
+
+        self.nodes[group].sent = status;
+        for &to in &self.dependents[group] {
+            self.receive(to, status);
+        }
+    }
+
+    /// Notes that one dependency of a node is done.
+    fn receive(&mut self, node: usize, status: Status) {
+        self.edges_passed += 1;
+
+        let progress = &mut self.nodes[node];
+        progress.received = progress.received.max(status);
+        progress.pending -= 1;
+        if progress.pending == 0 {
+            self.ready.push_back(node);
         }
     }
 
@@ -150,7 +183,10 @@ impl<'a> Propagation<'a> {
 
         let mut messages = Vec::new();
         for &to in &self.dependents[from] {
-            self.edges_passed += 1;
+            if to >= self.first_group {
+                self.receive(to, status);
+                continue;
+            }
             let message = Message::of_outcome(from, to, outcome, |names| reads(to, names));
 
             // A change of attributes that the dependent does not read is no change to it.
@@ -160,12 +196,7 @@ impl<'a> Propagation<'a> {
                 _ => status,
             };
 
-            let dependent = &mut self.nodes[to];
-            dependent.received = dependent.received.max(received);
-            dependent.pending -= 1;
-            if dependent.pending == 0 {
-                self.ready.push_back(to);
-            }
+            self.receive(to, received);
             messages.extend(message);
         }
         messages

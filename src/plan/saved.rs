@@ -21,6 +21,9 @@ use std::sync::Arc;
 /// The version of the file format. It is raised if an earlier release would misread a file.
 const FORMAT: u64 = 1;
 
+/// The format of a plan in which a dependency is a group. A state with groups has the same number.
+const GROUPS_FORMAT: u64 = 3;
+
 /// The values that the specification read from the planning machine. The apply reuses them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Inputs {
@@ -147,9 +150,15 @@ impl Saved {
     /// Fails if a value can't be written as JSON.
     pub fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
         let changes = self.plan.changes.iter().chain(&self.plan.drift);
+        let dependencies = changes
+            .clone()
+            .flat_map(|change| change.dependencies.iter());
+        let needs = self.plan.needs.values().flatten();
+        let has_groups = dependencies.chain(needs).any(Address::is_group);
+
         let schemas = changes.map(|change| (schema_key(change), &*change.schema));
         let mut bytes = serde_json::to_vec(&File {
-            format: FORMAT,
+            format: if has_groups { GROUPS_FORMAT } else { FORMAT },
             pravo: env!("CARGO_PKG_VERSION"),
             overview: Overview::of(self),
             saved: self,
@@ -269,7 +278,10 @@ fn version(text: &str) -> &str {
 fn check_format(bytes: &[u8]) -> Result<(), String> {
     Err(match serde_json::from_slice::<Head>(bytes) {
         Ok(Head { pravo: None, .. }) => "is a JSON document and no saved plan".to_owned(),
-        Ok(Head { format: FORMAT, .. }) => return Ok(()),
+        Ok(Head {
+            format: FORMAT | GROUPS_FORMAT,
+            ..
+        }) => return Ok(()),
         Ok(Head { format, .. }) => {
             format!("was saved by another version of pravo (format {format}, want {FORMAT})")
         }

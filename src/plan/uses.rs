@@ -3,8 +3,8 @@
 //! This one relation orders deletes, holds what waiting records need, closes a selection, and says
 //! which records a delete puts in doubt. A data source has no object, so a use goes on through it.
 
-use pravo_state::{Address, Mode, Record};
-use std::collections::BTreeSet;
+use pravo_state::{Address, Groups, Mode, Record, Step};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns these nodes, and all that the data sources among them read. `data_source` returns the
 /// dependencies of a node if it is one.
@@ -32,4 +32,41 @@ pub fn through_records<'a>(
         let record = find(node).filter(|record| record.mode == Mode::Data)?;
         Some(&record.dependencies)
     })
+}
+
+/// Returns each group that a record names, with the records that its users use through it: its
+/// members, and all that the data sources among them read.
+pub fn through_groups<'a>(
+    records: impl Iterator<Item = &'a Record> + Clone,
+) -> BTreeMap<Address, Vec<Address>> {
+    let groups = Groups::among(records.clone().flat_map(Record::all_dependencies));
+    if groups.is_empty() {
+        return BTreeMap::new();
+    }
+
+    let members = groups.members(records.clone().map(|record| &record.addr));
+    let data_sources = records.filter(|record| record.mode == Mode::Data);
+    let mut edges =
+        BTreeMap::from_iter(data_sources.map(|it| (&it.addr, it.dependencies.to_vec())));
+    for (group, members) in &members {
+        edges.insert(group, members.iter().copied().cloned().collect());
+    }
+
+    let used_through = |group: &Address| {
+        let all = through_data_sources([group], |node| edges.get(node).map(Vec::as_slice));
+        all.into_iter()
+            .filter(|it| !it.is_group())
+            .cloned()
+            .collect()
+    };
+    members
+        .into_keys()
+        .map(|group| (group.clone(), used_through(group)))
+        .collect()
+}
+
+/// Returns the group of all that use a group. In the needs of a plan, it stands between the destroy
+/// of a member and the users that have to let go first.
+pub fn users_of(group: &Address) -> Address {
+    Address::from_steps(&[Step::Field("$users".to_owned())]).join(group)
 }

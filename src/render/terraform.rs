@@ -194,4 +194,5 @@ fn names_of(resources: &[Resource<'_>]) -> Names {
             .iter()
             .map(|it| (it.address, it.mode, it.type_name)),
     )
+    .with_groups(resources.iter().flat_map(|it| it.dependencies))
 }

@@ -13,7 +13,6 @@ use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use crate::sealed::{DIRECTORIES, LOG, acting_as, no_keyring};
 use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
 use futures_util::{StreamExt, stream};
-use pravo_state::meta::{FORMAT, SEALED_FORMAT};
 use pravo_state::policy::Role;
 use pravo_state::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
@@ -257,8 +256,7 @@ async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
         .await?
         .ok_or_else(|| state.conflict(META))?;
     let mut meta = Meta::parse(&head.bytes).map_err(|_| state.conflict(META))?;
-    meta.sealed = keys.is_some();
-    meta.format = if meta.sealed { SEALED_FORMAT } else { FORMAT };
+    meta.set_sealed(keys.is_some());
     meta.rest.remove("roster");
     meta.rest
         .extend(keys.map(|keys| ("roster".to_owned(), keys.keyring.version.into())));

@@ -15,6 +15,10 @@ pub struct Conventions {
     pub may_have_secrets: bool,
     /// True if the second opinion can evaluate some addresses without the rest.
     pub can_confirm_a_part: bool,
+    /// True if later plans can reuse what an evaluation has found.
+    pub caches_evaluation: bool,
+    /// True if a plan records the time of a read even where no refresh age will use it.
+    pub records_every_read: bool,
     /// True if `-refresh=all` also starts the providers that no node needs.
     pub starts_unused_providers: bool,
     /// True if a `time_rotating` without a refresh age of its own gets a warning.
@@ -47,6 +51,8 @@ impl Conventions {
         dependents_see: NodeView::Text,
         may_have_secrets: false,
         can_confirm_a_part: true,
+        caches_evaluation: true,
+        records_every_read: true,
         starts_unused_providers: true,
         warns_of_rotation: true,
         age_covers_data_sources: true,
@@ -60,6 +66,7 @@ impl Conventions {
     pub const CUE_WITH_CALLS: Self = Self {
         may_have_secrets: true,
         can_confirm_a_part: false,
+        caches_evaluation: false,
         ..Self::CUE
     };
 
@@ -68,6 +75,8 @@ impl Conventions {
         dependents_see: NodeView::Object,
         may_have_secrets: true,
         can_confirm_a_part: false,
+        caches_evaluation: false,
+        records_every_read: false,
         starts_unused_providers: false,
         warns_of_rotation: false,
         age_covers_data_sources: false,

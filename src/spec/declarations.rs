@@ -72,10 +72,17 @@ impl Declarations {
         self.nodes.is_empty() && self.outputs.is_empty() && self.open.is_empty()
     }
 
-    /// Returns the direct dependencies of the node with this index, sorted.
+    /// Returns the direct dependencies of the node with this index and its groups, sorted.
     pub fn dependencies_at(&self, index: usize) -> Vec<Address> {
         let address = |above: &u32| self.nodes[*above as usize].address.clone();
-        self.dependencies[index].iter().map(address).collect()
+        let mut all = Vec::from_iter(self.dependencies[index].iter().map(address));
+
+        let groups = &self.nodes[index].extras.groups;
+        if !groups.is_empty() {
+            all.extend_from_slice(groups);
+            all.sort();
+        }
+        all
     }
 
     /// Returns the nodes that the configuration of a provider instance reads, sorted.

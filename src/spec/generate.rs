@@ -137,13 +137,8 @@ pub fn stored_schema(
     version: Option<&str>,
     schema: &ProviderSchema,
 ) -> Result<Vec<u8>, String> {
-    let stored = StoredSchema {
-        format: FORMAT,
-        source: source.to_owned(),
-        version: version.map(str::to_owned),
-        schema: schema.clone(),
-    };
-    let mut json = serde_json::to_vec(&stored).map_err(|e| format!("schema of {source}: {e}"))?;
+    let mut json = partial::to_json(source, version, schema)
+        .map_err(|e| format!("schema of {source}: {e}"))?;
     json.push(b'\n');
     Ok(json)
 }

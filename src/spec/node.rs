@@ -37,8 +37,12 @@ pub struct NodeExtras {
     pub lifecycle: Lifecycle,
     /// The addresses that it had before: `$from`.
     pub from: Vec<Address>,
-    /// For a data source of Terraform, the blocks whose changes defer its read, sorted. `None`
-    /// stands for all its dependencies.
+    /// The groups that it depends on, sorted.
+    pub groups: Vec<Address>,
+    /// The dependencies that its values come from, sorted. `None` stands for all.
+    pub inputs: Option<Vec<Address>>,
+    /// For a data source of Terraform, the nodes and the groups of resources whose changes defer
+    /// its read, sorted. `None` stands for all its dependencies.
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub may_fail: bool,
@@ -60,6 +64,8 @@ impl Usual for NodeExtras {
         refresh: None,
         lifecycle: Lifecycle::NONE,
         from: Vec::new(),
+        groups: Vec::new(),
+        inputs: None,
         awaited: None,
         may_fail: false,
         has_provisioners: false,

@@ -1,5 +1,9 @@
 //! Node addresses: the path of a node in the specification, and its text form.
 
+mod groups;
+
+pub use groups::Groups;
+
 use crate::Name;
 use std::fmt;
 
@@ -57,7 +61,9 @@ impl Address {
 
     /// Returns the address that has the steps of `inner` after its own.
     pub fn join(&self, inner: &Self) -> Self {
-        Self::from_steps(&[self.steps(), inner.steps()].concat())
+        let needs_dot = !self.0.is_empty() && inner.0.starts_with(|first| first != '[');
+        let dot = if needs_dot { "." } else { "" };
+        Self(format!("{self}{dot}{inner}").into())
     }
 
     /// Reverses [`Address::join`]. Returns `None` if the address is not in `outer`.
@@ -71,10 +77,15 @@ impl Address {
         &self.0
     }
 
-    /// Returns the steps of the path.
+    /// Returns the steps of the path. For a group they end before its first `[*]`.
     pub fn steps(&self) -> Vec<Step> {
         if self.0.is_empty() {
             return Vec::new();
+        }
+        if self.is_group() {
+            let written = groups::written_steps(&self.0).into_iter();
+            let path = String::from_iter(written.take_while(|step| *step != groups::ANY));
+            return parse_steps(&path).unwrap_or_default();
         }
         parse_steps(&self.0).expect("an address is made of steps or parsed")
     }
@@ -113,7 +124,7 @@ impl serde::Serialize for Address {
 impl<'de> serde::Deserialize<'de> for Address {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = <Name as serde::Deserialize>::deserialize(deserializer)?;
-        Self::parse(&text).map_err(serde::de::Error::custom)
+        Self::parse_dependency(&text).map_err(serde::de::Error::custom)
     }
 }
 
@@ -165,22 +176,27 @@ fn parse_steps(text: &str) -> Option<Vec<Step>> {
     let mut steps = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {
-        let (step, tail) = if let Some(inner) = rest.strip_prefix('[') {
-            let (digits, tail) = inner.split_once(']')?;
-            (Step::Index(digits.parse().ok()?), tail)
-        } else {
-            let label = if steps.is_empty() {
-                rest
-            } else {
-                rest.strip_prefix('.')?
-            };
-            let (label, tail) = parse_label(label)?;
-            (Step::Field(label), tail)
-        };
+        let (step, tail) = parse_step(rest, steps.is_empty())?;
         steps.push(step);
         rest = tail;
     }
     (!steps.is_empty()).then_some(steps)
+}
+
+/// Parses the step that a text begins with, and returns the rest.
+fn parse_step(text: &str, is_first: bool) -> Option<(Step, &str)> {
+    if let Some(inner) = text.strip_prefix('[') {
+        let (digits, tail) = inner.split_once(']')?;
+        return Some((Step::Index(digits.parse().ok()?), tail));
+    }
+
+    let label = if is_first {
+        text
+    } else {
+        text.strip_prefix('.')?
+    };
+    let (label, tail) = parse_label(label)?;
+    Some((Step::Field(label), tail))
 }
 
 /// Returns the offset after each step of the address that a text begins with. Its first label must

@@ -35,7 +35,7 @@ pub mod terraform;
 pub mod time;
 pub mod transaction;
 
-pub use address::{Address, Step};
+pub use address::{Address, Groups, Step};
 pub use clock::ClockAndRng;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};

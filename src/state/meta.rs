@@ -19,13 +19,16 @@ use crate::{ClockAndRng, Time, holder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-/// The state format that this release reads and writes. It is only raised if an older release would
-/// damage a newer state.
+/// The format of a new state. A state gets a higher one only if an older release would damage it.
 pub const FORMAT: u64 = 1;
 
 /// The format of a sealed state. It differs because a release that knows only format 1 would write
 /// plain text into it.
 pub const SEALED_FORMAT: u64 = 2;
+
+/// The format of a state, clear or sealed, in which a record has depended on a group. An older
+/// release could not order its destroys.
+pub const GROUPS_FORMAT: u64 = 3;
 
 /// The metadata of a state.
 #[derive(Clone, Debug, PartialEq)]
@@ -81,6 +84,14 @@ impl Meta {
         }
     }
 
+    /// Marks the state as sealed or as clear, and gives it the format for that.
+    pub fn set_sealed(&mut self, sealed: bool) {
+        self.sealed = sealed;
+        if self.format < GROUPS_FORMAT {
+            self.format = if sealed { SEALED_FORMAT } else { FORMAT };
+        }
+    }
+
     /// Returns the canonical text.
     pub fn to_text(&self) -> String {
         let mut out = Writer::new();
@@ -104,13 +115,7 @@ impl Meta {
         let mut fields = Fields::parse(bytes).map_err(MetaError::Wrong)?;
         let format: u64 = fields.take("format").map_err(MetaError::Wrong)?;
         let sealed = fields.optional::<bool>("sealed");
-        if format
-            > if sealed == Ok(Some(true)) {
-                SEALED_FORMAT
-            } else {
-                FORMAT
-            }
-        {
+        if format > GROUPS_FORMAT || format == SEALED_FORMAT && sealed != Ok(Some(true)) {
             return Err(MetaError::Newer(format));
         }
         sealed

@@ -154,7 +154,7 @@ pub struct Record {
     pub schema_version: i64,
     /// The attributes as the provider returned them.
     pub attributes: Attributes,
-    /// The nodes it depended on directly when it was applied, sorted.
+    /// The nodes and groups that it depended on directly when it was applied, sorted.
     pub dependencies: Box<[Address]>,
     /// The digest of the configuration that was last applied. It is empty if that apply stopped
     /// halfway.
@@ -382,17 +382,17 @@ impl Record {
     }
 
     /// Returns the nodes that its deposed objects depend on.
-    pub fn deposed_dependencies(&self) -> impl Iterator<Item = &Address> {
+    pub fn deposed_dependencies(&self) -> impl Iterator<Item = &Address> + Clone {
         self.extras.deposed.iter().flat_map(|old| &old.dependencies)
     }
 
     /// Returns the nodes that its object or a deposed one depends on. One may come twice.
-    pub fn all_dependencies(&self) -> impl Iterator<Item = &Address> {
+    pub fn all_dependencies(&self) -> impl Iterator<Item = &Address> + Clone {
         self.used().chain(self.deposed_dependencies())
     }
 
     /// Returns the nodes that it says its current object may use.
-    pub fn used(&self) -> impl Iterator<Item = &Address> {
+    pub fn used(&self) -> impl Iterator<Item = &Address> + Clone {
         self.dependencies.iter().chain(&self.extras.also_uses)
     }
 
@@ -659,7 +659,10 @@ fn dependency_texts(dependencies: &[Address]) -> Vec<String> {
 
 fn parse_addresses(texts: Option<Vec<Name>>) -> Result<Box<[Address]>, String> {
     let texts = texts.unwrap_or_default();
-    texts.iter().map(|text| Address::parse(text)).collect()
+    texts
+        .iter()
+        .map(|text| Address::parse_dependency(text))
+        .collect()
 }
 
 #[cfg(test)]

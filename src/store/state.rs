@@ -63,6 +63,8 @@ pub struct State {
     objects: Arc<dyn ObjectStore>,
     meta: Option<Arc<Meta>>,
     writable: bool,
+    /// Set once this command has raised the format for records with groups.
+    allows_groups: Arc<tokio::sync::OnceCell<()>>,
 }
 
 impl State {
@@ -77,6 +79,7 @@ impl State {
             objects,
             meta: meta.map(Arc::new),
             writable: false,
+            allows_groups: Arc::default(),
         })
     }
 
@@ -104,9 +107,9 @@ impl State {
         };
 
         Ok(Self {
-            objects: self.objects,
             meta: Some(meta),
             writable: true,
+            ..self
         })
     }
 

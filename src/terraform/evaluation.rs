@@ -74,6 +74,8 @@ pub struct Evaluation {
     reads_states: bool,
     /// The trace, while the edges are being found.
     trace: Option<Trace>,
+    /// The results that the search for edges can use again.
+    found: edges::Found,
     /// During an apply, the result of each call such as `uuid()`.
     impure: Option<RefCell<FxHashMap<(Owner, Site), Value>>>,
 }
@@ -131,6 +133,7 @@ impl Evaluation {
             is_lenient: false,
             reads_states: false,
             trace: None,
+            found: edges::Found::default(),
             impure: None,
         }
     }

@@ -102,7 +102,7 @@ impl Program {
         program.link_imports()?;
 
         let found = uses::find(&program)?;
-        program.graph = Graph::new(&program.configuration, &found.uses)?;
+        program.graph = Graph::new(&program.configuration, found.uses)?;
         program.configuration.warnings.extend(found.warnings);
         program.created_first = program.spread_create_before_destroy();
         Ok(program)

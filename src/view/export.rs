@@ -18,6 +18,7 @@ pub fn export(project: &Project, plan: PlanDocument) -> String {
     let named = plan.changes().flat_map(|change| {
         let neighbours = change.dependents().iter().chain(change.dependencies());
         neighbours
+            .filter(|it| !it.is_group())
             .chain([change.address()])
             .map(ToString::to_string)
     });

@@ -5,6 +5,7 @@ mod doubts;
 mod drift;
 mod folder;
 mod folder_histories;
+mod groups;
 mod instances;
 mod jobs;
 mod large;

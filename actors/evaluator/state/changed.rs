@@ -68,27 +68,31 @@ impl EvalState {
         }
 
         let graph = Arc::clone(&self.graph);
-        let mut is_affected = vec![false; graph.nodes.len()];
+        let mut is_affected = vec![false; graph.graph.groups().end];
         let mut dirty = Vec::new();
 
         // The suspects are in the same order as the indexes, so one walk serves both.
         let mut suspects = suspects.into_iter().peekable();
         for &index in indexes {
-            let dependencies = graph.graph.upstream(index);
-            is_affected[index] = dependencies.iter().any(|it| is_affected[*it]);
+            let groups = graph.graph.groups_before(index);
+            let mut dependencies = graph.graph.upstream(index).iter().chain(groups);
+            is_affected[index] = dependencies.any(|it| is_affected[*it]);
 
-            let Some((_, mut reason)) = suspects.next_if(|(node, _)| *node == index) else {
-                continue;
-            };
-            if reason == DirtyReason::Unchecked && !is_affected[index] {
-                if self.is_skipped_with_known_inputs(index) {
-                    continue;
+            if let Some((_, mut reason)) = suspects.next_if(|(node, _)| *node == index) {
+                if reason == DirtyReason::Unchecked && !is_affected[index] {
+                    if self.is_skipped_with_known_inputs(index) {
+                        continue;
+                    }
+                    reason = DirtyReason::Changed;
                 }
-                reason = DirtyReason::Changed;
+
+                is_affected[index] = true;
+                dirty.push((index, reason));
             }
 
-            is_affected[index] = true;
-            dirty.push((index, reason));
+            for group in graph.graph.groups_around(index) {
+                is_affected[*group] |= is_affected[index];
+            }
         }
         dirty
     }

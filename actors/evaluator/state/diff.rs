@@ -4,12 +4,11 @@ use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, Task};
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
-use crate::graph::open::prefixes;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, propose};
 use pravo_spec::{NodeView, SpecErrors};
-use pravo_state::{Address, Data, Mode, ProviderConfig, Record, hash};
+use pravo_state::{Address, Data, Groups, Mode, ProviderConfig, Record, hash};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -205,16 +204,7 @@ impl EvalState {
     ) -> NodeDecision {
         let node = &self.graph.nodes[index];
         let address = &node.decl.address;
-        let mut pending = self.pending_upstream(index);
-        pending.extend(self.removed_inputs(index, hash.as_deref()));
-        if let Some(awaited) = node.decl.extras.awaited.as_ref().filter(|_| hash.is_some()) {
-            let is_awaited = |path| awaited.binary_search_by_key(&path, Address::as_str).is_ok();
-            pending = pending
-                .iter()
-                .filter(|it| prefixes(it.as_str()).any(is_awaited))
-                .cloned()
-                .collect();
-        }
+        let pending = self.awaited_changes(index, hash.as_deref());
         let is_ready = pending.is_empty() && provider.is_usable();
         if is_ready && self.input.refresh == Refresh::Nothing && !is_new_question(&causes) {
             return NodeDecision::Skipped;
@@ -257,6 +247,30 @@ impl EvalState {
         })
     }
 
+    /// Returns the nodes whose changes keep a data source from being read now.
+    fn awaited_changes(&self, index: usize, hash: Option<&str>) -> Vec<Address> {
+        let mut pending = self.pending_upstream(index);
+        pending.extend(self.pending_members(index));
+        pending.sort();
+        pending.dedup();
+        pending.extend(self.removed_inputs(index, hash));
+
+        if let Some(awaited) = &self.graph.nodes[index].decl.extras.awaited
+            && hash.is_some()
+            && !pending.is_empty()
+        {
+            let groups = Groups::among(awaited);
+            let is_resource = |address: &Address| {
+                let index = self.graph.index(address);
+                index.is_none_or(|it| self.graph.nodes[it].decl.mode == Mode::Managed)
+            };
+            pending.retain(|it| {
+                awaited.binary_search(it).is_ok() || is_resource(it) && groups.contains(it)
+            });
+        }
+        pending
+    }
+
     /// Returns the resources that a data source depended on and that are to be destroyed. If its
     /// configuration is as recorded, they were in a group that its `$depends_on` names.
     fn removed_inputs(&self, index: usize, hash: Option<&str>) -> Vec<Address> {
@@ -269,7 +283,11 @@ impl EvalState {
                     .is_some_and(|it| it.mode == Mode::Managed && !self.graph.open.keeps(it))
         };
         let used = record.iter().flat_map(|record| &record.dependencies);
-        used.filter(is_removed).cloned().collect()
+        let undeclared = self.input.records.undeclared().map(|record| &record.addr);
+        let members = Groups::among(used.clone()).members(undeclared);
+
+        let all = used.chain(members.into_values().flatten());
+        all.filter(is_removed).cloned().collect()
     }
 
     /// Returns the direct dependencies that an apply has to change first, sorted.

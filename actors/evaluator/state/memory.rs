@@ -62,7 +62,8 @@ impl EvalState {
     pub(super) fn inputs(&self, index: usize) -> Option<InputDigest> {
         let node = &self.graph.nodes[index];
         let mut upstream = self.graph.graph.upstream(index).iter();
-        if self.graph.ephemerals.is_volatile(Reader::Node(index))
+        if !self.graph.conventions.caches_evaluation
+            || self.graph.ephemerals.is_volatile(Reader::Node(index))
             || upstream.any(|up| self.nodes[*up].is_pending())
         {
             return None;
@@ -80,10 +81,20 @@ impl EvalState {
             let node = &self.graph.nodes[*up];
             tally.add(node.decl.address.as_str().as_bytes());
             tally.add(&state.inputs?);
+            tally.add(&self.value_digest(*up)?);
+        }
+        Some(())
+    }
+
+    /// Returns the digest of the values of a node, which is computed once for all its dependents.
+    fn value_digest(&self, index: usize) -> Option<InputDigest> {
+        let state = &self.nodes[index];
+        *state.value_digest.get_or_init(|| {
+            let mut tally = Tally::default();
             match &state.published {
                 PublishedValue::Same => {
-                    let record = self.record(*up)?;
-                    identity(tally, record);
+                    let record = self.record(index)?;
+                    identity(&mut tally, record);
                     tally.add(record.attributes.text().as_bytes());
                     tally.add(&record.schema_version.to_le_bytes());
                 }
@@ -92,13 +103,13 @@ impl EvalState {
                     pending: false,
                     ..
                 } => {
-                    let block = &node.typed.schema.block;
+                    let block = &self.graph.nodes[index].typed.schema.block;
                     tally.add(hash::config_hash(object, block, &[]).ok()?.as_bytes());
                 }
                 _ => return None,
             }
-        }
-        Some(())
+            Some(tally.done())
+        })
     }
 
     fn inputs_of(&self, typed: Option<&Typed>, addresses: &[Address]) -> Option<InputDigest> {

@@ -37,10 +37,13 @@ impl EvalState {
         self.check_labels(&new)?;
 
         let mut kept = vec![None; graph.nodes.len()];
+        let mut changed_groups = rustc_hash::FxHashSet::<usize>::default();
         for index in graph.sorted.iter().copied() {
             let node = &graph.nodes[index];
             let mut upstream = graph.graph.upstream(index).iter();
-            let has_same_inputs = upstream.all(|up| kept[*up].is_some());
+            let mut groups = graph.graph.groups_before(index).iter();
+            let has_same_inputs = upstream.all(|up| kept[*up].is_some())
+                && !groups.any(|group| changed_groups.contains(group));
             // A computed label can add to a node that exists, which then has another dependency.
             kept[index] = before.index(&node.decl.address).filter(|old| {
                 planned[*old]
@@ -48,8 +51,9 @@ impl EvalState {
                     && before.nodes[*old].dependencies == node.dependencies
                     && !graph.open.holds(index)
             });
-            if let Some(old) = kept[index] {
-                self.nodes[index] = nodes[old].clone();
+            match kept[index] {
+                Some(old) => self.nodes[index] = nodes[old].clone(),
+                None => changed_groups.extend(graph.graph.groups_around(index)),
             }
         }
         Ok(Discovered {

@@ -1,6 +1,6 @@
 //! Writes what a plan read to the state, once the node has released its permit.
 
-use super::{PlanWork, Planned, Refreshed};
+use super::{Aim, PlanWork, Planned, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
@@ -34,10 +34,7 @@ impl Refreshed {
         else {
             return Ok(());
         };
-        if context.apply_follows
-            && !is_time_needed(work, planned)
-            && differs_only_in_time(read, next)
-        {
+        if !is_time_needed(context, work, planned) && differs_only_in_time(read, next) {
             return Ok(());
         }
         let Some(stored) = context.unwritten.for_state(next) else {
@@ -76,10 +73,17 @@ impl Refreshed {
 
 /// Returns true if the time of this read can spare a later plan from reading again. It can't if
 /// the resource is read by every plan anyway, or if the apply writes its record.
-fn is_time_needed(work: &PlanWork, planned: Option<&Planned>) -> bool {
+fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&Planned>) -> bool {
     let is_forced = work.aim.read_cause() != Some(&ReadCause::Older);
     let is_changed = matches!(planned, Some(Planned::Entry(entry)) if entry.action.is_change());
-    is_forced || matches!(*work.age, Age::Every(..)) && !is_changed
+    let has_age = matches!(*work.age, Age::Every(..));
+    if context.apply_follows {
+        return is_forced || has_age && !is_changed;
+    }
+
+    // `drift -limit` goes by the time, to read other records in its next run.
+    let is_only_read = matches!(work.aim, Aim::Read(_));
+    is_forced || has_age || is_only_read || context.graph.conventions.records_every_read
 }
 
 fn differs_only_in_time(old: &Record, new: &Record) -> bool {

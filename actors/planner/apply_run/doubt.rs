@@ -66,6 +66,8 @@ impl Neighbours {
             }
         }
 
+        this.add_lost_groups(records);
+
         let lost: HashSet<&Link> = this.lost.iter().map(|(link, _)| link).collect();
         let planned: HashSet<_> = changes.iter().map(|change| &change.address).collect();
         for record in records
@@ -103,6 +105,18 @@ impl Neighbours {
         for name in all {
             self.types.insert(record.origin.type_name.clone());
             self.lost.push((name, job));
+        }
+    }
+
+    /// Lets the loss of an object count for the users of its groups too.
+    fn add_lost_groups(&mut self, records: &Records) {
+        let jobs: HashMap<Link, usize> = self.lost.iter().cloned().collect();
+        for (group, members) in uses::through_groups(records.values().map(|it| &it.value)) {
+            let losses = members
+                .into_iter()
+                .filter_map(|it| jobs.get(&Link::Uses(it)));
+            self.lost
+                .extend(losses.map(|job| (Link::Uses(group.clone()), *job)));
         }
     }
 

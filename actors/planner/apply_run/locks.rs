@@ -31,7 +31,8 @@ pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
             Action::Create | Action::Update | Action::Replace
         ) {
             let read = graph.with_indirect(&change.dependencies).into_iter();
-            let unlocked = read.filter(|node| !plan.expects.contains_key(*node));
+            let unlocked =
+                read.filter(|node| !node.is_group() && !plan.expects.contains_key(*node));
             intent.uses.extend(unlocked.cloned());
         }
     }

@@ -33,7 +33,7 @@ pub(super) fn list(resources: &ResourceGraph, findings: &Findings, options: &Opt
     let left = findings.gone.keys();
     let deciders = left.flat_map(|address| findings.deciders.around(address.as_str()).flatten());
     let deciders = deciders.filter_map(|node| graph.index(node));
-    let mut named = graph.needed(staying.iter().copied().chain(deciders));
+    let mut named = graph.read(staying.iter().copied().chain(deciders));
     indexes().for_each(|index| named[index] = false);
     let read = (0..named.len()).filter(|index| named[*index]);
     let reads = read.map(declared).map(revision).collect();

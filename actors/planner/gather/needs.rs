@@ -5,7 +5,7 @@ use crate::graph::ResourceGraph;
 use crate::planner::findings::Findings;
 use pravo_plan::{Order, Plan};
 use pravo_state::Address;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
 /// part.
@@ -18,15 +18,30 @@ pub(super) fn find(
     let mut add =
         |node: &Address, need: &Address| needs.entry(node.clone()).or_default().push(need.clone());
     let staying = plan.changes.iter().filter(|change| !change.removed);
-    for address in staying
-        .map(|change| &change.address)
-        .chain(plan.reads.keys())
-    {
-        let node = graph.index(address).map(|index| &graph.nodes[index]);
-        for dependency in node.into_iter().flat_map(|node| node.dependencies.iter()) {
-            add(address, dependency);
+    let staying = Vec::from_iter(staying.filter_map(|change| graph.index(&change.address)));
+    let read = plan.reads.keys().filter_map(|address| graph.index(address));
+
+    // The members of a group are not read, so they count only if they lead to a change.
+    let leads_to_change = graph.graph.reachable(staying.iter().copied());
+    let is_needed = graph.graph.needed(staying);
+    let between = (0..is_needed.len()).filter(|it| is_needed[*it] && leads_to_change[*it]);
+
+    let mut groups = BTreeSet::new();
+    for index in BTreeSet::from_iter(between.chain(read)) {
+        let node = &graph.nodes[index];
+        for dependency in node.dependencies.iter() {
+            add(&node.decl.address, dependency);
+        }
+        groups.extend(graph.graph.groups_before(index));
+    }
+    for group in groups {
+        for member in graph.graph.upstream(group) {
+            if leads_to_change[*member] {
+                add(graph.graph.address(group), graph.graph.address(*member));
+            }
         }
     }
+
     for (forgotten, successor) in &findings.protection_successors {
         add(forgotten, successor);
     }
@@ -37,15 +52,16 @@ pub(super) fn find(
         .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
     let changes: HashMap<_, _> = plan.changes.iter().map(|c| (&c.address, c)).collect();
+    let records = &findings.records;
+    let users = plan
+        .changes
+        .iter()
+        .filter_map(|it| Some(&records.get(&it.address)?.value));
+    for (used, user) in records.needed_users(users, |it| ending.contains(it)) {
+        add(&used, &user);
+    }
+
     for change in &plan.changes {
-        let used = findings
-            .records
-            .get(&change.address)
-            .into_iter()
-            .flat_map(|record| findings.records.used_by(record));
-        for used in used.filter(|used| ending.contains(used)) {
-            add(used, &change.address);
-        }
         for awaited in change.awaited_changes() {
             add(&change.address, awaited);
         }

@@ -4,7 +4,7 @@ use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::planner::findings::Findings;
 use pravo_plan::Change;
-use pravo_state::Address;
+use pravo_state::{Address, Groups};
 use std::collections::{HashMap, HashSet};
 
 /// A node or record: its index if it is declared, and its address.
@@ -68,6 +68,17 @@ impl<'a> RecordedEdges<'a> {
         declared.chain(others.map(|other| (graph.index(other), *other)))
     }
 
+    /// Returns the records that depend on each group.
+    fn group_users(&self) -> HashMap<&'a Address, Vec<Indexed<'a>>> {
+        let mut users = HashMap::<_, Vec<_>>::new();
+        for (index, record) in self.records.indexed() {
+            for group in record.dependencies.iter().filter(|it| it.is_group()) {
+                users.entry(group).or_default().push((index, &record.addr));
+            }
+        }
+        users
+    }
+
     /// Counts these nodes and every record that depends on theirs, directly or not.
     pub(super) fn blast_radius(&self, changed: impl Iterator<Item = Indexed<'a>>) -> usize {
         let (mut declared, mut undeclared) = (vec![false; self.differs.len()], HashSet::new());
@@ -75,6 +86,9 @@ impl<'a> RecordedEdges<'a> {
             Some(index) => !std::mem::replace(&mut declared[*index], true),
             None => undeclared.insert(*address),
         };
+        let mut group_users = self.group_users();
+        let groups = Groups::among(group_users.keys().copied());
+
         let (mut count, mut open) = (0, Vec::new());
         for node @ (index, address) in changed {
             if !is_new(&node) {
@@ -85,6 +99,10 @@ impl<'a> RecordedEdges<'a> {
             while let Some(node) = open.pop() {
                 let before = open.len();
                 open.extend(self.dependents(node).filter(&mut is_new));
+                for group in groups.of(node.1) {
+                    let users = group_users.remove(group).unwrap_or_default();
+                    open.extend(users.into_iter().filter(&mut is_new));
+                }
                 count += open.len() - before;
             }
         }

@@ -70,6 +70,37 @@ pub(super) fn count(
     summary
 }
 
+/// Returns the number of resources that the changes reach or read, if the plan has read the others
+/// too. The findings must still have their entries.
+pub(super) fn scoped_reads(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    options: &Options,
+) -> Option<usize> {
+    if options.refresh != Refresh::Expired || options.destroy || options.refresh_only {
+        return None;
+    }
+
+    let is_change = |index: &usize| {
+        findings
+            .entries
+            .get(*index)
+            .is_some_and(|it| it.is_pending())
+    };
+    let changed = findings.entries.indexes().filter(is_change);
+    let read = BTreeSet::from_iter(changed.flat_map(|index| graph.inputs(index).chain([index])));
+
+    let declared = read
+        .into_iter()
+        .filter_map(|index| findings.records.at(index));
+    let records = declared.chain(findings.records.undeclared());
+    Some(
+        records
+            .filter(|record| record.mode == Mode::Managed)
+            .count(),
+    )
+}
+
 /// Names the work that is left for the next apply: what is held, and the other open containers.
 pub(super) fn left(held: &[Address], containers: &[&OpenContainer]) -> Vec<String> {
     let around: BTreeSet<&str> = held.iter().flat_map(|at| prefixes(at.as_str())).collect();

@@ -34,7 +34,8 @@ impl PlanRun<'_> {
             };
 
             let needed_by = reversed(&self.needs());
-            let below = closure(missing, &needed_by);
+            let mut below = closure(missing, &needed_by);
+            below.retain(|node| !node.is_group());
             if !self.has_own_work(&below, &renewal) {
                 let graph = &self.context.graph;
                 let indexes = Vec::from_iter(below.iter().filter_map(|node| graph.index(node)));

@@ -133,7 +133,7 @@ impl PlanRun<'_> {
                     self.pass_on(propagation, index, &report.outcome, scope);
                     let relies_on_inputs = self.take_finding(index, report.finding)?;
                     if relies_on_inputs {
-                        queue.add_inputs(graph.graph.upstream(index));
+                        queue.add_inputs(graph.inputs(index));
                     }
                 }
                 (Role::Input(index), report) => {
@@ -350,8 +350,8 @@ impl Queue {
             .or_else(|| self.later.pop().map(|Reverse(index)| index))
     }
 
-    fn add_inputs(&mut self, indexes: &[usize]) {
-        for &index in indexes {
+    fn add_inputs(&mut self, indexes: impl Iterator<Item = usize>) {
+        for index in indexes {
             if !self.seen[index] {
                 self.seen[index] = true;
                 self.inputs.push_back(index);

@@ -27,7 +27,9 @@ impl PlanRun<'_> {
         let needs = self.needs();
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
         for name in names {
-            let below = needs.keys().filter(|node| node.is_in(name.as_str()));
+            let below = needs
+                .keys()
+                .filter(|node| !node.is_group() && node.is_in(name.as_str()));
             let containers: Vec<_> = self.findings.deciders.near(name).collect();
             if containers.is_empty() && below.clone().next().is_none() {
                 return Err(RunError::failed(format!(
@@ -56,6 +58,8 @@ impl PlanRun<'_> {
     }
 
     fn leave_out(&mut self, mut left_out: BTreeSet<Address>, flag: &str) -> Result<(), RunError> {
+        left_out.retain(|node| !node.is_group());
+
         // Changes that an earlier round has planned stay in the plan.
         let graph = &self.context.graph;
         left_out.retain(|node| graph.index(node).is_none_or(|index| !self.answered[index]));
@@ -73,7 +77,8 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    /// Returns every node and record, each with those that have to be planned together with it.
+    /// Returns every node, record and group, each with those that have to be planned together with
+    /// it.
     pub(super) fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
         let (graph, records) = (&self.context.graph, &self.findings.records);
         let destroy = self.options.destroy;
@@ -93,6 +98,18 @@ impl PlanRun<'_> {
                 if destroy { &[] } else { &node.dependencies },
             );
         }
+        for group in graph.graph.groups().filter(|_| !destroy) {
+            for member in graph.graph.upstream(group) {
+                add(
+                    graph.graph.address(group),
+                    std::slice::from_ref(graph.graph.address(*member)),
+                );
+            }
+        }
+        for (used, user) in records.needed_users(records.sorted().map(|it| &it.value), is_deleted) {
+            add(&used, &[user]);
+        }
+
         let gate = self.gate(BTreeSet::new());
         let mut importing = BTreeMap::<&str, Vec<Address>>::new();
         for (index, node) in graph.nodes.iter().enumerate() {
@@ -112,13 +129,6 @@ impl PlanRun<'_> {
                     add(node, std::slice::from_ref(&record.addr));
                     add(&record.addr, std::slice::from_ref(node));
                 }
-            }
-            for used in records
-                .used_by(record)
-                .into_iter()
-                .filter(|used| is_deleted(used))
-            {
-                add(used, std::slice::from_ref(&record.addr));
             }
             if !destroy && is_deleted(&record.addr) {
                 // Only the import shows whether it is the same object.
@@ -168,6 +178,15 @@ impl PlanRun<'_> {
             change.order == Order::CreateFirst || !change.extras.deposed.is_empty()
         });
         let ending: BTreeSet<&Address> = ending.map(|change| &change.address).collect();
+        if ending.is_empty() {
+            return Ok(());
+        }
+
+        let mut groups = self.findings.records.groups();
+        for members in groups.values_mut() {
+            members.retain(|member| ending.contains(member));
+        }
+
         let left_out = self.findings.left_out.iter();
         for user in left_out.filter_map(|address| self.findings.records.get(address)) {
             if let Some(used) = self
@@ -175,7 +194,12 @@ impl PlanRun<'_> {
                 .records
                 .used_by(user)
                 .into_iter()
-                .find(|used| ending.contains(used))
+                .find_map(|used| {
+                    ending
+                        .get(used)
+                        .copied()
+                        .or_else(|| groups.get(used)?.first())
+                })
             {
                 return Err(RunError::failed(format!(
                     "the selection is not closed under dependencies: {} still uses the object of \

@@ -14,6 +14,13 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::render::named::runnable;
 use pravo_engine::{Error, PlanOptions, Purpose, SaveOptions};
+use std::time::{Duration, Instant};
+
+/// The time from which a plan counts as slow.
+const SLOW: Duration = Duration::from_secs(5);
+
+/// The least number of reads that a scoped plan has to save to be suggested.
+const MIN_SAVED_READS: usize = 10;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
@@ -22,6 +29,7 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
         context.project.check_plan_file(file)?;
     }
 
+    let started = Instant::now();
     let mut planned = context
         .project
         .plan(&plan_options(context, arguments))
@@ -49,6 +57,14 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     }
 
     let plan = planned.into_document();
+    if arguments.planning.refresh.is_none()
+        && ui.is_for_people()
+        && let Some((read, scoped)) = plan.reads_if_scoped()
+        && let Some(tip) = scoping_tip(started.elapsed(), read, scoped)
+    {
+        ui.say(&tip);
+    }
+
     let code = if arguments.detailed_exitcode && plan.has_work() {
         Code::Changes
     } else {
@@ -56,6 +72,17 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     };
     context.reporter.plan(&context.project, plan);
     Ok(code)
+}
+
+/// Returns the line that ends a slow plan which has read far more than its changes reach.
+fn scoping_tip(took: Duration, read: usize, scoped: usize) -> Option<String> {
+    let is_worth_it = took >= SLOW && read >= 2 * scoped + MIN_SAVED_READS;
+    is_worth_it.then(|| {
+        format!(
+            "\nTip: this plan read {read} resources. A scoped plan would read {scoped}, and miss drift \
+             in the rest: pass -refresh=age, or put $settings: refresh: \"always\" in _pravo.cue.\n"
+        )
+    })
 }
 
 fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOptions {
@@ -90,4 +117,18 @@ fn save_options(arguments: &args::Plan) -> SaveOptions {
     options.ttl = arguments.ttl;
     options.reserve = arguments.reserve;
     options
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{SLOW, scoping_tip};
+
+    #[test]
+    fn only_a_slow_plan_with_many_needless_reads_gets_a_tip() {
+        let tip = scoping_tip(SLOW, 980, 3).unwrap();
+        assert!(tip.contains("read 980 resources. A scoped plan would read 3,"));
+        assert_eq!(scoping_tip(SLOW / 2, 980, 3), None);
+        assert_eq!(scoping_tip(SLOW, 980, 600), None);
+        assert_eq!(scoping_tip(SLOW, 4, 0), None);
+    }
 }

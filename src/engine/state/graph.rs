@@ -4,7 +4,7 @@ use super::{State, no_record};
 use crate::error::Error;
 use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
 use pravo_render::text::quote;
-use pravo_state::Address;
+use pravo_state::{Address, Groups};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,10 +33,8 @@ impl State {
             return Err(no_record(start));
         }
         let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
-        for (from, stored) in &records {
-            for to in &stored.value.dependencies {
-                readers.entry(to).or_default().push(from);
-            }
+        for (from, to) in edges(&records) {
+            readers.entry(to).or_default().push(from);
         }
         let mut found: BTreeSet<&Address> = BTreeSet::new();
         let mut open = vec![start];
@@ -47,7 +45,11 @@ impl State {
                 }
             }
         }
-        Ok(found.into_iter().cloned().collect())
+        Ok(found
+            .into_iter()
+            .filter(|it| !it.is_group())
+            .cloned()
+            .collect())
     }
 }
 
@@ -99,19 +101,31 @@ impl ResourceGraph {
     }
 }
 
+/// Returns each recorded edge as a dependent and its dependency. A group depends on its members.
+pub(super) fn edges(records: &Records) -> Vec<(&Address, &Address)> {
+    let mut edges = Vec::new();
+    for (from, record) in records {
+        edges.extend(record.dependencies.iter().map(|to| (from, to)));
+    }
+
+    for (group, members) in Groups::among(edges.iter().map(|(_, to)| *to)).members(records.keys()) {
+        edges.extend(members.into_iter().map(|member| (group, member)));
+    }
+    edges
+}
+
 fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, Error> {
-    let edges = records
-        .iter()
-        .flat_map(|(from, stored)| stored.value.dependencies.iter().map(move |to| (from, to)));
+    let edges = edges(records).into_iter();
     let all = records.keys().chain(edges.clone().map(|(_, to)| to));
     let addresses = Vec::from_iter(BTreeSet::from_iter(all));
     let index = |address: &Address| addresses.partition_point(|other| *other < address);
     let node = |address: &&Address| Node {
         label: address.to_string(),
-        detail: records
-            .get(*address)
-            .map_or(NOT_RECORDED, |stored| &stored.origin.type_name)
-            .to_owned(),
+        detail: match records.get(*address) {
+            Some(record) => record.origin.type_name.to_string(),
+            None if address.is_group() => "(group)".to_owned(),
+            None => NOT_RECORDED.to_owned(),
+        },
     };
     let graph = Graph {
         nodes: addresses.iter().map(node).collect(),

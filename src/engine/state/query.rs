@@ -77,11 +77,10 @@ impl State {
 }
 
 fn edges(records: &Records) -> Value {
-    let edges = records.iter().flat_map(|(from, record)| {
-        let targets = record.dependencies.iter();
-        targets.map(move |to| json!({"from": from, "to": to}))
-    });
-    edges.collect()
+    let edges = super::graph::edges(records).into_iter();
+    edges
+        .map(|(from, to)| json!({"from": from, "to": to}))
+        .collect()
 }
 
 /// Returns the paths of what `state show` and `output` hide.

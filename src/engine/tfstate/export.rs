@@ -53,7 +53,8 @@ pub(crate) fn export(
         records
             .iter()
             .map(|it| (&it.addr, it.mode, it.origin.type_name.as_str())),
-    );
+    )
+    .with_groups(records.iter().flat_map(|it| &it.dependencies));
     let instances = records
         .iter()
         .map(|it| (it.origin.provider.as_str(), it.origin.provider_key.as_str()));
@@ -161,7 +162,7 @@ fn blocks_that_create_first(records: &[&Record], names: &Names) -> BTreeSet<Stri
         if record.create_before_destroy {
             waiting.push(block.clone());
         }
-        let used = record.dependencies.iter().filter_map(block_of);
+        let used = names.blocks(&record.dependencies);
         edges.entry(block).or_default().extend(used);
     }
 
@@ -179,11 +180,7 @@ fn objects(record: &Record, key: &Option<Step>, creates_first: bool, names: &Nam
         Step::Field(name) => json!(name),
         Step::Index(index) => json!(index),
     });
-    let dependencies = record
-        .dependencies
-        .iter()
-        .filter_map(|address| names.get(address));
-    let dependencies = BTreeSet::from_iter(dependencies.map(InstanceName::block));
+    let dependencies = names.blocks(&record.dependencies);
     let paths = record
         .extras
         .sensitive

@@ -202,6 +202,9 @@ impl Whole {
                 }
             }
 
+            let edges = declared.get(address).into_iter().flatten();
+            dependencies.extend(edges.filter(|it| it.is_group()));
+
             dependencies.sort();
             dependencies.dedup();
             record.dependencies = dependencies

@@ -132,12 +132,16 @@ pub(super) fn graph(call: &Call, arguments: Graph) -> Result<Answer, Error> {
         .clone();
     let records = state.records()?;
 
+    let groups = pravo_engine::Groups::among(records.iter().flat_map(|it| it.dependencies()));
+
     let mut found = Vec::new();
     for (relation, is_forward) in [("dependency", true), ("dependent", false)] {
         let mut next = BTreeMap::<&Address, Vec<&Address>>::new();
         for record in &records {
-            let from = record.address();
-            for to in record.dependencies() {
+            let own = record.address();
+            let dependencies = record.dependencies().iter().map(|to| (own, to));
+            let memberships = groups.of(own).into_iter().map(|group| (group, own));
+            for (from, to) in dependencies.chain(memberships) {
                 let (key, value) = if is_forward { (from, to) } else { (to, from) };
                 next.entry(key).or_default().push(value);
             }

@@ -51,6 +51,7 @@ fn created() -> Change {
 
 fn plan() -> Plan {
     Plan {
+        scoped_reads: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {

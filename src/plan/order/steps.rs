@@ -1,7 +1,8 @@
 //! Computes the steps of an apply and their order.
 
+use super::groups::{Barrier, barriers};
 use super::through::through;
-use super::{Edges, Graph, components, sorted};
+use super::{Edges, Graph, closure, components, sorted};
 use pravo_state::Address;
 use std::collections::HashMap;
 
@@ -50,6 +51,13 @@ pub struct Task<'a> {
     pub successor: Option<&'a Address>,
 }
 
+impl Task<'_> {
+    /// Returns true if its object does not use a node or a group after its update.
+    pub(super) fn leaves(&self, used: &Address) -> bool {
+        self.will_use.binary_search(used).is_err()
+    }
+}
+
 /// A step of an apply, with the index of its task. A replacement has two steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -91,6 +99,8 @@ pub(super) enum Tie {
     /// A destroyed object was used by a deposed one or indirectly. Such edges may be older than all
     /// others.
     Older,
+    /// A destroyed object used the group of another, which may have joined it only later.
+    Group,
     /// The order is required.
     Must,
 }
@@ -127,9 +137,16 @@ pub fn apply_order(
     let mut edges = edges(tasks, estate, &kept);
     let mut count = 2 * tasks.len() + kept.len();
 
-    let through = through(tasks, recorded, count);
+    let task_of: HashMap<usize, usize> = (0..tasks.len())
+        .filter_map(|task| Some((recorded.index(tasks[task].address)?, task)))
+        .collect();
+    let through = through(tasks, &task_of, recorded, count);
     edges.extend(through.edges);
     count += through.steps;
+
+    let barriers = barriers(tasks, &task_of, recorded, count);
+    edges.extend(barriers.iter().flat_map(Barrier::edges));
+    count += barriers.len();
 
     for tie in [
         Tie::Care,
@@ -138,6 +155,7 @@ pub fn apply_order(
         Tie::Reach,
         Tie::Leave,
         Tie::Older,
+        Tie::Group,
     ] {
         let (before, after) = neighbours(count, &edges);
         if sorted(&before, &after).is_some() {
@@ -145,6 +163,9 @@ pub fn apply_order(
         }
         let component_of = components(&before, &after);
         edges.retain(|e| e.tie != tie || component_of[e.first] != component_of[e.then]);
+        for barrier in barriers.iter().filter(|it| it.tie == tie) {
+            edges.extend(barrier.bypasses(&component_of));
+        }
     }
     let (before, after) = neighbours(count, &edges);
     if sorted(&before, &after).is_none() {
@@ -184,14 +205,14 @@ pub(super) fn make_of(task: usize) -> usize {
     2 * task + 1
 }
 
-/// Returns the indexes of the nodes that have no task but lie between two tasks.
+/// Returns the indexes of the nodes and groups that have no task but lie between two tasks.
 fn between(tasks: &[Task<'_>], estate: &Graph) -> Vec<usize> {
     let indexes: Vec<usize> = tasks
         .iter()
         .filter_map(|task| estate.index(task.address))
         .collect();
-    let mut between = estate.reachable(indexes.iter().copied());
-    let needed = estate.needed(indexes.iter().copied());
+    let mut between = closure(&estate.downstream, indexes.iter().copied());
+    let needed = closure(&estate.upstream, indexes.iter().copied());
     for index in indexes {
         between[index] = false;
     }
@@ -213,12 +234,12 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
         .collect();
     let made = |address: &Address| match indexes.get(address) {
         Some(at) => Some(make_of(*at)),
-        None => passes.get(&estate.index(address)?).copied(),
+        None => passes.get(&estate.node_or_group(address)?).copied(),
     };
     let mut edges = Vec::new();
     let mut tie = |first, then, tie| edges.push(Edge { first, then, tie });
     for (at, index) in kept.iter().enumerate() {
-        let upstream = estate.upstream(*index).iter();
+        let upstream = estate.upstream[*index].iter();
         for first in upstream.filter_map(|up| made(estate.address(*up))) {
             tie(first, 2 * tasks.len() + at, Tie::Must);
         }
@@ -255,7 +276,6 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
                 continue;
             };
             let other = &tasks[*used];
-            let leaves = || task.will_use.binary_search(other.address).is_err();
             match (task.step_kind, other.step_kind) {
                 (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), strength),
                 (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
@@ -264,7 +284,7 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
                 (StepKind::Changed, StepKind::Renewed | StepKind::Gone) => {
                     tie(make, end_of(*used), Tie::Leave)
                 }
-                (StepKind::Changed, StepKind::Replaced) if leaves() => {
+                (StepKind::Changed, StepKind::Replaced) if task.leaves(other.address) => {
                     tie(make, end_of(*used), Tie::Leave);
                 }
                 _ => {}

@@ -517,3 +517,75 @@ proptest! {
         }
     }
 }
+
+/// Orders three members of a group and three users of it, of which the first also reads the first
+/// member. Returns for each of their steps the steps that follow it.
+fn followers(kinds: [StepKind; 6], keeps_edge: bool, used: &[Address]) -> Option<Vec<Vec<bool>>> {
+    let addresses = ["g[0]", "g[1]", "g[2]", "u[0]", "u[1]", "u[2]"].map(address);
+    let mut recorded = vec![Vec::new(); 3];
+    recorded.resize(6, used.to_vec());
+    let mut declared = if keeps_edge {
+        recorded.clone()
+    } else {
+        vec![Vec::new(); 6]
+    };
+    declared[3].push(addresses[0].clone());
+
+    let is_declared = |node: &usize| kinds[*node] != StepKind::Gone;
+    for (node, list) in declared.iter_mut().enumerate() {
+        let is_left = |it: &Address| {
+            addresses
+                .binary_search(it)
+                .ok()
+                .is_none_or(|at| is_declared(&at))
+        };
+        list.retain(|it| is_declared(&node) && is_left(it));
+        list.sort();
+    }
+
+    let tasks = Vec::from_iter((0..6).map(|node| Task {
+        address: &addresses[node],
+        step_kind: kinds[node],
+        declared: &declared[node],
+        will_use: &declared[node],
+        recorded: &recorded[node],
+        indirect: &[],
+        deposed: &[],
+        awaited: &[],
+        successor: None,
+    }));
+    let estate = Graph::new(
+        (0..6)
+            .filter(is_declared)
+            .map(|it| (addresses[it].clone(), &declared[it])),
+    );
+    let before = Graph::new(addresses.iter().cloned().zip(&recorded));
+
+    let order = apply_order(&tasks, &estate, &before).ok()?;
+    Some(
+        (0..12)
+            .map(|step| super::closure(&order.after, [step]))
+            .collect(),
+    )
+}
+
+proptest! {
+    #[test]
+    fn a_group_orders_its_users_like_an_edge_to_each_member(picks in [0..5_usize, 0..5, 0..5, 0..5, 0..5, 0..5], keeps_edge: bool) {
+        use StepKind::{Changed, Gone, Made, Renewed, Replaced};
+        let kinds = picks.map(|it| [Made, Changed, Replaced, Renewed, Gone][it]);
+        // `create_before_destroy` spreads to all dependencies.
+        prop_assume!(!(kinds[3..].contains(&Renewed) && kinds[..3].contains(&Replaced)));
+
+        let direct = followers(kinds, keeps_edge, &["g[0]", "g[1]", "g[2]"].map(address)).unwrap();
+        let group = followers(kinds, keeps_edge, &[Address::parse_dependency("g[*]").unwrap()]).unwrap();
+        for member in 0..6 {
+            for user in 6..12 {
+                prop_assert!(group[user][member] || !direct[user][member], "{kinds:?}: {user} before {member}");
+
+                let both_make = member % 2 == 1 && user % 2 == 1;
+                prop_assert!(!both_make || group[member][user] || !direct[member][user], "{kinds:?}: {member} before {user}");
+            }
+        }
+    }
+}

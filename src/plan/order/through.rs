@@ -4,8 +4,8 @@
 //! happens to `wait`. Each record in between gets two steps that do nothing, so the number of edges
 //! grows with the recorded ones and not with their closure.
 
-use super::Graph;
 use super::steps::{Edge, StepKind, Task, Tie, end_of, make_of};
+use super::{Graph, closure};
 use std::collections::HashMap;
 
 /// The steps and edges that pass the order on.
@@ -25,10 +25,13 @@ struct Passes {
 }
 
 /// Returns the steps for the edges of `recorded`. They are numbered from `first_step` on.
-pub(super) fn through(tasks: &[Task<'_>], recorded: &Graph, first_step: usize) -> Through {
-    let task_of: HashMap<usize, usize> = (0..tasks.len())
-        .filter_map(|task| Some((recorded.index(tasks[task].address)?, task)))
-        .collect();
+/// `task_of` has the task of each of its nodes that has one.
+pub(super) fn through(
+    tasks: &[Task<'_>],
+    task_of: &HashMap<usize, usize>,
+    recorded: &Graph,
+    first_step: usize,
+) -> Through {
     let kind_of = |node: usize| task_of.get(&node).map(|task| tasks[*task].step_kind);
 
     let between = between(recorded, task_of.keys().copied(), kind_of);
@@ -54,7 +57,7 @@ pub(super) fn through(tasks: &[Task<'_>], recorded: &Graph, first_step: usize) -
             }
         }
 
-        for used in recorded.upstream(node) {
+        for used in &recorded.upstream[node] {
             if let Some(next) = passes.get(used) {
                 tie(ended, next.ended, Tie::Older);
                 tie(updated, next.updated, Tie::Distant);
@@ -91,9 +94,14 @@ fn between(
         .filter(|node| kind_of(*node).is_some_and(StepKind::ends));
     let changing = with_task.filter(|node| kind_of(*node) != Some(StepKind::Made));
 
-    let uses_ending = recorded.reachable(ending.flat_map(|it| recorded.downstream(it)).copied());
-    let is_used = recorded.needed(changing.flat_map(|it| recorded.upstream(it)).copied());
-    Vec::from_iter((0..recorded.len()).filter(|node| uses_ending[*node] && is_used[*node]))
+    let Graph {
+        upstream,
+        downstream,
+        ..
+    } = recorded;
+    let uses_ending = closure(downstream, ending.flat_map(|it| &downstream[it]).copied());
+    let is_used = closure(upstream, changing.flat_map(|it| &upstream[it]).copied());
+    Vec::from_iter((0..is_used.len()).filter(|node| uses_ending[*node] && is_used[*node]))
 }
 
 impl Task<'_> {

@@ -30,6 +30,7 @@ fn plan() -> Plan {
         ("same", revision(1, "T1")),
     ];
     Plan {
+        scoped_reads: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {

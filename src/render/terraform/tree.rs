@@ -48,9 +48,8 @@ pub(super) fn planned<'a>(resources: &[Resource<'a>], names: &Names) -> ModuleVa
 pub(super) fn prior<'a>(resources: &[Resource<'a>], names: &Names) -> ModuleValues<'a> {
     let mut root = ModuleValues::default();
     for resource in resources.iter().filter(|it| it.prior().exists()) {
-        let dependencies = resource.dependencies.iter().filter_map(|it| names.get(it));
         let values = ResourceValues {
-            depends_on: dependencies.map(InstanceName::block).collect(),
+            depends_on: names.blocks(resource.dependencies),
             tainted: resource.is_tainted,
             ..values(resource, resource.prior(), names)
         };

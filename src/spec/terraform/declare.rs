@@ -207,7 +207,11 @@ impl Numbered {
             let shared = types
                 .entry((node.kind.clone(), node.provider))
                 .or_insert_with(|| Arc::new(self.resource_type(node)));
-            Arc::new(node_declaration(node, Arc::clone(shared)))
+            let mut declaration = node_declaration(node, Arc::clone(shared));
+            if let Some(read) = &node.edges.read {
+                declaration.extras.inputs = Some(self.addresses(read));
+            }
+            Arc::new(declaration)
         };
         self.recorded().map(declare).collect()
     }
@@ -260,6 +264,7 @@ impl Numbered {
 pub(crate) fn node_declaration(node: &Node, resource_type: Arc<ResourceType>) -> NodeDecl {
     let extras = NodeExtras {
         lifecycle: lifecycle(node),
+        groups: node.edges.groups.clone(),
         awaited: node.awaited.clone(),
         may_fail: node.is_in_check,
         has_provisioners: node.has_provisioners,

@@ -62,7 +62,7 @@ pub(crate) fn references(
     for written in to_blocks {
         let instances = dependencies
             .iter()
-            .filter(|it| it.is_in(written.block.as_str()));
+            .filter(|it| !it.is_group() && it.is_in(written.block.as_str()));
         all.extend(instances.map(|to| Reference {
             from: AttributePath::attribute(&written.argument),
             to: to.clone(),

@@ -1,7 +1,7 @@
 //! Updates moved records, and the records that depend on them.
 
 use super::{Fit, Mode, Record, Revision};
-use crate::Address;
+use crate::{Address, Groups};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -100,18 +100,24 @@ impl Moves {
     /// Returns true if a record stays where it is and depends on one that moves.
     pub fn is_followed_by(&self, record: &Record) -> bool {
         let moves = |address: &Address| self.addresses.contains_key(address);
-        !moves(&record.addr) && record.all_dependencies().any(moves)
+        !moves(&record.addr)
+            && (record.all_dependencies().any(moves)
+                || !self
+                    .leaving(&Groups::among(record.all_dependencies()))
+                    .is_empty())
     }
 
     /// Returns a record with the new addresses in place of the old ones.
     pub fn apply(&self, record: &Record) -> Record {
         let mut next = record.clone();
         next.dependencies = self.follow(&record.dependencies).into();
-        if !record.extras.also_uses.is_empty() {
-            next.extras.also_uses = self.follow(&record.extras.also_uses);
+        let groups = Groups::among(record.used());
+        if !record.extras.also_uses.is_empty() || !groups.is_empty() {
+            next.extras.also_uses = self.follow_beside(&groups, &record.extras.also_uses);
         }
         for (at, old) in record.extras.deposed.iter().enumerate() {
-            next.extras.deposed[at].dependencies = self.follow(&old.dependencies);
+            let groups = Groups::among(&old.dependencies);
+            next.extras.deposed[at].dependencies = self.follow_beside(&groups, &old.dependencies);
         }
         if !record.extras.triggers.is_empty() {
             next.extras.triggers = self.rename_triggers(&record.extras.triggers);
@@ -134,6 +140,31 @@ impl Moves {
             .iter()
             .map(|address| self.addresses.get(address).unwrap_or(address));
         BTreeSet::from_iter(moved).into_iter().cloned().collect()
+    }
+
+    /// Like [`Moves::follow`], for an object that also uses groups. The list gains the records that
+    /// leave them, and loses those that move into them.
+    fn follow_beside(&self, groups: &Groups<'_>, used: &[Address]) -> Vec<Address> {
+        let mut all = BTreeSet::from_iter(self.leaving(groups));
+        for address in used {
+            match self.addresses.get(address) {
+                Some(to) if groups.contains(to) && !groups.contains(address) => {}
+                to => all.extend([to.unwrap_or(address)]),
+            }
+        }
+        all.into_iter().cloned().collect()
+    }
+
+    /// Returns the new addresses of the records that move out of some groups.
+    fn leaving(&self, groups: &Groups<'_>) -> Vec<&Address> {
+        if groups.is_empty() {
+            return Vec::new();
+        }
+
+        let leaving = self
+            .iter()
+            .filter(|(from, to)| groups.contains(from) && !groups.contains(to));
+        leaving.map(|(_, to)| to).collect()
     }
 
     /// Adds the new name of each trigger. The old name stays until the next apply, because a value

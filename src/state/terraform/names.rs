@@ -1,8 +1,8 @@
 //! Gives each resource an address in Terraform's form.
 
 use crate::address::parse_quoted;
-use crate::{Address, Mode, Step};
-use std::collections::{BTreeMap, HashMap, HashSet};
+use crate::{Address, Groups, Mode, Step};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 
 /// The address of a resource instance in Terraform, such as `module.m["k"].aws_vpc.main[0]`.
@@ -266,6 +266,8 @@ pub(super) fn free_identifier(text: &str, taken: &mut HashSet<String>) -> String
 pub struct Names {
     by_address: HashMap<Address, InstanceName>,
     taken: HashSet<InstanceName>,
+    /// The blocks that have instances in each group.
+    groups: HashMap<Address, BTreeSet<String>>,
 }
 
 impl Names {
@@ -303,6 +305,25 @@ impl Names {
             name.name = format!("{}-{number}", wanted.name);
         }
         self.by_address.insert(address.clone(), name);
+    }
+
+    /// Finds the blocks of the groups among some dependencies, for [`Names::blocks`].
+    pub fn with_groups<'a>(mut self, dependencies: impl Iterator<Item = &'a Address>) -> Self {
+        for (group, members) in Groups::among(dependencies).members(self.by_address.keys()) {
+            let blocks = members.into_iter().map(|it| self.by_address[it].block());
+            self.groups.insert(group.clone(), blocks.collect());
+        }
+        self
+    }
+
+    /// Returns the blocks of some dependencies, as Terraform's state lists them.
+    pub fn blocks(&self, dependencies: &[Address]) -> BTreeSet<String> {
+        let mut blocks = BTreeSet::new();
+        for dependency in dependencies {
+            blocks.extend(self.get(dependency).map(InstanceName::block));
+            blocks.extend(self.groups.get(dependency).into_iter().flatten().cloned());
+        }
+        blocks
     }
 
     /// Returns the name of an address.

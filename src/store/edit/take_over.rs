@@ -2,12 +2,12 @@
 //! `meta.json`.
 
 use super::Edit;
-use crate::{Error, LockError, Locker, META, State, Written};
+use crate::{Error, LockError, Locker, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_state::meta::{Dialect, TakeOver};
 use pravo_state::terraform::Stamp;
 use pravo_state::{
-    Action, Address, Meta, OutputChanges, Outputs, Record, Step, Transaction, TransactionId,
+    Action, Address, OutputChanges, Outputs, Record, Step, Transaction, TransactionId,
     TransactionKind,
 };
 use std::collections::BTreeMap;
@@ -17,8 +17,6 @@ use std::time::Duration;
 const AT_ONCE: usize = 32;
 /// The time to wait for another command that is importing the same file.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// The maximum number of retries after losing a race for `meta.json`.
-const ROUNDS: usize = 100;
 
 /// The contents of a state file, which replace those of a state.
 #[derive(Clone, Copy)]
@@ -43,34 +41,8 @@ impl State {
         &self,
         mut change: impl FnMut(&mut TakeOver) -> bool,
     ) -> Result<bool, Error> {
-        for _ in 0..ROUNDS {
-            let stored = self
-                .objects()
-                .get(META)
-                .await?
-                .ok_or_else(|| self.broken(META, "is missing"))?;
-            let before = Meta::parse(&stored.bytes).map_err(|_| self.broken(META, "is damaged"))?;
-
-            let mut meta = before.clone();
-            if !change(meta.terraform.get_or_insert_default()) {
-                return Ok(false);
-            }
-            if meta == before {
-                return Ok(true);
-            }
-
-            let written = self
-                .put(META, meta.to_text(), Some(&stored.version))
-                .await?;
-            if written != Written::Refused {
-                // The key of the cached records went with the old file.
-                self.objects().prepare().await?;
-                return Ok(true);
-            }
-        }
-        Err(Error::Busy {
-            file: self.shown(META),
-        })
+        self.change_meta(|meta| change(meta.terraform.get_or_insert_default()))
+            .await
     }
 }
 

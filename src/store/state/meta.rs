@@ -1,9 +1,61 @@
-//! Reads and creates the metadata, which says that a state exists and which format it has.
+//! Reads and writes the metadata, which says that a state exists and which format it has.
 
-use super::{META, RECORDS, keys};
+use super::{META, RECORDS, State, keys};
 use crate::{Durability, Error, ObjectStore, Written};
-use pravo_state::meta::MetaError;
+use pravo_state::meta::{GROUPS_FORMAT, MetaError};
 use pravo_state::{ClockAndRng, Meta};
+
+/// The maximum number of attempts to change the metadata while others change it too.
+const ROUNDS: usize = 100;
+
+impl State {
+    /// Changes the metadata. `change` gets the stored one, and returns false to leave it. Returns
+    /// the last result of `change`.
+    pub(crate) async fn change_meta(
+        &self,
+        mut change: impl FnMut(&mut Meta) -> bool,
+    ) -> Result<bool, Error> {
+        for _ in 0..ROUNDS {
+            let stored = self.objects.get(META).await?;
+            let stored = stored.ok_or_else(|| self.broken(META, "is missing"))?;
+            let before = Meta::parse(&stored.bytes).map_err(|_| self.broken(META, "is damaged"))?;
+
+            let mut meta = before.clone();
+            if !change(&mut meta) {
+                return Ok(false);
+            }
+            if meta == before {
+                return Ok(true);
+            }
+
+            let written = self
+                .put(META, meta.to_text(), Some(&stored.version))
+                .await?;
+            if written != Written::Refused {
+                // The key of the cached records went with the old file.
+                self.objects.prepare().await?;
+                return Ok(true);
+            }
+        }
+        Err(Error::Busy {
+            file: self.shown(META),
+        })
+    }
+
+    /// Raises the format before the first record with a group is written.
+    pub(super) async fn allow_groups(&self) -> Result<(), Error> {
+        if self.meta().is_some_and(|meta| meta.format >= GROUPS_FORMAT) {
+            return Ok(());
+        }
+
+        let raise = |meta: &mut Meta| {
+            meta.format = GROUPS_FORMAT;
+            true
+        };
+        let raised = || async { Box::pin(self.change_meta(raise)).await.map(drop) };
+        self.allows_groups.get_or_try_init(raised).await.copied()
+    }
+}
 
 pub(crate) async fn read_meta(objects: &dyn ObjectStore) -> Result<Option<Meta>, Error> {
     let Some(object) = objects.get(META).await? else {

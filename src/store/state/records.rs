@@ -197,6 +197,10 @@ impl State {
         expected: Option<&Version>,
     ) -> Result<Version, Error> {
         let key = record_key(&record.addr);
+        if record.all_dependencies().any(Address::is_group) {
+            self.allow_groups().await?;
+        }
+
         match self.put(&key, record.to_text(), expected).await? {
             Written::Done(version) => Ok(version),
             Written::Refused => {

@@ -7,7 +7,7 @@ use crate::error::{Error, Errors, Result};
 use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::module::resource::Category;
-use crate::program::graph::{Reached, Symbol};
+use crate::program::graph::{Need, Reached, Symbol};
 use pravo_state::Diagnostic;
 
 impl Evaluation {
@@ -112,9 +112,9 @@ impl Evaluation {
         let reach = Vec::from_iter(blocks.into_iter().map(|block| Reached {
             block,
             depth: 0,
-            is_whole: true,
+            need: Need::Whole,
         }));
-        (!symbols.is_empty()).then(|| self.edges(ROOT, &reach, &[]))
+        (!symbols.is_empty()).then(|| self.edges_to_all(ROOT, &reach))
     }
 
     /// Evaluates every variable, local and output in the trace. The error of one that reads a node

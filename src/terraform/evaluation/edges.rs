@@ -1,25 +1,41 @@
-//! Turns the blocks that an item reaches into edges between instances.
+//! Turns the references in the text into edges between instances.
 //!
-//! A node depends on all instances of each block that its text reaches. If a trace shows that the
-//! node reads only some instances of a block or a module call, the edges to the other instances are
-//! dropped. At least one edge to each block remains.
+//! A node depends on each block that its text reaches, evaluated or not. Three rules keep the edges
+//! from growing with the square of the instances:
+//!
+//! - A key such as `module.net[each.key]` leads into one instance of the call (`edges/targets.rs`).
+//! - If a trace shows that the node reads some instances of a block or a call, the edges to the
+//!   others are dropped.
+//! - Many instances that only order the node become one edge to a group (`edges/members.rs`).
+
+mod members;
+mod targets;
 
 use super::Evaluation;
 use super::frame::Frame;
-use super::tree::Expansion;
 use crate::error::{Result, catch};
 use crate::expression::Evaluator;
 use crate::module::condition::Condition;
 use crate::module::names::Item;
-use crate::program::graph::Reached;
-use rustc_hash::FxHashSet;
+use crate::program::graph::{Need, Reached};
+use members::{Members, Part};
+use pravo_state::Address;
+use rustc_hash::FxHashMap;
+use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::hash::Hash;
+use std::sync::Arc;
+use targets::{Target, Targets};
 
 /// The dependencies of a node, a provider or an output.
 #[derive(Clone, Debug, Default)]
 pub struct Edges {
     /// The nodes that it depends on, sorted.
     pub nodes: Vec<usize>,
+    /// Those of them that its values may come from, sorted. `None` stands for all.
+    pub read: Option<Vec<usize>>,
+    /// The groups that it comes after, sorted. Only the records of a folder have any.
+    pub groups: Vec<Address>,
     /// The undecided blocks that it depends on, by their indexes in [`Evaluation::undecided`],
     /// sorted.
     pub undecided: Vec<usize>,
@@ -27,63 +43,160 @@ pub struct Edges {
     pub inputs: BTreeSet<usize>,
 }
 
-/// A search for the instances of reached blocks.
-pub(super) struct Search<'a> {
-    evaluation: &'a Evaluation,
-    /// The nodes that the values come from.
-    read_nodes: BTreeSet<usize>,
+/// The results that many nodes share. They hold for one tree, with or without a trace.
+#[derive(Default)]
+pub(super) struct Found {
+    members: Memo<Part, Arc<Members>>,
+    /// The targets of each item in the instance of a module.
+    of_items: Memo<(usize, Item), Targets>,
+    /// The targets of all items in the instance of a module together.
+    of_modules: Memo<usize, Targets>,
+    /// The targets that take the place of a block where it has no instances.
+    of_empty: Memo<Part, Targets>,
+}
+
+struct Memo<K, V>(RefCell<FxHashMap<K, V>>);
+
+impl<K, V> Default for Memo<K, V> {
+    fn default() -> Self {
+        Self(RefCell::default())
+    }
+}
+
+impl<K: Eq + Hash, V: Clone> Memo<K, V> {
+    fn get(&self, key: K, compute: impl FnOnce() -> V) -> V {
+        if let Some(known) = self.0.borrow().get(&key) {
+            return known.clone();
+        }
+
+        let value = crate::limits::with_stack(compute);
+        self.0.borrow_mut().insert(key, value.clone());
+        value
+    }
+}
+
+/// The nodes that some values come from.
+#[derive(Default)]
+struct Origins {
+    nodes: BTreeSet<usize>,
     /// The instances of modules that these nodes are in.
-    read_instances: BTreeSet<usize>,
-    undecided: BTreeSet<usize>,
+    instances: BTreeSet<usize>,
+    /// True if no other node can affect the values.
+    is_complete: bool,
 }
 
 impl Evaluation {
-    /// Returns the edges to the instances of some blocks, as seen from one module instance. With
-    /// `origins`, only the instances that are read get an edge.
-    pub(super) fn edges(&self, instance: usize, reach: &[Reached], origins: &[usize]) -> Edges {
-        let mut search = Search::new(self, origins);
-        let mut nodes = origins.to_vec();
-        let mut passed = FxHashSet::default();
+    /// Returns the edges of a node. A trace must be running.
+    pub(super) fn edges_of_node(&self, node: usize) -> Edges {
+        // An error that remains with known values is reported when the node is planned.
+        let origins = self.origins(node).ok().flatten().unwrap_or_default();
+        let may_group = self.resource_of(node).category.has_record();
+        self.edges(&self.targets_of_node(node), &origins, may_group)
+    }
 
-        let mut open = Vec::from_iter(reach.iter().map(|reached| (instance, *reached)));
-        let mut inputs = BTreeSet::new();
-        while let Some((from, reached)) = open.pop() {
-            if let Item::Given(index) = reached.block.item {
-                inputs.insert(index);
+    /// Returns the edges of `count`, `for_each` or `enabled`.
+    pub(super) fn edges_of_keys(&self, instance: usize, keys: Item) -> Edges {
+        self.edges(&self.targets_of(instance, keys), &Origins::default(), true)
+    }
+
+    /// Returns the edges to all instances of some blocks, as seen from one module instance.
+    pub(super) fn edges_to_all(&self, instance: usize, reach: &[Reached]) -> Edges {
+        self.edges(
+            &self.reached_from(instance, reach),
+            &Origins::default(),
+            false,
+        )
+    }
+
+    /// Returns the groups of resources whose changes defer the read of a data source, sorted.
+    pub(super) fn awaited(&self, node: usize) -> Vec<Address> {
+        let node = &self.tree.nodes[node];
+        let block = self.symbol(node.instance, Item::Resource(node.resource));
+
+        let awaited = self.program.graph.awaited(block).iter();
+        sorted(
+            awaited
+                .map(|it| self.group_of(self.part(node.instance, it)))
+                .collect(),
+        )
+    }
+
+    fn edges(&self, targets: &[Target], origins: &Origins, may_group: bool) -> Edges {
+        let mut edges = Edges::default();
+        let mut read = Vec::from_iter(origins.nodes.iter().copied());
+
+        let mut open = targets.to_vec();
+        while let Some(target) = open.pop() {
+            if let Item::Given(index) = target.part.block.item {
+                edges.inputs.insert(index);
                 continue;
             }
-            for instance in search.modules(from, reached) {
-                let Item::Resource(index) = reached.block.item else {
-                    search.note_if_undecided(instance, reached.block.item);
-                    continue;
-                };
-                let found = search.instances(instance, Item::ResourceKeys(index), reached.is_whole);
 
-                // The dependencies of a block without instances still order its dependents.
-                if found.is_empty() && passed.insert((instance, index)) {
-                    open.extend(
-                        self.program
-                            .graph
-                            .reach(reached.block)
-                            .iter()
-                            .map(|further| (instance, *further)),
-                    );
-                }
-                nodes.extend(found);
+            let narrower = self.narrowed(target, origins);
+            if !narrower.is_empty() {
+                open.extend(narrower);
+                continue;
+            }
+
+            let members = self.members(target.part);
+            edges.undecided.extend(&members.undecided);
+
+            let may_be_read = match target.need {
+                Need::Value => !origins.is_complete || members.has_computed_keys,
+                Need::Whole => true,
+                Need::Changes => false,
+            };
+            match members.group(target.need).filter(|_| may_group) {
+                _ if may_be_read => read.extend(&members.nodes),
+                Some(group) => edges.groups.push(group.clone()),
+                None => edges.nodes.extend(&members.nodes),
             }
         }
 
-        nodes.sort_unstable();
-        nodes.dedup();
+        let read = sorted(read);
+        edges.nodes.extend(&read);
+        let nodes = sorted(edges.nodes);
         Edges {
+            read: (read.len() < nodes.len()).then_some(read),
             nodes,
-            undecided: search.undecided.into_iter().collect(),
-            inputs,
+            groups: sorted(edges.groups),
+            undecided: sorted(edges.undecided),
+            inputs: edges.inputs,
         }
     }
 
-    /// Returns the nodes that the values of a node come from, or none if the trace can't tell.
-    pub(super) fn origins(&self, node: usize) -> Result<Vec<usize>> {
+    /// Goes one call or block deeper into a target, and returns the instances there that have an
+    /// origin. Returns none if the target has to stay as it is.
+    fn narrowed(&self, target: Target, origins: &Origins) -> Vec<Target> {
+        let Target { part, need } = target;
+        if need != Need::Value || part.node.is_some() {
+            return Vec::new();
+        }
+
+        let decided = |keys| self.tree.decided(part.scope, keys).unwrap_or_default();
+        let parts = match (self.next_call(part), part.block.item) {
+            (Some(keys), _) => {
+                let read = origins.instances.range(decided(keys));
+                read.map(|&scope| Part { scope, ..part }).collect()
+            }
+            (None, Item::Resource(index)) => {
+                let read = origins.nodes.range(decided(Item::ResourceKeys(index)));
+                read.map(|&node| Part {
+                    node: Some(node),
+                    ..part
+                })
+                .collect()
+            }
+            (None, _) => Vec::new(),
+        };
+        parts
+            .into_iter()
+            .map(|part| Target { part, need })
+            .collect()
+    }
+
+    /// Returns the origins of the values of a node, if the trace can tell.
+    fn origins(&self, node: usize) -> Result<Option<Origins>> {
         let resource = self.resource_of(node);
         let frame = Frame::of_node(self, node);
         let mut evaluator = Evaluator::new(Some(&frame));
@@ -99,76 +212,30 @@ impl Evaluation {
             values.push(self.each_value(&owner)?);
         }
 
-        let mut origins = self
-            .trace
-            .as_ref()
-            .and_then(|trace| trace.nodes(&values))
-            .unwrap_or_default();
-        origins.retain(|origin| *origin != node);
-        Ok(origins)
+        let Some(mut nodes) = self.trace.as_ref().and_then(|trace| trace.nodes(&values)) else {
+            return Ok(None);
+        };
+        nodes.retain(|origin| *origin != node);
+
+        let mut owners = self.tree.owners(node);
+        Ok(Some(Origins {
+            is_complete: !owners.any(|it| self.has_computed_keys(it.instance, it.item)),
+            ..self.origins_in(nodes)
+        }))
+    }
+
+    fn origins_in(&self, nodes: Vec<usize>) -> Origins {
+        let around = |node: &usize| self.tree.ancestors(self.tree.nodes[*node].instance);
+        Origins {
+            instances: nodes.iter().flat_map(around).collect(),
+            nodes: nodes.into_iter().collect(),
+            is_complete: false,
+        }
     }
 }
 
-impl<'a> Search<'a> {
-    pub(super) fn new(evaluation: &'a Evaluation, origins: &[usize]) -> Self {
-        let tree = &evaluation.tree;
-        Self {
-            evaluation,
-            read_nodes: origins.iter().copied().collect(),
-            read_instances: origins
-                .iter()
-                .flat_map(|node| tree.ancestors(tree.nodes[*node].instance))
-                .collect(),
-            undecided: BTreeSet::new(),
-        }
-    }
-
-    /// Returns the instances of the module that a reached block is in.
-    pub(super) fn modules(&mut self, from: usize, reached: Reached) -> Vec<usize> {
-        let tree = &self.evaluation.tree;
-        let called = &self.evaluation.configuration().modules[reached.block.module];
-        let Some((parent, call)) = called.caller.filter(|_| called.path.len() > reached.depth)
-        else {
-            return Vec::from_iter(
-                tree.ancestors(from)
-                    .find(|it| tree.instances[*it].path.len() == reached.depth),
-            );
-        };
-
-        let mut outer = reached;
-        outer.block.module = parent;
-        let callers = self.modules(from, outer).into_iter();
-        callers
-            .flat_map(|caller| self.instances(caller, Item::CallKeys(call), reached.is_whole))
-            .collect()
-    }
-
-    /// Returns the instances of a block that are read, or all if none is.
-    fn instances(&mut self, instance: usize, keys: Item, is_whole: bool) -> Vec<usize> {
-        self.note_if_undecided(instance, keys);
-        let all = self
-            .evaluation
-            .tree
-            .decided(instance, keys)
-            .unwrap_or_default();
-        let read = match keys {
-            Item::CallKeys(_) => &self.read_instances,
-            _ => &self.read_nodes,
-        };
-
-        let read = Vec::from_iter(read.range(all.clone()).copied());
-        if is_whole || read.is_empty() {
-            all.collect()
-        } else {
-            read
-        }
-    }
-
-    fn note_if_undecided(&mut self, instance: usize, keys: Item) {
-        if let Some(Expansion::Undecided(index)) =
-            self.evaluation.tree.expansions.get(&(instance, keys))
-        {
-            self.undecided.insert(*index);
-        }
-    }
+fn sorted<T: Ord>(mut all: Vec<T>) -> Vec<T> {
+    all.sort_unstable();
+    all.dedup();
+    all
 }

@@ -28,6 +28,7 @@ impl Evaluation {
     pub(super) fn expand(&mut self) -> Errors {
         let program = Arc::clone(&self.program);
         self.cells.clear();
+        self.found = Default::default();
         self.tree = Tree {
             instances: vec![ModuleInstance::default()],
             by_module: vec![Vec::new(); program.configuration.modules.len()],
@@ -139,7 +140,7 @@ impl Evaluation {
         mut failure: Option<Error>,
         errors: &mut Errors,
     ) -> Expansion {
-        let edges = self.edges_of(instance, item, &[]);
+        let edges = self.edges_of_keys(instance, item);
         let mut waits_for = edges.nodes.clone();
         waits_for.retain(|node| self.resource_of(*node).category.has_record());
         waits_for.extend(

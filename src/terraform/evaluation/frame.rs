@@ -73,6 +73,11 @@ impl<'a> Frame<'a> {
         }
     }
 
+    /// Returns the instance of the module in which names are resolved.
+    pub(super) fn instance(&self) -> usize {
+        self.instance
+    }
+
     /// Resolves `self`, `count` and `each`.
     fn resolve_own(&self, root: &str, keys: &[Key<'_>]) -> Option<Result<(Value, usize)>> {
         if root == "self" {

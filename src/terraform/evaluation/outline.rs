@@ -1,6 +1,6 @@
 //! Describes the instances of a folder for the planner: their edges, providers and lifecycles.
 
-use super::edges::{Edges, Search};
+use super::edges::{Edges, Found};
 use super::frame::Frame;
 use super::{Evaluation, Lifecycle};
 use crate::configuration::ROOT;
@@ -53,8 +53,8 @@ pub struct Node {
     pub lifecycle: Lifecycle,
     /// True if an `import` block names it.
     pub is_imported: bool,
-    /// For a data source, the blocks whose changes defer its read. `None` stands for all
-    /// dependencies.
+    /// For a data source, the groups of resources whose changes defer its read. `None` stands for
+    /// all dependencies.
     pub awaited: Option<Vec<Address>>,
     /// True for the data source of a `check` block, whose failure is only a warning.
     pub is_in_check: bool,
@@ -121,14 +121,13 @@ impl Evaluation {
     /// Gives the nodes their edges, and adds the errors that no object can mend.
     fn trace_edges(&mut self, nodes: &mut [Node], errors: &mut Errors) {
         self.cells.clear();
+        self.found = Found::default();
         self.trace = Some(Trace::default());
         self.try_all_cells(errors);
         for (index, node) in nodes.iter_mut().enumerate() {
-            // An error that remains with known values is reported when the node is planned.
-            let origins = self.origins(index).unwrap_or_default();
-            let place = &self.tree.nodes[index];
-            node.edges = self.edges_of(place.instance, Item::Resource(place.resource), &origins);
+            node.edges = self.edges_of_node(index);
         }
+        self.found = Found::default();
         self.trace = None;
         self.cells.clear();
     }
@@ -151,11 +150,10 @@ impl Evaluation {
         warnings
     }
 
-    pub(super) fn edges_of(&self, instance: usize, item: Item, origins: &[usize]) -> Edges {
-        self.edges(
+    fn edges_of(&self, instance: usize, item: Item) -> Edges {
+        self.edges_to_all(
             instance,
             self.program.graph.reach(self.symbol(instance, item)),
-            origins,
         )
     }
 
@@ -243,27 +241,6 @@ impl Evaluation {
         })
     }
 
-    fn awaited(&self, node: usize) -> Vec<Address> {
-        let place = &self.tree.nodes[node];
-        let mut blocks = Vec::new();
-        for reached in self
-            .program
-            .graph
-            .awaited(self.symbol(place.instance, Item::Resource(place.resource)))
-        {
-            if let Item::Resource(index) = reached.block.item {
-                let instances = Search::new(self, &[]).modules(place.instance, *reached);
-                blocks.extend(
-                    instances
-                        .into_iter()
-                        .map(|instance| self.address_of(instance, index, None)),
-                );
-            }
-        }
-        blocks.sort();
-        blocks
-    }
-
     fn providers(&self) -> Vec<Provider> {
         let providers = self.tree.providers.iter().map(|instance| {
             let block = &self.program.providers[instance.block];
@@ -274,7 +251,7 @@ impl Evaluation {
                 edges: instance
                     .owner
                     .as_ref()
-                    .map(|it| self.edges_of(it.instance, it.item, &[]))
+                    .map(|it| self.edges_of(it.instance, it.item))
                     .unwrap_or_default(),
             }
         });
@@ -291,7 +268,7 @@ impl Evaluation {
                 name: output.name.clone(),
                 is_sensitive: output.is_sensitive,
                 position: output.span.start(),
-                edges: self.edges_of(ROOT, Item::Output(index), &[]),
+                edges: self.edges_of(ROOT, Item::Output(index)),
             });
         outputs.collect()
     }

@@ -11,6 +11,7 @@ use crate::error::{Error, Result};
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::source::Span;
+use crate::syntax::Expression;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The maximum number of items that the message about a cycle names.
@@ -25,48 +26,67 @@ pub(crate) struct Symbol {
 
 pub(super) type Uses = FxHashMap<Symbol, Vec<Use>>;
 
-pub(super) struct Use {
-    pub(super) symbol: Symbol,
-    pub(super) need: Need,
+pub(crate) struct Use {
+    pub(crate) symbol: Symbol,
+    pub(crate) need: Need,
     /// The module in which it is written. For a variable's argument that is the caller.
-    pub(super) written_in: usize,
+    pub(crate) written_in: usize,
     /// The reference, if one is written.
     pub(super) span: Option<Span>,
+    /// The key in `module.a[KEY]`, if it can be evaluated apart from the text around it.
+    pub(crate) key: Option<Expression>,
 }
 
-/// The reason why one item uses another.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Need {
+/// The reason why one item uses another. On a way through several items, the last listed wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Need {
     /// The item reads the value, so it needs only the instances that this is made from.
     Value,
-    /// The item needs all instances.
+    /// The item may read all instances.
     Whole,
-    /// Like `Whole`, and a data source is not read before their changes are applied.
+    /// The item comes after all instances, and a data source is not read before their changes are
+    /// applied.
     Changes,
 }
 
-/// A block that an item reaches: a resource, the keys of a call, or an input from another language.
+/// A block that an item reaches: a resource, a call or its keys, or an input from another language.
+/// With a whole call, each of its blocks is reached too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct Reached {
     pub(crate) block: Symbol,
     /// The way there stays inside the instance of the module that is so many calls below the root.
     pub(crate) depth: usize,
-    /// True if all its instances are needed, whichever of them are read.
-    pub(crate) is_whole: bool,
+    pub(crate) need: Need,
 }
 
 #[derive(Default)]
 pub(crate) struct Graph {
     /// All items, each after those that it uses.
     pub(crate) order: Vec<Symbol>,
+    uses: Uses,
     reach: FxHashMap<Symbol, Vec<Reached>>,
-    /// For each data source and call, the resources whose changes defer a read.
+    /// For each data source and call, the resources and calls whose changes defer a read.
     awaited: FxHashMap<Symbol, Vec<Reached>>,
 }
 
 impl Symbol {
     pub(crate) fn new(module: usize, item: Item) -> Self {
         Self { module, item }
+    }
+
+    /// Returns true if its `depends_on` can defer the read of a data source.
+    pub(crate) fn awaits_changes(self, configuration: &Configuration) -> bool {
+        matches!(self.item, Item::CallKeys(_))
+            || self.category(configuration) == Some(Category::Data)
+    }
+
+    /// Returns the whole calls that it lies in, the innermost first.
+    pub(crate) fn calls_around(self, configuration: &Configuration) -> impl Iterator<Item = Self> {
+        let call_of = |inner: &Self| {
+            let (parent, call) = configuration.modules[inner.module].caller?;
+            Some(Self::new(parent, Item::Call(call)))
+        };
+        std::iter::successors(call_of(&self), call_of)
     }
 
     pub(crate) fn category(self, configuration: &Configuration) -> Option<Category> {
@@ -80,8 +100,8 @@ impl Symbol {
 }
 
 impl Graph {
-    pub(super) fn new(configuration: &Configuration, uses: &Uses) -> Result<Self> {
-        let order = sorted(configuration, uses)?;
+    pub(super) fn new(configuration: &Configuration, uses: Uses) -> Result<Self> {
+        let order = sorted(configuration, &uses)?;
         let mut graph = Self::default();
 
         for symbol in order.iter().copied() {
@@ -90,19 +110,24 @@ impl Graph {
                 graph.reach.insert(symbol, reach);
             }
 
-            if matches!(symbol.item, Item::CallKeys(_))
-                || symbol.category(configuration) == Some(Category::Data)
-            {
+            if symbol.awaits_changes(configuration) {
                 let named = uses[&symbol].iter().filter(|it| it.need == Need::Changes);
-                let mut awaited = graph.reached_by(configuration, named);
-                awaited.retain(|it| it.block.category(configuration) == Some(Category::Managed));
+                let mut awaited = outermost(configuration, graph.reached_by(configuration, named));
                 if let Some((parent, call)) = configuration.modules[symbol.module].caller {
                     awaited.extend(graph.awaited(Symbol::new(parent, Item::CallKeys(call))));
                 }
                 graph.awaited.insert(symbol, awaited);
             }
         }
-        Ok(Self { order, ..graph })
+        Ok(Self {
+            order,
+            uses,
+            ..graph
+        })
+    }
+
+    pub(crate) fn uses(&self, symbol: Symbol) -> &[Use] {
+        &self.uses[&symbol]
     }
 
     pub(crate) fn reach(&self, symbol: Symbol) -> &[Reached] {
@@ -113,10 +138,10 @@ impl Graph {
         self.awaited.get(&symbol).map_or(&[], Vec::as_slice)
     }
 
-    fn reached_by<'a>(
+    /// Returns the blocks that some uses reach.
+    pub(crate) fn reached_by<'a>(
         &self,
         configuration: &Configuration,
-
         uses: impl Iterator<Item = &'a Use>,
     ) -> Vec<Reached> {
         let depth_of = |module: usize| configuration.modules[module].path.len();
@@ -130,32 +155,49 @@ impl Graph {
         } in uses
         {
             let depth = depth_of(*written_in).min(depth_of(symbol.module));
-            let mut is_whole = *need != Need::Value;
+            let mut need = *need;
             let is_input = configuration.is_called()
                 && symbol.module == ROOT
                 && matches!(symbol.item, Item::Given(_));
-            if is_input || matches!(symbol.item, Item::Resource(_) | Item::CallKeys(_)) {
+            if is_input
+                || matches!(
+                    symbol.item,
+                    Item::Resource(_) | Item::CallKeys(_) | Item::Call(_)
+                )
+            {
                 all.insert(Reached {
                     block: *symbol,
                     depth,
-                    is_whole,
+                    need,
                 });
             }
 
             // The readers of a node without a record take over its edges.
             match symbol.category(configuration) {
                 Some(Category::Managed | Category::Data) => continue,
-                Some(Category::Ephemeral | Category::RemoteState) => is_whole = true,
+                Some(Category::Ephemeral | Category::RemoteState) => need = need.max(Need::Whole),
                 None => {}
             }
             all.extend(self.reach(*symbol).iter().map(|further| Reached {
                 block: further.block,
                 depth: depth.min(further.depth),
-                is_whole: is_whole || further.is_whole,
+                need: need.max(further.need),
             }));
         }
         all.into_iter().collect()
     }
+}
+
+/// Returns the managed resources and the calls among some blocks, except those inside such a call.
+fn outermost(configuration: &Configuration, mut blocks: Vec<Reached>) -> Vec<Reached> {
+    let all = FxHashSet::from_iter(blocks.iter().copied());
+    blocks.retain(|it| {
+        let may_change = matches!(it.block.item, Item::Call(_))
+            || it.block.category(configuration) == Some(Category::Managed);
+        let mut calls = it.block.calls_around(configuration);
+        may_change && !calls.any(|block| all.contains(&Reached { block, ..*it }))
+    });
+    blocks
 }
 
 /// Returns all items, each after those that it uses, and otherwise in the order of the text.

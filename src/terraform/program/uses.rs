@@ -13,6 +13,7 @@ use crate::module::condition::Condition;
 use crate::module::names::{Item, Target};
 use crate::module::resource::Category;
 use crate::syntax::Expression;
+use pravo_hcl::Expr;
 use pravo_state::{Diagnostic, Type};
 
 #[derive(Default)]
@@ -32,7 +33,7 @@ pub(super) fn find(program: &Program) -> Result<Found, Vec<Diagnostic>> {
                 program,
                 module,
                 uses: Vec::new(),
-                may_be_unreached: false,
+                iterators: Vec::new(),
                 found: &mut found,
             };
             if let Some((parent, call)) = called.caller {
@@ -55,7 +56,7 @@ pub(crate) fn check(program: &Program, expression: &Expression) -> Result<(), Ve
         program,
         module: ROOT,
         uses: Vec::new(),
-        may_be_unreached: false,
+        iterators: Vec::new(),
         found: &mut found,
     }
     .read([expression], &[], Need::Value);
@@ -88,8 +89,8 @@ struct Finder<'a> {
     /// The module in which references are resolved.
     module: usize,
     uses: Vec<Use>,
-    /// True while a wrong reference is an error only if it is evaluated.
-    may_be_unreached: bool,
+    /// The iterators of the `dynamic` blocks around the current expression.
+    iterators: Vec<&'a str>,
     found: &'a mut Found,
 }
 
@@ -185,13 +186,11 @@ impl<'a> Finder<'a> {
         self.provisioners(index, &bound);
 
         // A data source waits for the changes of each resource that it names itself.
-        for named in self
-            .uses
-            .iter_mut()
-            .filter(|_| resource.category == Category::Data)
-        {
-            if named.symbol.category(&self.program.configuration) == Some(Category::Managed) {
-                named.need = Need::Changes;
+        if resource.category == Category::Data {
+            for named in Vec::from_iter(self.uses.iter().map(|it| it.symbol)) {
+                if named.category(&self.program.configuration) == Some(Category::Managed) {
+                    self.add(named.module, named.item, Need::Changes);
+                }
             }
         }
 
@@ -251,10 +250,10 @@ impl<'a> Finder<'a> {
     /// a mistake in it is only a warning here.
     fn content(&mut self, content: &'a Content, bound: &[&'a str]) {
         content.visit(bound, &mut |expression, inner| {
-            self.may_be_unreached = inner.len() > bound.len();
+            self.iterators = inner[bound.len()..].to_vec();
             self.read([expression], inner, Need::Value);
         });
-        self.may_be_unreached = false;
+        self.iterators.clear();
 
         for mistake in content.mistakes() {
             self.warn(mistake.clone());
@@ -288,10 +287,8 @@ impl<'a> Finder<'a> {
                 return;
             }
 
-            for reference in references::find(&expression.expr)
-                .iter()
-                .filter(|it| !bound.contains(&it.root))
-            {
+            let references = references::find(&expression.expr);
+            for reference in references.iter().filter(|it| !bound.contains(&it.root)) {
                 let span = expression.source.span(&reference.expr.range);
                 if let Err(error) = self.check_attribute(reference) {
                     self.report(error.at(span.clone()));
@@ -313,6 +310,9 @@ impl<'a> Finder<'a> {
                             need,
                             written_in: self.module,
                             span: Some(span),
+                            key: self
+                                .call_key(reference, &references)
+                                .map(|it| expression.part(it)),
                         });
                     }
                     Err(error) => self.report(error.at(span)),
@@ -325,11 +325,25 @@ impl<'a> Finder<'a> {
         }
     }
 
+    /// Returns the key in a reference such as `module.a[KEY]`, unless it may read the variable of a
+    /// loop or of a `dynamic` block. `free` are the references of its expression that read none.
+    fn call_key<'e>(&self, reference: &Reference<'e>, free: &[Reference<'e>]) -> Option<&'e Expr> {
+        let ("module", [_, Step::Index(key), ..]) = (reference.root, &reference.steps[..]) else {
+            return None;
+        };
+
+        let is_free = |inner: &Reference<'_>| {
+            !self.iterators.contains(&inner.root)
+                && free.iter().any(|it| std::ptr::eq(it.expr, inner.expr))
+        };
+        references::find(key).iter().all(is_free).then_some(key)
+    }
+
     fn report(&mut self, error: Error) {
-        if self.may_be_unreached {
-            self.warn(error);
-        } else {
+        if self.iterators.is_empty() {
             self.found.errors.add(error);
+        } else {
+            self.warn(error);
         }
     }
 
@@ -438,6 +452,7 @@ impl<'a> Finder<'a> {
             need,
             written_in: self.module,
             span: None,
+            key: None,
         });
     }
 

@@ -119,3 +119,113 @@ fn an_argument_reaches_into_another_call_of_the_same_module() {
     let nodes = host.load().unwrap().declare().unwrap().nodes;
     assert_eq!(nodes[1].edges.nodes, [0]);
 }
+
+const NETWORK: &str = r#"
+    variable "name" {}
+    resource "t" "net" { name = var.name }
+    resource "t" "route" { name = t.net.id }
+    output "id" { value = t.net.id }
+    output "name" { value = var.name }
+    output "ready" {
+      value = var.name
+      depends_on = [t.route]
+    }
+"#;
+
+const FIREWALL: &str = r#"
+    variable "net" {}
+    resource "t" "group" { name = var.net }
+    resource "t" "spare" {
+      count = 0
+      name = var.net
+    }
+    resource "t" "rule" { name = concat([t.group.id], t.spare[*].id)[0] }
+"#;
+
+/// Returns the dependencies of a resource in the first of twenty firewalls, without the common
+/// parts of their addresses. Those that it does not read are in parentheses.
+fn edges_in_firewall(arguments: &str, resource: &str) -> String {
+    let root = format!(
+        r#"
+        locals {{
+          teams = toset([for i in range(20) : "k${{i}}"])
+          ids = {{for k, v in module.n : k => v.id}}
+          names = {{for k, v in module.n : k => v.name}}
+        }}
+        module "n" {{
+          source = "./n"
+          for_each = local.teams
+          name = each.key
+        }}
+        module "f" {{
+          source = "./f"
+          for_each = local.teams
+          {arguments}
+        }}
+        "#
+    );
+    let host = Memory::new(&[
+        ("main.tf", &root),
+        ("n/main.tf", NETWORK),
+        ("f/main.tf", FIREWALL),
+    ]);
+    let nodes = host.load().unwrap().declare().unwrap().nodes;
+
+    let address = format!("module.f.k0.t.{resource}");
+    let edges = &nodes
+        .iter()
+        .find(|it| it.address.as_str() == address)
+        .unwrap()
+        .edges;
+    let named = edges.nodes.iter().map(|node| match &edges.read {
+        Some(read) if !read.contains(node) => format!("({})", nodes[*node].address),
+        _ => nodes[*node].address.to_string(),
+    });
+    let all = Vec::from_iter(named.chain(edges.groups.iter().map(ToString::to_string)));
+    all.join(" ").replace("module.", "").replace(".t.", ".")
+}
+
+#[test]
+fn a_call_depends_only_on_the_instances_that_its_arguments_select() {
+    let own = "(n.k0.net) (n.k0.route)";
+    let all = "n[*].net[*] n[*].route[*]";
+    for (arguments, resource, wanted) in [
+        (
+            "net = module.n[each.key].id",
+            "group",
+            "n.k0.net (n.k0.route)",
+        ),
+        (
+            "net = module.n[each.key].id",
+            "rule",
+            &format!("{own} f.k0.group"),
+        ),
+        // The local reaches all outputs, and no value narrows the `depends_on` of one.
+        (
+            "net = lookup(local.ids, each.key)",
+            "rule",
+            &format!("{own} f.k0.group n[*].route[*]"),
+        ),
+        ("net = module.n[each.key].name", "group", own),
+        ("net = module.n[each.key].ready", "group", own),
+        (
+            r#"net = "${module.n["k0"].id}${module.n["k1"].ready}""#,
+            "group",
+            "n.k0.net (n.k1.route)",
+        ),
+        ("net = local.names[each.key]", "group", all),
+        (
+            r#"net = [for each in [{key = "k1"}] : module.n[each.key].name][0]"#,
+            "group",
+            all,
+        ),
+        ("net = 1\ndepends_on = [module.n]", "group", "n[*]"),
+        ("net = 1\ndepends_on = [module.n[\"k0\"]]", "group", "n[*]"),
+    ] {
+        assert_eq!(
+            edges_in_firewall(arguments, resource),
+            wanted,
+            "{arguments}"
+        );
+    }
+}

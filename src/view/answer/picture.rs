@@ -142,7 +142,7 @@ fn edges(scope: &Scope<'_>, parts: &[Part<'_>]) -> BTreeMap<(usize, usize), usiz
     for (address, from) in members {
         let targets = scope
             .dependencies(address)
-            .iter()
+            .into_iter()
             .filter_map(|it| boxes.get(it));
         for to in targets.filter(|to| **to != from) {
             *edges.entry((from, *to)).or_default() += 1;

@@ -40,7 +40,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         "change": change(scope, address),
         "record": scope.record(address).map(|it| record(scope, it)).transpose()?,
         "lock": log::lock(scope.snapshot, address),
-        "dependencies": neighbours(scope.dependencies(address).iter().collect()),
+        "dependencies": neighbours(scope.dependencies(address)),
         "dependents": neighbours(scope.dependents(address).collect()),
         "history": history,
         "older": scope.snapshot.activity.log.older,

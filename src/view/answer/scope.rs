@@ -3,7 +3,7 @@
 use super::Question;
 use crate::snapshot::{Changes, ShownPlan, Snapshot, Step};
 use pravo_engine::state::RecordedResource;
-use pravo_engine::{Address, Change, Mode, State};
+use pravo_engine::{Address, Change, Groups, Mode, State};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -18,6 +18,41 @@ pub(super) struct Scope<'a> {
     conflicts: HashSet<&'a Address>,
     /// The progress of the transaction that was asked for, or else of all running ones.
     pub(super) steps: HashMap<&'a Address, Step>,
+    groups: UsedGroups<'a>,
+}
+
+/// The groups among the dependencies. The viewer shows an edge to each of their members.
+struct UsedGroups<'a> {
+    all: Groups<'a>,
+    members: BTreeMap<&'a Address, Vec<&'a Address>>,
+    users: HashMap<&'a Address, Vec<&'a Address>>,
+}
+
+impl<'a> UsedGroups<'a> {
+    fn new(snapshot: &'a Snapshot, plan: Option<&'a Changes>) -> Self {
+        let records = || snapshot.resources.all().iter().map(|it| &it.record);
+        let changes = || plan.into_iter().flat_map(Changes::all);
+
+        let mut users = HashMap::<_, Vec<_>>::new();
+        let recorded = records().map(|it| (it.address(), it.dependencies()));
+        for (user, dependencies) in
+            recorded.chain(changes().map(|it| (it.address(), it.dependencies())))
+        {
+            for group in dependencies.iter().filter(|it| it.is_group()) {
+                users.entry(group).or_default().push(user);
+            }
+        }
+
+        let all = Groups::among(users.keys().copied());
+        let new = changes()
+            .map(|it| it.address())
+            .filter(|it| snapshot.resources.record(it).is_none());
+        Self {
+            members: all.members(records().map(|it| it.address()).chain(new)),
+            all,
+            users,
+        }
+    }
 }
 
 /// The signs on a resource, or on a group of resources.
@@ -62,6 +97,7 @@ impl<'a> Scope<'a> {
         Ok(Self {
             conflicts: reviews.flat_map(|review| &review.conflicts).collect(),
             steps: steps.collect(),
+            groups: UsedGroups::new(snapshot, plan.map(|(_, changes)| changes)),
             snapshot,
             question,
             plan,
@@ -100,7 +136,19 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns the direct dependencies of a resource, as planned or else as recorded.
-    pub(super) fn dependencies(&self, address: &Address) -> &'a [Address] {
+    pub(super) fn dependencies(&self, address: &Address) -> Vec<&'a Address> {
+        let mut all = Vec::new();
+        for dependency in self.nodes_and_groups(address) {
+            if dependency.is_group() {
+                all.extend(self.groups.members.get(dependency).into_iter().flatten());
+            } else {
+                all.push(dependency);
+            }
+        }
+        all
+    }
+
+    fn nodes_and_groups(&self, address: &Address) -> &'a [Address] {
         match self.change(address).filter(|change| !change.is_removed()) {
             Some(change) => change.dependencies(),
             None => self.record(address).map_or(&[], |it| it.dependencies()),
@@ -113,9 +161,16 @@ impl<'a> Scope<'a> {
         address: &Address,
     ) -> impl Iterator<Item = &'a Address> + use<'a> {
         let planned = self.change(address).map_or(&[][..], |it| it.dependents());
+        let groups = &self.groups;
+        let users = groups
+            .all
+            .of(address)
+            .into_iter()
+            .flat_map(|it| &groups.users[it]);
         planned
             .iter()
             .chain(self.snapshot.resources.dependents(address))
+            .chain(Vec::from_iter(users.copied()))
     }
 
     /// Returns the flags of one resource, such as `drifted` or `locked`.

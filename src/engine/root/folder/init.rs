@@ -213,7 +213,7 @@ fn store_schema(context: &Context, source: &str, constraint: String) -> Result<F
     let shared = shared_schema(context, &plugins.locate(source)?);
 
     if let Some(bytes) = shared.as_ref().and_then(|path| fs::read(path).ok())
-        && read_schema_of(&bytes, &BTreeSet::new()).is_ok()
+        && read_schema_of(&bytes[..], &BTreeSet::new()).is_ok()
     {
         write(&own, &bytes, 0o644)?;
         plugins.types = Some(BTreeSet::new());
