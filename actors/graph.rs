@@ -250,14 +250,19 @@ impl ResourceGraph {
         index: Option<usize>,
         record: &Record,
     ) -> RecordedLifecycle {
-        if let Some(index) = index {
-            let declared = &self.nodes[index].decl.extras.lifecycle;
-            return declared.recorded_lifecycle(Some(record));
-        }
-
-        // In Terraform, a block also protects the instances that it no longer has.
-        self.lifecycle_of_block(record)
-            .unwrap_or_else(|| record.recorded_lifecycle())
+        let mut lifecycle = match index {
+            Some(index) => self.nodes[index]
+                .decl
+                .extras
+                .lifecycle
+                .recorded_lifecycle(Some(record)),
+            // In Terraform, a block also protects the instances that it no longer has.
+            None => self
+                .lifecycle_of_block(record)
+                .unwrap_or_else(|| record.recorded_lifecycle()),
+        };
+        lifecycle.prevent_destroy &= self.conventions.obeys_prevent_destroy;
+        lifecycle
     }
 
     /// Returns true if a plan has moved a record, and the node at its address has that `$from`.

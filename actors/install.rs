@@ -30,7 +30,15 @@ pub struct Installer {
     pub constraints: BTreeMap<String, String>,
     /// The types of resources and data sources whose schemas are needed, or `None` for all.
     pub types: Option<BTreeSet<String>>,
+    /// The plugins that were found so far, in a command that loads many roots.
+    pub found: Option<Arc<FoundPlugins>>,
 }
+
+/// The result of [`Installer::one`] for each source, constraint and set of types.
+#[derive(Debug, Default)]
+pub struct FoundPlugins(std::sync::Mutex<BTreeMap<Wanted, Found>>);
+
+type Wanted = (String, Option<String>, Option<BTreeSet<String>>);
 
 /// A provider whose plugin was asked for its schema.
 #[derive(Clone, Debug)]
@@ -101,6 +109,22 @@ impl Installer {
     /// # Errors
     /// See [`Installer::ask_schema`].
     pub fn one(&self, source: &str) -> Result<Found, RunError> {
+        let Some(mut known) = self.found.as_ref().and_then(|it| it.0.lock().ok()) else {
+            return self.read_or_ask(source);
+        };
+
+        let wanted = (
+            source.to_owned(),
+            self.constraints.get(source).cloned(),
+            self.types.clone(),
+        );
+        if !known.contains_key(&wanted) {
+            known.insert(wanted.clone(), self.read_or_ask(source)?);
+        }
+        Ok(known[&wanted].clone())
+    }
+
+    fn read_or_ask(&self, source: &str) -> Result<Found, RunError> {
         let mut located = self.locate(source)?;
         let kept = schema_path(&self.schemas, source).ok();
         let read = |path: PathBuf| match &self.types {

@@ -42,7 +42,7 @@ mod writes;
 
 pub use graph::Installed;
 pub use graph::policy::{PolicyChecker, PolicyResult};
-pub use install::{Found, Functions, Installer};
+pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, Imported, Options};

@@ -18,6 +18,7 @@ mod others;
 mod plan_run;
 mod removed;
 
+use crate::evaluator::rounds::Inspect;
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};
 use crate::options::{ApplyOptions, Imported, Options};
@@ -248,6 +249,15 @@ impl Handler<Interrupt> for Planner {
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) struct Close;
+
+impl Handler<Inspect> for Planner {
+    type Result = ResponseFuture<Result<(), RunError>>;
+
+    fn handle(&mut self, message: Inspect, _: &mut Self::Context) -> Self::Result {
+        let evaluator = self.context.evaluator.clone();
+        Box::pin(async move { evaluator.ask(message).await? })
+    }
+}
 
 impl Handler<Close> for Planner {
     type Result = ResponseFuture<()>;

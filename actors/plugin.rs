@@ -1,9 +1,13 @@
 //! The interface between a run and its plugins. Real plugins are processes, and tests use scripted
 //! ones.
 
+mod background;
 mod masked;
+mod mock;
 
+pub use background::Background;
 pub(crate) use masked::Masking;
+pub use mock::{Mocking, Validator};
 
 use pravo_provider::{
     Applied, ApplyRequest, CallError, Client, ImportKey, Imported, LaunchOptions, Located,
@@ -161,6 +165,16 @@ fn unsupported_type<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answ
 pub trait Plugins: Send + Sync + 'static {
     /// Starts the plugin of a provider.
     fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>>;
+
+    /// Returns the mock with a provider key.
+    ///
+    /// # Errors
+    /// Fails outside of a test.
+    fn mock(&self, _source: &str, _key: &str) -> Result<Arc<dyn Plugin>, CallError> {
+        Err(unstarted(
+            "this object was mocked by a test, and no provider has it",
+        ))
+    }
 }
 
 /// The plugins that were found on this machine, by source with host.

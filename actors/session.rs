@@ -13,6 +13,7 @@ use crate::cancellation::Cancellation;
 use crate::ephemeral::Ephemerals;
 use crate::evaluator::Evaluator;
 use crate::evaluator::client::EvaluatorClient;
+use crate::evaluator::rounds::Inspect;
 use crate::evaluator::state::EvalState;
 use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
@@ -163,6 +164,24 @@ impl Session {
     /// Fails if nothing was imported.
     pub fn import(&self, address: Address, id: String, write: bool) -> Result<Imported, RunError> {
         self.ask(ImportObject { address, id, write })?
+    }
+
+    /// Lets a function look at the root with the values of the last plan or apply, even if that has
+    /// failed.
+    ///
+    /// # Errors
+    /// Fails if those values do not fit the root.
+    pub fn inspect<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&mut dyn pravo_spec::Language, &crate::Secrets) -> T + Send + 'static,
+    ) -> Result<T, RunError> {
+        let (sender, answer) = bounded(1);
+        self.ask(Inspect(Box::new(move |root, secrets| {
+            drop(sender.send(look(root, secrets)))
+        })))??;
+        answer
+            .recv()
+            .map_err(|_| RunError::failed("the engine ended"))
     }
 
     /// Applies a plan that this session made.

@@ -113,3 +113,16 @@ impl Handler<FindUnused> for Evaluator {
         self.lend(move |state| state.unused_answers(answers))
     }
 }
+
+/// Lets a test look at the root with all values.
+#[derive(Message)]
+#[rtype(result = "Result<(), RunError>")]
+pub(crate) struct Inspect(pub(crate) super::state::Inspection);
+
+impl Handler<Inspect> for Evaluator {
+    type Result = AtomicResponse<Self, Result<(), RunError>>;
+
+    fn handle(&mut self, Inspect(look): Inspect, _: &mut Self::Context) -> Self::Result {
+        self.lend(move |state| Ok(state.inspect(look)?))
+    }
+}

@@ -13,6 +13,7 @@ mod outcome;
 mod providers;
 mod rounds;
 mod secrets;
+mod testing;
 mod triggers;
 mod unused;
 
@@ -40,6 +41,7 @@ pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
+pub(crate) use testing::Inspection;
 pub(crate) use unused::NewAnswer;
 
 /// The records and requests that a pass of a plan starts from.

@@ -40,7 +40,7 @@ pub(crate) async fn instance_of_deposed(
     record: &Record,
     old: &Deposed,
 ) -> Chosen {
-    if old.provider_config.is_some() {
+    if old.provider_config.is_some() || pravo_state::mock::is_mock(&old.provider_key) {
         return instance_of(context, &record.of_deposed(old)).await;
     }
     if old.provider_key.is_empty() || old.provider_key == record.origin.provider_key {
@@ -62,6 +62,10 @@ async fn declared_for(
     context: &NodeContext,
     record: &Record,
 ) -> Result<Option<ProviderNow>, RunError> {
+    if let Some(mock) = ProviderNow::of_mock(&record.origin.provider_key) {
+        return Ok(Some(mock));
+    }
+
     let config = &record.extras.provider_config;
     let is_as_recorded = |instance: &ProviderNow| {
         instance.is_known() && !has_other_provider_config(record, &instance.summary)

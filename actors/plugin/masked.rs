@@ -22,17 +22,24 @@ pub(crate) struct Masking {
     pub(crate) evaluator: Addr<Evaluator>,
 }
 
+impl Masking {
+    fn wrap(&self, source: &str, plugin: Arc<dyn Plugin>) -> Arc<dyn Plugin> {
+        let installed = self.installed.get(source);
+        Arc::new(Masked {
+            plugin,
+            schema: installed.map(|i| Arc::clone(&i.schema)).unwrap_or_default(),
+            evaluator: self.evaluator.clone(),
+        })
+    }
+}
+
 impl Plugins for Masking {
     fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
-        Box::pin(async move {
-            let plugin = self.plugins.launch(source).await?;
-            let installed = self.installed.get(source);
-            Ok(Arc::new(Masked {
-                plugin,
-                schema: installed.map(|i| Arc::clone(&i.schema)).unwrap_or_default(),
-                evaluator: self.evaluator.clone(),
-            }) as Arc<dyn Plugin>)
-        })
+        Box::pin(async move { Ok(self.wrap(source, self.plugins.launch(source).await?)) })
+    }
+
+    fn mock(&self, source: &str, key: &str) -> Result<Arc<dyn Plugin>, CallError> {
+        Ok(self.wrap(source, self.plugins.mock(source, key)?))
     }
 }
 

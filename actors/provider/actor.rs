@@ -269,9 +269,12 @@ impl Provider {
         let instance = self.instance.clone();
 
         let work = async move {
-            let plugin = match unconfigured {
-                Some(plugin) => plugin,
-                None => plugins.launch(&source).await?,
+            let plugin = match (unconfigured, &instance) {
+                (Some(plugin), _) => plugin,
+                (None, Some(it)) if pravo_state::mock::is_mock(&it.key) => {
+                    plugins.mock(&source, &it.key)?
+                }
+                (None, _) => plugins.launch(&source).await?,
             };
             configure(plugin, instance).await
         };

@@ -80,7 +80,12 @@ impl Providers {
         let ephemerals = &self.graph.ephemerals;
         let is_ephemeral = |at: &usize| matches!(ephemerals.list[*at].what, What::Ephemeral(..));
         let read = ephemerals.of(Reader::Instance(&now.key));
-        let one = self.unconfigured(&mut running, source);
+        // An actor that has served functions has a real plugin.
+        let one = if pravo_state::mock::is_mock(&now.key) {
+            self.start(&mut running, source)
+        } else {
+            self.unconfigured(&mut running, source)
+        };
         one.is_temporary = !now.is_known() || read.iter().any(is_ephemeral);
         one.provider.instance = Some(Instance {
             key: now.key.clone(),
@@ -92,22 +97,26 @@ impl Providers {
     /// Returns the actor of a provider that no instance has taken, and starts one if there is none.
     fn unconfigured<'a>(&self, running: &'a mut Vec<Running>, source: &str) -> &'a mut Running {
         let is_free = |one: &Running| one.source == source && one.provider.instance.is_none();
-        let at = running.iter().position(is_free).unwrap_or_else(|| {
-            let guard = EndGuard::new(Who::Provider(source.to_owned()), self.supervisor.clone());
-            let (plugins, events) = (Arc::clone(&self.plugins), self.events.clone());
-            let addr =
-                Provider::new(source, self.graph.version(source), plugins, events, guard).start();
-            running.push(Running {
-                source: source.to_owned(),
-                provider: ProviderRef {
-                    addr,
-                    instance: None,
-                },
-                is_temporary: false,
-            });
-            running.len() - 1
+        match running.iter().position(is_free) {
+            Some(at) => &mut running[at],
+            None => self.start(running, source),
+        }
+    }
+
+    fn start<'a>(&self, running: &'a mut Vec<Running>, source: &str) -> &'a mut Running {
+        let guard = EndGuard::new(Who::Provider(source.to_owned()), self.supervisor.clone());
+        let (plugins, events) = (Arc::clone(&self.plugins), self.events.clone());
+        let addr =
+            Provider::new(source, self.graph.version(source), plugins, events, guard).start();
+        running.push(Running {
+            source: source.to_owned(),
+            provider: ProviderRef {
+                addr,
+                instance: None,
+            },
+            is_temporary: false,
         });
-        &mut running[at]
+        running.last_mut().expect("one was just added")
     }
 
     async fn acquire_unconfigured(&self, source: &str) -> Result<ProviderHandle, Problem> {

@@ -60,8 +60,12 @@ fn main() -> Result<()> {
     let peer = Tool::new("tofu", &cloud, plain)?;
     compare(&pravo, &peer, plain)?;
 
-    // Both tools manage the same objects, each with a state of its own.
+    // The first read of a new object finds harmless drift, such as empty tags in place of null.
+    // The second apply settles that, as it is in an estate of any age.
     pravo.run(APPLY)?;
+    pravo.run(APPLY)?;
+
+    // Both tools manage the same objects, each with a state of its own.
     peer.take_state_of(&pravo)?;
 
     let ordered = Estate {

@@ -9,6 +9,7 @@ mod refusal;
 mod spelling;
 mod state;
 mod terraform;
+pub(crate) mod test;
 
 use crate::voice::Voice;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -219,6 +220,9 @@ pub(crate) enum Command {
     /// Evaluate the specification and find its resources, without the state
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
     Validate(Validate),
+    /// Run the tests in _test.cue or .tftest.hcl files, and destroy what they have made
+    #[command(after_help = "Example:\n  pravo test -filter tests/main.tftest.hcl")]
+    Test(test::Test),
     /// Lay out the files of both languages in their standard style
     #[command(after_help = "Example:\n  pravo fmt -check -recursive")]
     Fmt(Fmt),
@@ -350,6 +354,9 @@ pub(crate) enum Command {
 /// Arguments of `init`.
 #[derive(Debug, Args)]
 pub(crate) struct Init {
+    /// The directory with the .tftest.hcl files, whose modules are installed too [default: tests]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) test_directory: Option<String>,
     /// Choose the newest versions that $version allows, whatever pravo.lock.hcl holds
     #[arg(long)]
     pub(crate) upgrade: bool,
@@ -361,6 +368,9 @@ pub(crate) struct Validate {
     /// Also have the plugins check each configuration, as they always do in a Terraform folder
     #[arg(long)]
     pub(crate) providers: bool,
+    /// Print each problem as FILE:LINE:COLUMN: SEVERITY: MESSAGE, for an editor
+    #[arg(long, value_name = "FORMAT", value_parser = ["line"], conflicts_with = "json")]
+    pub(crate) format: Option<String>,
 }
 
 /// Arguments of `fmt`.

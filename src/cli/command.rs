@@ -22,6 +22,7 @@ mod show;
 mod state;
 mod stored;
 mod taint;
+mod test;
 mod unlock;
 mod validate;
 pub(crate) mod version;
@@ -62,6 +63,7 @@ fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Adopt(arguments) => adopt::run(context, arguments),
         Command::Validate(arguments) => validate::run(context, &arguments),
+        Command::Test(arguments) => test::run(context, &arguments),
         Command::Schema(arguments) => schema::run(context, &arguments),
         Command::Mcp(arguments) => mcp::run(context, &arguments),
         Command::Console => console::run(context),

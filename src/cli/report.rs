@@ -95,6 +95,17 @@ pub(crate) trait Reporter: Send + Sync {
     /// Prints the result of a validation that has found no error.
     fn validation(&self, _validation: &Validation) {}
 
+    /// Reports a step of a test, which is given as one of OpenTofu's messages.
+    fn test_message(&self, _place: TestPlace<'_>, message: Value) {
+        let line = message["@message"].as_str().unwrap_or_default();
+        self.result(&format!("{line}\n"), &message);
+    }
+
+    /// Reports an error or a warning of a test.
+    fn test_diagnostic(&self, _place: TestPlace<'_>, diagnostic: &Diagnostic) {
+        self.diagnostic(diagnostic);
+    }
+
     /// Prints the result of any other command, which has it as text and as a document.
     fn result(&self, text: &str, document: &Value);
 
@@ -118,6 +129,15 @@ pub(crate) trait Reporter: Send + Sync {
 /// Returns the reporter that the flags of a command ask for.
 pub(crate) fn pick(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> {
     let formatting = command.formatting().copied().unwrap_or_default();
+    match command {
+        // Tools read OpenTofu's messages, so a test has them under either name.
+        Command::Test(_) if global.json => return Arc::new(Stream::new(ui)),
+        Command::Test(_)
+        | Command::Validate(crate::args::Validate {
+            format: Some(_), ..
+        }) => return Arc::new(Text::new(ui, formatting)),
+        _ => {}
+    }
     if global.prints_as_opentofu() {
         return of_opentofu(ui, global, command);
     }
@@ -152,4 +172,11 @@ pub(crate) fn plain(ui: Ui, wants_json: bool) -> Box<dyn Reporter> {
     } else {
         Box::new(Text::new(ui, Default::default()))
     }
+}
+
+/// The file and the run that a message of a test is about.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct TestPlace<'a> {
+    pub(crate) file: Option<&'a str>,
+    pub(crate) run: Option<&'a str>,
 }

@@ -10,7 +10,7 @@ use crate::exit::Code;
 use crate::render::named::with_runnable_commands;
 use crate::system;
 use pravo_engine::{Diagnostic, TextOptions};
-use pravo_render::diagnostic::{for_log, for_terminal};
+use pravo_render::diagnostic::{for_editor, for_log, for_terminal};
 use pravo_render::paint::Paint;
 use std::io::{self, ErrorKind, Write};
 use std::sync::OnceLock;
@@ -34,16 +34,40 @@ pub(crate) struct Ui {
     pub(crate) paint: Paint,
     /// Colours of warnings and errors.
     pub(crate) error_paint: Paint,
-    /// If true, warnings and errors show their lines of source.
-    pub(crate) quotes_source: bool,
-    /// If true, they have OpenTofu's form.
-    pub(crate) prints_as_opentofu: bool,
+    /// The form of warnings and errors.
+    pub(crate) error_form: ErrorForm,
     /// If true, standard output is kept for a document or a protocol.
     pub(crate) is_reserved: bool,
     /// True if progress is left out.
     pub(crate) quiet: bool,
     /// If true, plans show all unchanged values.
     pub(crate) verbose: bool,
+}
+
+/// A form in which warnings and errors are printed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ErrorForm {
+    /// Without their lines of source.
+    #[default]
+    Log,
+    /// With them.
+    Excerpt,
+    /// As OpenTofu does.
+    OpenTofu,
+    /// One line each, for an editor.
+    Line,
+}
+
+impl ErrorForm {
+    fn of(global: &Global, command: &Command) -> Self {
+        match command {
+            Command::Test(_) => Self::Excerpt,
+            Command::Validate(it) if it.format.is_some() => Self::Line,
+            _ if global.prints_as_opentofu() => Self::OpenTofu,
+            _ if system::stderr_is_terminal() && system::variable("CI").is_none() => Self::Excerpt,
+            _ => Self::Log,
+        }
+    }
 }
 
 impl Ui {
@@ -62,8 +86,7 @@ impl Ui {
             error_paint: Paint {
                 on: colour(system::stderr_is_terminal()),
             },
-            quotes_source: system::stderr_is_terminal() && system::variable("CI").is_none(),
-            prints_as_opentofu: global.prints_as_opentofu(),
+            error_form: ErrorForm::of(global, command),
             quiet: global.quiet || matches!(command, Command::Why(_)),
             verbose: global.verbose > 0,
             is_reserved: global.json || command.reserves_output(),
@@ -148,12 +171,13 @@ impl Ui {
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
         let diagnostic = with_runnable_commands(diagnostic);
-        let text = if self.prints_as_opentofu {
-            pravo_render::opentofu::diagnostic::text(&diagnostic, self.error_paint)
-        } else if self.quotes_source {
-            for_terminal(&diagnostic, self.error_paint, &source_to_quote)
-        } else {
-            for_log(&diagnostic, self.error_paint)
+        let text = match self.error_form {
+            ErrorForm::Log => for_log(&diagnostic, self.error_paint),
+            ErrorForm::Excerpt => for_terminal(&diagnostic, self.error_paint, &source_to_quote),
+            ErrorForm::OpenTofu => {
+                pravo_render::opentofu::diagnostic::text(&diagnostic, self.error_paint)
+            }
+            ErrorForm::Line => for_editor(&diagnostic),
         };
         let mut out = io::stderr().lock();
         let _ = out.write_all(self.error_paint.printable(&text).as_bytes());

@@ -53,6 +53,8 @@ pub(crate) struct Context {
 
     /// The base of a branch, if the specification is read from its files.
     pub(crate) base: Option<Arc<Base>>,
+    /// The plugins that all runs share, if the operation is a test.
+    pub(crate) testing: Option<Arc<crate::test::SharedPlugins>>,
 
     /// The dialect of a Terraform folder, once its state was asked.
     pub(crate) known_dialect: Arc<OnceLock<Dialect>>,
@@ -107,6 +109,7 @@ impl Context {
             kind: root::kind(project.is_terraform()),
             planned: None,
             base: None,
+            testing: None,
             known_dialect: Arc::default(),
             written: Arc::default(),
 
@@ -139,6 +142,30 @@ impl Context {
             written: Arc::default(),
             system: inputs.system.clone(),
             pinned: Arc::new(self.pinned.with(inputs)),
+            ..self.clone()
+        }
+    }
+
+    /// Returns this context for one run of a test, which reads these variables of the environment
+    /// in place of the real ones. It emits no event, and collects its own warnings.
+    pub(crate) fn for_test_run(
+        &self,
+        environment: &std::collections::BTreeMap<String, String>,
+    ) -> Self {
+        let inputs = pravo_plan::saved::Inputs {
+            environment: environment
+                .iter()
+                .map(|(name, value)| (name.clone(), Some(value.clone())))
+                .collect(),
+            ..Default::default()
+        };
+        Self {
+            options: Arc::new(ProjectOptions {
+                listener: None,
+                ..ProjectOptions::clone(&self.options)
+            }),
+            pinned: Arc::new(self.pinned.with(&inputs)),
+            collected: Arc::new(Mutex::new(Some(Vec::new()))),
             ..self.clone()
         }
     }

@@ -42,6 +42,8 @@ pub struct InitOptions {
     pub is_lock_file_readonly: bool,
     /// For a Terraform folder, true if no module is installed, as with `-get=false`.
     pub keeps_modules: bool,
+    /// The directory with the tests of a Terraform folder, if it is not `tests`.
+    pub test_directory: Option<String>,
 }
 
 /// Tells [`Project::init`] how to handle a Terraform folder whose backend has changed.

@@ -30,6 +30,7 @@ mod schemas;
 pub mod state;
 pub mod stored;
 mod surroundings;
+pub mod test;
 mod tfstate;
 mod validate;
 mod why;

@@ -135,6 +135,10 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         schemas: context.schema_directory(),
         constraints,
         types: None,
+        found: context
+            .testing
+            .as_ref()
+            .map(|it| std::sync::Arc::clone(&it.found)),
     }
 }
 

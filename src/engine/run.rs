@@ -208,16 +208,24 @@ impl Run {
 
         // All checks have passed, so the state may be created now.
         let locker = locker_for(context, &opened, &mut options.writes)?;
-        let inputs = context.inputs(&mut specification)?;
+        let inputs = match context.testing {
+            Some(_) => Inputs::default(),
+            None => context.inputs(&mut specification)?,
+        };
         let backend = specification.settings().backend.clone();
         let lock_timeout = options.lock_timeout;
+
+        let plugins = match &context.testing {
+            Some(shared) => shared.for_run(plugins, &installed, &mut specification)?,
+            None => Arc::new(plugins),
+        };
 
         let (sender, events) = crossbeam_channel::unbounded();
         let job = Job {
             specification: Box::new(specification),
             locker: locker.clone(),
             loaded,
-            plugins: Arc::new(plugins),
+            plugins,
             installed,
             clock: context.clock(),
             root: context.root.clone(),
@@ -248,7 +256,7 @@ impl Run {
         })
     }
 
-    fn session(&self) -> &Session {
+    pub(crate) fn session(&self) -> &Session {
         self.session
             .as_ref()
             .expect("the session is there until it is closed")

@@ -168,6 +168,9 @@ impl Set {
                 listing.excluded.push((full, why));
                 listing.excluded_of.push(source.package.clone());
             }
+            None if self.tests && name.ends_with("_test.cue") && dir == self.dir => {
+                listing.files.push(source)
+            }
             None => match excluded_by_name(name) {
                 Some(why) => listing.aside.push((source, why)),
                 None => listing.files.push(source),

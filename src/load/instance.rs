@@ -67,6 +67,7 @@ pub struct Set {
     pub(crate) modules: Option<String>,
     pub(crate) no_registry: bool,
     pub(crate) strict: bool,
+    pub(crate) tests: bool,
     read: Vec<String>,
     /// Files of the language that were named one by one: absolute names.
     pub(crate) named: Vec<String>,
@@ -94,6 +95,7 @@ impl Set {
             modules: (request.modules.as_ref()).map(|m| path::clean(&m.to_string_lossy())),
             no_registry: request.no_registry,
             strict: request.strict,
+            tests: request.tests,
             read: Vec::new(),
             named: Vec::new(),
             stdin: request.stdin.clone(),

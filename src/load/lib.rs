@@ -66,6 +66,8 @@ pub struct Request {
     /// True to reject invalid UTF-8 instead of replacing it, and to point out likely accidents such
     /// as merge markers.
     pub strict: bool,
+    /// True to include the `_test.cue` files of `dir`.
+    pub tests: bool,
     /// True if there is no registry. Loading fetches nothing, so this only changes the error for
     /// a missing one.
     pub no_registry: bool,

@@ -30,6 +30,30 @@ pub fn for_log(diagnostic: &Diagnostic, paint: Paint) -> String {
     out
 }
 
+/// Returns one line for each mistake, in the form that editors know from compilers.
+pub fn for_editor(diagnostic: &Diagnostic) -> String {
+    let mut out = String::new();
+    for mistake in diagnostic.mistakes() {
+        let position = mistake
+            .labels()
+            .first()
+            .map(|it| &it.start)
+            .or(mistake.position.as_deref());
+        let place = position.map_or_else(|| "pravo".to_owned(), Position::to_string);
+        let severity = match mistake.severity {
+            Severity::Error => "error",
+            Severity::Warning => "warning",
+        };
+
+        let mut line = format!("{place}: {severity}: {}", mistake.message());
+        for help in mistake.help() {
+            line.extend(["; ", &help.text]);
+        }
+        out.extend([&line.replace(['\r', '\n'], " "), "\n"]);
+    }
+    out
+}
+
 /// Returns each mistake by itself, with the source that it points at and its help.
 pub fn for_terminal(diagnostic: &Diagnostic, paint: Paint, read: &ReadSource<'_>) -> String {
     let mut out = String::new();

@@ -10,6 +10,7 @@ pub mod markdown;
 pub mod opentofu;
 pub mod paint;
 pub mod plan;
+pub mod results;
 pub mod terraform;
 pub mod text;
 mod written;

@@ -15,6 +15,8 @@ pub struct Conventions {
     pub may_have_secrets: bool,
     /// True if the second opinion can evaluate some addresses without the rest.
     pub can_confirm_a_part: bool,
+    /// False only in the cleanup of a test.
+    pub obeys_prevent_destroy: bool,
     /// True if later plans can reuse what an evaluation has found.
     pub caches_evaluation: bool,
     /// True if a plan records the time of a read even where no refresh age will use it.
@@ -53,6 +55,7 @@ impl Conventions {
         can_confirm_a_part: true,
         caches_evaluation: true,
         records_every_read: true,
+        obeys_prevent_destroy: true,
         starts_unused_providers: true,
         warns_of_rotation: true,
         age_covers_data_sources: true,
@@ -77,6 +80,7 @@ impl Conventions {
         can_confirm_a_part: false,
         caches_evaluation: false,
         records_every_read: false,
+        obeys_prevent_destroy: true,
         starts_unused_providers: false,
         warns_of_rotation: false,
         age_covers_data_sources: false,

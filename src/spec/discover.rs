@@ -75,6 +75,17 @@ pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors
     let settings = view.ev.string_label(SETTINGS);
     let mut stack = with_paths(view, &[], view.printed(root));
     stack.retain(|(path, _)| path[..] != [settings]);
+    if view.has_tests {
+        let tests = view.ev.string_label(crate::suite::TESTS);
+        stack.retain(|(path, _)| path[..] != [tests]);
+    }
+    let test_root = view.test_root.clone();
+    if !test_root.is_empty() {
+        stack.extend(
+            view.evaluated(&test_root)
+                .map(|value| (test_root.clone(), value)),
+        );
+    }
     stack.reverse();
 
     let mut errors = SpecErrors::default();
@@ -106,10 +117,25 @@ pub(crate) fn discover_despite_errors(view: &mut View) -> (Discovery, SpecErrors
             Err(error) => errors.append(error),
         }
     }
+    discovery.keep_nodes_in(&test_root);
     (discovery, errors)
 }
 
 impl Discovery {
+    /// Drops the nodes, outputs and policies outside of the `root` of a test. Providers and the
+    /// values that may configure them stay.
+    fn keep_nodes_in(&mut self, root: &[Label]) {
+        self.found.retain(|it| {
+            it.path.starts_with(root)
+                || !matches!(
+                    it.kind,
+                    Kind::Resource | Kind::Data | Kind::Output | Kind::Policy | Kind::Module
+                )
+        });
+        self.gaps.retain(|it| it.path.starts_with(root));
+        self.open.retain(|path| path.starts_with(root));
+    }
+
     /// Notes what is still undecided in a value that has no `$kind`.
     fn note_plain_value(&mut self, view: &mut View, path: &[Label], value: VId) {
         self.gaps.extend(gaps::gaps(view, path, value));

@@ -38,6 +38,7 @@ pub mod saved;
 pub mod settings;
 pub mod specification;
 mod specified;
+pub mod suite;
 pub mod terraform;
 #[cfg(test)]
 mod testing;

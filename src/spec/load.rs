@@ -89,6 +89,9 @@ impl Specification {
         let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
         view.expect_answers();
         view.unfinished = options.unfinished;
+        if let Some(test) = &options.test {
+            test.choose_root(&mut view);
+        }
 
         refuse_shadowed_names(&view, &set)?;
         let fingerprint = fingerprint(disk, &options.root, &heads, &set);
@@ -111,15 +114,8 @@ impl Specification {
 /// # Errors
 /// Fails if it can't be loaded, or if values conflict.
 pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
-    let mut ev = memory::evaluator();
-    let disk = Disk::default();
-    let library = Library::of(&disk, options)?;
-    let (package, _) = load_package(&mut ev, &disk, options, &library, Some(member_of))?;
-
-    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
-    view.expect_answers();
+    let mut view = evaluated(options)?;
     let root = view.root();
-    view.ev.finalize(root);
 
     let config = Config {
         all: true,
@@ -131,6 +127,20 @@ pub fn vet(options: &LoadOptions) -> Result<(), SpecErrors> {
     } else {
         Err(view.errors(error))
     }
+}
+
+/// Loads and evaluates the package, without looking for nodes or errors.
+pub(crate) fn evaluated(options: &LoadOptions) -> Result<View, SpecErrors> {
+    let mut ev = memory::evaluator();
+    let disk = Disk::default();
+    let library = Library::of(&disk, options)?;
+    let (package, _) = load_package(&mut ev, &disk, options, &library, Some(member_of))?;
+
+    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    view.expect_answers();
+    let root = view.root();
+    view.ev.finalize(root);
+    Ok(view)
 }
 
 /// Loads the package of the root, with pravo's own packages and those of its Terraform modules.
@@ -166,6 +176,7 @@ fn package_with(
         variables: options.variables.clone(),
         modules: options.modules.clone(),
         strict: true,
+        tests: options.test.is_some(),
         ..Request::default()
     };
 

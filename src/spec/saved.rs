@@ -89,7 +89,7 @@ impl CachedConfig {
     /// # Errors
     /// See [`Specification::load`].
     pub fn load(options: LoadOptions, cache: Option<Cache>) -> Result<Self, SpecErrors> {
-        let cache = cache.filter(|_| options.terraform.is_none());
+        let cache = cache.filter(|_| options.terraform.is_none() && options.test.is_none());
         let saved = cache
             .as_ref()
             .and_then(|cache| cache.read::<Saved>(&options));
@@ -171,6 +171,9 @@ impl CachedConfig {
     /// Goes on with a root that may have other nodes, and so drops all input digests.
     fn replace(&mut self, language: Box<dyn Language>) {
         self.declared = language.declarations();
+        if let Some(test) = &self.options.test {
+            test.adjust(&mut self.declared);
+        }
         self.language = Some(language);
         self.digests = InputDigests::default();
         self.digests.nodes.resize(self.nodes().len(), None);
@@ -231,6 +234,13 @@ impl CachedConfig {
     }
 }
 
+impl CachedConfig {
+    /// Returns the run of a test that it is loaded for.
+    pub fn test(&self) -> Option<&crate::suite::Setup> {
+        self.options.test.as_ref()
+    }
+}
+
 impl Specified for CachedConfig {
     fn declarations(&self) -> &Declarations {
         &self.declared
@@ -279,7 +289,8 @@ impl Specified for CachedConfig {
         if let Some(folder) = self.folder() {
             return folder.second_opinion(&answers).map(Some);
         }
-        let Some(files) = &self.files else {
+        // A plain evaluation knows nothing of `$tests`, whose objects are all destroyed anyway.
+        let Some(files) = self.files.as_ref().filter(|_| self.options.test.is_none()) else {
             return Ok(None);
         };
         Ok(Some(Box::new(PlainEvaluation::load(
@@ -291,7 +302,7 @@ impl Specified for CachedConfig {
     }
 
     fn unread_protection(&self) -> Option<UnreadProtection> {
-        protection::find(self)
+        protection::find(self).filter(|_| self.declared.conventions.obeys_prevent_destroy)
     }
 
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {

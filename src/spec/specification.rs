@@ -23,7 +23,7 @@ mod former;
 mod language;
 mod mask;
 mod origins;
-mod policy;
+pub(crate) mod policy;
 mod position;
 mod query;
 mod references;
@@ -148,6 +148,8 @@ pub struct LoadOptions {
     pub terraform: Option<crate::terraform::Options>,
     /// The source of the Terraform modules that CUE calls. Without one it can call none.
     pub called: Option<Arc<crate::modules::Loader>>,
+    /// The run of a test that the root is loaded for.
+    pub test: Option<crate::suite::Setup>,
 }
 
 /// Facts about a node or an ephemeral value beyond its declaration.

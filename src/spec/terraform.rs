@@ -50,6 +50,9 @@ pub struct Options {
     pub variables: Variables,
     /// If true, a wrong local or output is an error only when it is read.
     pub is_lenient: bool,
+    /// The configuration of a test's run, which takes the place of the folder's own. It has no
+    /// backend.
+    pub of_test: Option<Configuration>,
 }
 
 /// The use that an operation makes of the variables of a folder.
@@ -118,6 +121,11 @@ impl Folder {
     /// # Errors
     /// Returns the mistakes of the first stage that has any.
     pub fn load(options: &LoadOptions, own: &Options) -> Result<Self, SpecErrors> {
+        if let Some(configuration) = &own.of_test {
+            let declared = settings::declare_for_test(options, own)?;
+            return Self::new(configuration.clone(), declared, options, own);
+        }
+
         // The files of variables stay out of the fingerprint, because a saved plan has their
         // values.
         let host = Arc::new(Watched::new(Arc::clone(&own.host)));
@@ -131,6 +139,17 @@ impl Folder {
 
         let declared = settings::declare(&root, &*host, options, own)?;
         let configuration = root.with_modules(&mut |it| own.installation.module_directory(it))?;
+        let mut folder = Self::new(configuration, declared, options, own)?;
+        folder.declared.fingerprint = Fingerprint::of_digests(host.finish());
+        Ok(folder)
+    }
+
+    fn new(
+        configuration: Configuration,
+        declared: Declarations,
+        options: &LoadOptions,
+        own: &Options,
+    ) -> Result<Self, SpecErrors> {
         let mut folder = Self {
             evaluation: Evaluation::new(configuration, Arc::clone(&own.installation))?,
             declared,
@@ -147,7 +166,6 @@ impl Folder {
             .evaluation
             .set_reads_states(options.environment.reads_outputs);
         folder.declare()?;
-        folder.declared.fingerprint = Fingerprint::of_digests(host.finish());
         Ok(folder)
     }
 

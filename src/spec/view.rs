@@ -60,6 +60,10 @@ pub(crate) struct View {
     files: RefCell<FxHashMap<FileId, Option<File>>>,
     /// True if resources may lack required fields.
     pub(crate) unfinished: bool,
+    /// True if the package is loaded with its tests.
+    pub(crate) has_tests: bool,
+    /// The `root` of the test that is run, from which the addresses of nodes start.
+    pub(crate) test_root: Path,
     /// False if every undecided path is assumed to hold nodes, whatever its source shows.
     pub(crate) guesses: bool,
     /// The answers that are filled in, by the path of their node.
@@ -110,6 +114,8 @@ impl View {
             directory,
             files: RefCell::default(),
             unfinished: false,
+            has_tests: false,
+            test_root: Path::new(),
             guesses: true,
             answers: FxHashMap::default(),
             answer_log: Vec::new(),
@@ -128,6 +134,8 @@ impl View {
         let mut fork = Self::new(self.ev.clone(), self.package, self.directory.clone());
         fork.answers = self.answers.clone();
         fork.calls = self.calls.clone();
+        fork.has_tests = self.has_tests;
+        fork.test_root.clone_from(&self.test_root);
         fork.ev.discard_values();
         fork
     }
@@ -476,6 +484,7 @@ impl View {
             LabelKind::Int => Some(Step::Index(label.index())),
             _ => None,
         };
+        let path = path.strip_prefix(&self.test_root[..]).unwrap_or(path);
         let steps: Option<Vec<Step>> = path.iter().map(step).collect();
         steps.map(|steps| Address::from_steps(&steps))
     }
@@ -486,7 +495,17 @@ impl View {
             Step::Field(name) => self.ev.string_label(&name),
             Step::Index(index) => Label::index_of(index),
         };
-        address.steps().into_iter().map(label).collect()
+        let path: Path = address.steps().into_iter().map(label).collect();
+        if self.test_root.is_empty() {
+            return path;
+        }
+
+        let first = [&self.test_root, path.get(..1).unwrap_or_default()].concat();
+        if self.vertex(&first).is_some() {
+            [&self.test_root[..], &path].concat()
+        } else {
+            path
+        }
     }
 
     /// Returns the path of an attribute of the node or provider at `top`.

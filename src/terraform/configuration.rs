@@ -9,6 +9,7 @@ mod inputs;
 
 pub use backend::Backend;
 pub use inputs::{Assignment, Inputs};
+pub(crate) use inputs::{Given, automatic_files};
 
 use crate::convert::require;
 use crate::dialect::Rules;
@@ -33,15 +34,16 @@ use std::sync::Arc;
 pub(crate) const ROOT: usize = 0;
 
 /// Returns the directory of a module that is not local, or an error message.
-type Locate<'a> = dyn FnMut(&RemoteModule) -> Result<String, String> + 'a;
+pub(crate) type Locate<'a> = dyn FnMut(&RemoteModule) -> Result<String, String> + 'a;
 
 /// The parsed modules of a folder, and the values of the root variables.
+#[derive(Clone)]
 pub struct Configuration {
     pub(crate) host: Arc<dyn Host>,
     pub(crate) inputs: Inputs,
     /// The value that each variable of the root was given. A wrong one is an error only where it
     /// is needed.
-    values: Vec<Option<Result<Value>>>,
+    pub(crate) values: Vec<Option<Result<Value>>>,
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
@@ -49,9 +51,12 @@ pub struct Configuration {
     called_as: Option<String>,
     /// True if each block is checked once, for any values of the variables.
     pub(crate) is_validating: bool,
+    /// The run of a test that it is made for.
+    pub(crate) scenario: Option<Arc<crate::suite::Scenario>>,
 }
 
 /// A module at one place in the tree of calls.
+#[derive(Clone)]
 pub(crate) struct Called {
     pub(crate) text: Arc<Module>,
     /// The names of the calls that lead to it.
@@ -136,7 +141,7 @@ impl Configuration {
         configuration.with_modules(locate)
     }
 
-    fn of(host: Arc<dyn Host>, inputs: Inputs, root: Module) -> Self {
+    pub(crate) fn of(host: Arc<dyn Host>, inputs: Inputs, root: impl Into<Arc<Module>>) -> Self {
         let root = Called {
             text: root.into(),
             path: Vec::new(),
@@ -151,6 +156,7 @@ impl Configuration {
             warnings: Vec::new(),
             called_as: None,
             is_validating: false,
+            scenario: None,
         }
     }
 
@@ -179,8 +185,16 @@ impl Configuration {
     ///
     /// # Errors
     /// Returns the errors of the first module that is wrong or is called wrongly.
-    pub fn with_modules(mut self, locate: &mut Locate<'_>) -> Result<Self, Vec<Diagnostic>> {
-        let mut by_directory: HashMap<String, Arc<Module>> = HashMap::new();
+    pub fn with_modules(self, locate: &mut Locate<'_>) -> Result<Self, Vec<Diagnostic>> {
+        self.with_modules_from(&mut HashMap::new(), locate)
+    }
+
+    /// Like [`Configuration::with_modules`], with the modules that are parsed already.
+    pub(crate) fn with_modules_from(
+        mut self,
+        by_directory: &mut HashMap<String, Arc<Module>>,
+        locate: &mut Locate<'_>,
+    ) -> Result<Self, Vec<Diagnostic>> {
         let mut parent = ROOT;
 
         while parent < self.modules.len() {
@@ -368,7 +382,7 @@ impl Called {
 }
 
 /// Returns the directory of a module that is called from the one in `caller`.
-fn find_directory(
+pub(crate) fn find_directory(
     caller: &str,
     module: &RemoteModule,
     locate: &mut Locate<'_>,

@@ -121,6 +121,10 @@ impl Error {
         self.argument.take()
     }
 
+    pub(crate) fn code(&self) -> &'static str {
+        self.code
+    }
+
     pub(crate) fn has_span(&self) -> bool {
         !self.spans.is_empty()
     }

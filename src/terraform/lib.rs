@@ -14,6 +14,7 @@
 //! 6. `program` and `moves`: references, providers, and the edges between blocks.
 //! 7. `evaluation`: instances, their edges, and their configurations.
 //! 8. `called`: a module whose caller is written in CUE.
+//! 9. `suite`: test files, and the configuration of each of their runs.
 //!
 //! The crate reaches the world only through [`Host`] and [`Installation`].
 
@@ -36,6 +37,7 @@ mod moves;
 mod number;
 mod program;
 mod source;
+pub mod suite;
 mod syntax;
 #[cfg(test)]
 mod tests;

@@ -28,7 +28,7 @@ use std::collections::BTreeMap;
 use variable::Variable;
 
 /// The declarations of a directory, however often it is called.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Module {
     /// The path of the directory, from the root.
     pub(crate) directory: String,
@@ -51,6 +51,7 @@ pub(crate) struct Module {
     pub(crate) required_versions: Vec<(String, Span)>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Output {
     pub(crate) name: String,
     pub(crate) span: Span,

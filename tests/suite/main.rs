@@ -26,6 +26,7 @@ mod rules;
 mod saved;
 mod team;
 mod terragrunt;
+mod testing;
 mod tfstate;
 mod tidy;
 mod transcript;

@@ -49,7 +49,11 @@ fn blocks(page: &str) -> Vec<Block> {
 /// The name of the file that a block is.
 fn file_name(text: &str) -> Option<&str> {
     let name = text.lines().next()?.strip_prefix("// ")?;
-    ((name.ends_with(".cue") || name.ends_with(".tf")) && !name.contains(' ')).then_some(name)
+    ([".cue", ".tf", ".tftest.hcl"]
+        .iter()
+        .any(|it| name.ends_with(it))
+        && !name.contains(' '))
+    .then_some(name)
 }
 
 /// Returns true if the output is what the page says.
@@ -119,6 +123,25 @@ fn the_examples_of_the_manual_print_what_it_says() {
 #[test]
 fn the_guide_on_modules_can_be_followed() {
     check("docs/guides/modules.md");
+}
+
+#[test]
+fn the_guides_on_testing_and_editors_can_be_followed() {
+    check("docs/guides/testing.md");
+    check("docs/guides/editors.md");
+}
+
+#[test]
+fn the_first_example_passes_its_tests() {
+    let world = World::new("example");
+    world.write("web.cue", include_str!("../../docs/examples/web/web.cue"));
+    world.write(
+        "web_test.cue",
+        include_str!("../../docs/examples/web/web_test.cue"),
+    );
+
+    world.ok(&["init"]);
+    crate::world::has(&world.ok(&["test"]), "2 passed");
 }
 
 #[test]

@@ -50,6 +50,7 @@ impl EvalState {
         let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         let address = &node.decl.address;
+        self.keep_mocks_apart(index)?;
         let config = self.config_at(index)?;
         let hash = self.hash_of(index, &config)?;
         let triggers = self.triggers_at(index)?;

@@ -22,6 +22,16 @@ pub(crate) struct ProviderNow {
 }
 
 impl ProviderNow {
+    /// Returns the instance with a key, if that is a mock. Its configuration is its key, so it
+    /// shares no actor with another.
+    pub(crate) fn of_mock(key: &str) -> Option<Self> {
+        pravo_state::mock::is_mock(key).then(|| Self {
+            key: key.to_owned(),
+            config: Arc::new(Data::String(key.to_owned())),
+            summary: ProviderConfig::default(),
+            asleep: false,
+        })
+    }
     pub(crate) fn is_known(&self) -> bool {
         self.config.is_wholly_known()
     }
@@ -35,8 +45,13 @@ impl ProviderNow {
 impl EvalState {
     /// Returns a provider instance, configured with the values published so far.
     pub(crate) fn provider(&mut self, key: &str) -> Result<ProviderNow, SpecErrors> {
-        if let Some(provider) = self.providers.get(key) {
-            return Ok(provider.clone());
+        if let Some(provider) = self
+            .providers
+            .get(key)
+            .cloned()
+            .or_else(|| ProviderNow::of_mock(key))
+        {
+            return Ok(provider);
         }
         let graph = Arc::clone(&self.graph);
         let Some(instance) = graph.instances.get(key) else {

@@ -68,7 +68,7 @@ const PEER_FLAGS: [(&[&str], &str); 13] = [
 ];
 
 /// Commands of terraform and tofu that pravo does not have, and what to do instead.
-const PEER_COMMANDS: [(&str, &str); 12] = [
+const PEER_COMMANDS: [(&str, &str); 11] = [
     ("graph", "use \"pravo state graph\""),
     (
         "refresh",
@@ -95,15 +95,10 @@ const PEER_COMMANDS: [(&str, &str); 12] = [
     ),
     ("taint", "use \"pravo apply -replace ADDRESS\""),
     ("metadata", "\"pravo eval -a\" prints the definitions"),
-    (
-        "test",
-        "\"pravo cue vet\" checks values against definitions",
-    ),
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 7] = [
-    (&["test"], "pravo does not run the tests of a folder yet"),
+const IN_FOLDER: [(&[&str], &str); 6] = [
     (
         &["modules"],
         "\"pravo init\" installs the modules, and lists them in pravo.modules.lock",

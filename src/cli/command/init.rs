@@ -11,6 +11,7 @@ use serde_json::json;
 pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> {
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
+    options.test_directory.clone_from(&arguments.test_directory);
     let flags = &context.global.folder;
     options.backend = flags.backend.clone();
     options.backend_change = flags.backend_change;

@@ -29,7 +29,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
         context.warn(&warning);
     }
 
-    if context.ui.is_for_people() && !context.ui.prints_as_opentofu {
+    if context.ui.is_for_people() && !context.global.prints_as_opentofu() {
         let mut heading = format!(
             "Saved plan created {} by \"{}\"",
             plan.created(),

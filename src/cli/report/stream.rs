@@ -3,7 +3,7 @@
 
 use super::opentofu::{with_plain_operation, words};
 use super::validation::{entry, in_source_order};
-use super::{Outcome, Reporter, TypedOutputs, applied};
+use super::{Outcome, Reporter, TestPlace, TypedOutputs, applied};
 use crate::exit::{Code, Failure};
 use crate::render::{progress, steps};
 use crate::system;
@@ -42,6 +42,16 @@ impl Stream {
     }
 }
 
+/// Adds the file and the run of a test to a message.
+fn placed(mut message: Value, place: TestPlace<'_>) -> Value {
+    for (field, name) in [("@testfile", place.file), ("@testrun", place.run)] {
+        if let Some(name) = name {
+            message[field] = name.into();
+        }
+    }
+    message
+}
+
 impl Reporter for Stream {
     fn begin(&self) {
         let message = json!({
@@ -74,6 +84,14 @@ impl Reporter for Stream {
     fn end_progress(&self) {}
 
     fn diagnostic(&self, diagnostic: &Diagnostic) {
+        self.test_diagnostic(TestPlace::default(), diagnostic);
+    }
+
+    fn test_message(&self, place: TestPlace<'_>, message: Value) {
+        self.emit("info", placed(message, place));
+    }
+
+    fn test_diagnostic(&self, place: TestPlace<'_>, diagnostic: &Diagnostic) {
         for mistake in diagnostic.mistakes() {
             let (level, word) = match mistake.severity {
                 Severity::Error => ("error", "Error"),
@@ -84,7 +102,7 @@ impl Reporter for Stream {
                 "type": "diagnostic",
                 "diagnostic": entry(mistake),
             });
-            self.emit(level, message);
+            self.emit(level, placed(message, place));
         }
     }
 

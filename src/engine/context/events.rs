@@ -76,3 +76,13 @@ impl Context {
             .unwrap_or_else(PoisonError::into_inner)
     }
 }
+
+impl Context {
+    /// Returns the warnings that were collected since the last call.
+    pub(crate) fn take_warnings(&self) -> Vec<Diagnostic> {
+        self.collected()
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
+    }
+}

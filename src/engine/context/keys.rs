@@ -57,13 +57,14 @@ impl Context {
         Ok((stored.through(sealed.clone()), Some(sealed)))
     }
 
-    /// Returns true if nothing may be written in the clear, because there is a readers file.
+    /// Returns true if nothing may be written in the clear, because there is a readers file. That
+    /// file is about the root's state, and not those of tests.
     pub(crate) fn wants_seal(&self) -> bool {
         let is_allowed = self
             .platform
             .variable(ALLOW_CLEAR)
             .is_some_and(|value| value == "1");
-        self.root.join(READERS_FILE).exists() && !is_allowed
+        self.root.join(READERS_FILE).exists() && !is_allowed && self.testing.is_none()
     }
 
     /// Refuses to write an unencrypted state if there is a readers file.

@@ -113,6 +113,7 @@ impl Context {
             environment: Environment::new(Arc::new(self.clone())),
             unfinished: false,
             terraform: None,
+            test: None,
             called: Some(self.module_loader().into()),
         }
     }

@@ -213,7 +213,7 @@ impl Context {
     }
 
     /// Returns the objects of a directory, without an index.
-    pub(super) fn directory(&self, path: &Path) -> Arc<DirStore> {
+    pub(crate) fn directory(&self, path: &Path) -> Arc<DirStore> {
         let shown = StateLocation::Local(path.to_owned()).to_string();
         Arc::new(DirStore::new(self.root.join(path), shown))
     }

@@ -171,7 +171,27 @@ impl Context {
             state_file: self.options.state_file.clone(),
             variables,
             is_lenient: false,
+            of_test: None,
         })
+    }
+
+    /// Returns the options for the tests of a folder. They have no backend, and the default
+    /// workspace.
+    pub(crate) fn folder_options_for_tests(&self) -> Options {
+        Options {
+            host: Arc::new(self.clone()),
+            installation: Arc::new(Installed::new(self)),
+            inputs: Inputs {
+                assignments: self.options.variables.clone(),
+                dialect: self.dialect(),
+                ..self.module_inputs()
+            },
+            completion: None,
+            state_file: None,
+            variables: Variables::Required,
+            is_lenient: false,
+            of_test: None,
+        }
     }
 
     fn folder_inputs(&self) -> Result<Inputs, Error> {

@@ -132,6 +132,32 @@ package pravo
 	rule!:        _
 }
 
+// A test, which stands under $tests in a _test.cue file. Its runs share one state.
+#Test: {
+	// The struct whose resources are planned. The default is the package.
+	root?: _
+	// Values of computed attributes, by type and by address.
+	mock?: [string]: {...}
+	override?: [string]: {...}
+	// The providers that are not mocked, by name or by instance.
+	real?: [...string]
+	runs!: [...{
+		name?:    string
+		command?: "apply" | "plan"
+		tags?: [string]:        string | number | bool
+		environment?: [string]: string
+		replace?: [...string]
+		// A rule on the plan, as in a policy.
+		plan?: _
+		// A constraint on the root. Each field that it names must exist and be known.
+		values?: _
+		// Exactly the policies that refuse the plan.
+		refused?: [...string]
+		// The code of an error that the run must have.
+		error?: string
+	}]
+}
+
 // What every resource carries.
 #Resource: {
 	$kind:   "resource"

@@ -33,6 +33,7 @@ impl Cache {
     /// Returns the file for a root with its tags.
     fn file(&self, options: &LoadOptions) -> PathBuf {
         let LoadOptions {
+            test: _,
             root,
             tags,
             variables,

@@ -38,6 +38,7 @@ impl Root {
     fn options(&self, tags: &[&str]) -> LoadOptions {
         LoadOptions {
             terraform: None,
+            test: None,
             called: None,
             root: self.at("root"),
             tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),

@@ -52,21 +52,7 @@ pub(super) fn declared(
             .composite(v)
             .and_then(|inner| view.named(inner, "rule"));
         let rule = rule.ok_or_else(|| wrong("field is required but not present"))?;
-        let profile = Profile {
-            inline: true,
-            contained: true,
-            docs: false,
-            attributes: false,
-            ..Profile::def(view.ev.package_id(view.package))
-        };
-        let style = Style {
-            simplify: true,
-            spaces: false,
-        };
-        // `#Policy` closes the rule, and plans have more fields than it names.
-        let source =
-            print_open(&mut view.ev, rule, &profile, style).map_err(|error| view.errors(error))?;
-        let source = source.trim().to_owned();
+        let source = source_of(view, rule)?;
         let mut mistakes = SpecErrors::default();
         for mistake in check::findings(&source).errors {
             mistakes.append(wrong(&mistake));
@@ -83,4 +69,27 @@ pub(super) fn declared(
         );
     }
     Ok(rules)
+}
+
+/// Prints a constraint as CUE that stands alone.
+pub(crate) fn source_of(
+    view: &mut View,
+    rule: pravo_cue::eval::vertex::VId,
+) -> Result<String, SpecErrors> {
+    let profile = Profile {
+        inline: true,
+        contained: true,
+        docs: false,
+        attributes: false,
+        ..Profile::def(view.ev.package_id(view.package))
+    };
+    let style = Style {
+        simplify: true,
+        spaces: false,
+    };
+
+    // A definition closes the rule, and plans have more fields than it names.
+    let source =
+        print_open(&mut view.ev, rule, &profile, style).map_err(|error| view.errors(error))?;
+    Ok(source.trim().to_owned())
 }

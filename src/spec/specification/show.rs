@@ -38,9 +38,7 @@ impl Specification {
         expressions: &[String],
         showing: Showing,
     ) -> Result<Vec<String>, SpecErrors> {
-        self.carry_all()?;
-        self.evaluate_with_secrets()?;
-        self.view.evaluate()?;
+        self.evaluate_for_show()?;
         let shown = Shown {
             package: self.view.package,
             directory: self.view.directory().to_owned(),
@@ -58,6 +56,13 @@ impl Specification {
             texts.push(shown.value(&mut self.view.ev, value)?);
         }
         Ok(texts)
+    }
+
+    /// Brings the whole value up to date with all that is filled in.
+    pub(crate) fn evaluate_for_show(&mut self) -> Result<(), SpecErrors> {
+        self.carry_all()?;
+        self.evaluate_with_secrets()?;
+        self.view.evaluate()
     }
 }
 

@@ -511,6 +511,7 @@ fn answer(name: &str, files: &[(String, String)]) -> String {
     };
     let options = LoadOptions {
         terraform: None,
+        test: None,
         called: None,
         root: root.0.clone(),
         tags: options.split_whitespace().map(str::to_owned).collect(),

@@ -67,6 +67,25 @@ pub(super) fn declare(
     Ok(declared)
 }
 
+/// Returns declarations that have only the policies. A test takes none of the settings.
+pub(super) fn declare_for_test(
+    options: &LoadOptions,
+    own: &Options,
+) -> Result<Declarations, SpecErrors> {
+    let options = LoadOptions {
+        test: None,
+        ..options.clone()
+    };
+    let cue = read_file(&*own.host, &options, &own.inputs.workspace)?;
+
+    let mut declared = cue.as_ref().map(Specification::summary).unwrap_or_default();
+    declared.settings = Settings {
+        omit_null_outputs: true,
+        ..Settings::default()
+    };
+    Ok(declared)
+}
+
 fn unsupported(backend: &Backend) -> SpecErrors {
     let kind = &backend.place.kind;
     let help = format!(

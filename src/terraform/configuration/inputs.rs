@@ -4,6 +4,7 @@ use super::{Configuration, ROOT};
 use crate::data::{from_data, to_data, to_plain};
 use crate::error::{Error, Errors, Result};
 use crate::expression::{constant, unknown_name};
+use crate::functions::files::clean;
 use crate::module::files;
 use crate::module::variable::Variable;
 use crate::source::Source;
@@ -48,7 +49,8 @@ impl fmt::Debug for Assignment {
 }
 
 /// A value as it was given. If a variable is set several times, only the last value is evaluated.
-enum Given {
+#[derive(Clone)]
+pub(crate) enum Given {
     /// The text of a flag or of an environment variable.
     Text(Source),
     Expression(Expression),
@@ -58,7 +60,7 @@ impl Configuration {
     /// Assigns values from the environment, the `.tfvars` files and the flags. The later one wins.
     pub(super) fn assign_variables(&mut self) -> Result<()> {
         let root = Arc::clone(&self.modules[ROOT].text);
-        let from_files = self.collect(&self.automatic_files()?)?;
+        let from_files = self.collect(&automatic_files(&*self.host, ".")?)?;
         let from_flags = self.collect(&self.inputs.assignments.clone())?;
 
         for variable in &root.variables {
@@ -81,21 +83,6 @@ impl Configuration {
             self.values.push(value);
         }
         Ok(())
-    }
-
-    fn automatic_files(&self) -> Result<Vec<Assignment>> {
-        let names = files::names(&*self.host, ".")?;
-        let default = names
-            .iter()
-            .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars");
-        let further = names
-            .iter()
-            .filter(|it| it.trim_end_matches(".json").ends_with(".auto.tfvars"));
-        Ok(default
-            .chain(further)
-            .cloned()
-            .map(Assignment::File)
-            .collect())
     }
 
     fn collect(&mut self, assignments: &[Assignment]) -> Result<BTreeMap<String, Given>> {
@@ -202,10 +189,26 @@ impl Configuration {
     pub fn secrets(&self) -> Vec<Data> {
         let values = (0..self.values.len()).filter_map(|index| self.root_value(index).ok());
         values
-            .filter(|it| !it.marks().is_empty())
+            .flat_map(|it| marked_elements(&it))
             .filter_map(|it| to_plain(&it).ok())
             .collect()
     }
+}
+
+/// Returns the files of a directory that give values without being named, the weakest first.
+pub(crate) fn automatic_files(host: &dyn crate::Host, directory: &str) -> Result<Vec<Assignment>> {
+    let names = files::names(host, directory)?;
+    let default = names
+        .iter()
+        .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars");
+    let further = names
+        .iter()
+        .filter(|it| it.trim_end_matches(".json").ends_with(".auto.tfvars"));
+
+    let paths = default
+        .chain(further)
+        .map(|name| clean(&format!("{directory}/{name}")));
+    Ok(paths.map(Assignment::File).collect())
 }
 
 /// Returns the value that a variable had in a saved plan. A flag may repeat it, but not change it.
@@ -231,8 +234,30 @@ fn as_planned(
     Ok(value)
 }
 
+/// Returns the outermost parts of a value that are marked.
+fn marked_elements(value: &Value) -> Vec<Value> {
+    if !value.marks().is_empty() {
+        return vec![value.clone()];
+    }
+
+    let entries = value.entries().into_iter().flat_map(|it| it.values());
+    let elements = entries.chain(value.items().unwrap_or_default());
+    elements
+        .filter(|it| !it.all_marks().is_empty())
+        .flat_map(marked_elements)
+        .collect()
+}
+
 impl Given {
-    fn value_for(&self, variable: &Variable) -> Result<Value> {
+    /// Returns its value where no declaration says which type it has.
+    pub(crate) fn untyped(&self) -> Result<Value> {
+        match self {
+            Self::Text(source) => Ok(source.text().into()),
+            Self::Expression(expression) => constant(expression),
+        }
+    }
+
+    pub(crate) fn value_for(&self, variable: &Variable) -> Result<Value> {
         let (value, span) = match self {
             Self::Text(source) if variable.takes_plain_text() => {
                 (source.text().into(), source.span(&(0..0)))

@@ -126,7 +126,10 @@ impl Evaluation {
                 && let Err(error) = self.item(instance, item)
             {
                 let may_be_wrong = self.is_lenient && !matches!(item, Item::Variable(_));
-                if may_be_wrong || self.reads_nodes(self.symbol(instance, item)) {
+                if may_be_wrong
+                    || self.may_be_expected(&error)
+                    || self.reads_nodes(self.symbol(instance, item))
+                {
                     doubtful.push((instance, item));
                 } else {
                     errors.add(error);
@@ -164,6 +167,7 @@ impl Evaluation {
         symbols.flat_map(|symbol| {
             self.tree.by_module[symbol.module]
                 .iter()
+                .filter(|instance| self.overridden(**instance).is_none())
                 .map(|instance| (*instance, symbol.item))
         })
     }

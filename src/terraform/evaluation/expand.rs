@@ -44,6 +44,12 @@ impl Evaluation {
                         Ok(Some(keys)) => {
                             Expansion::Decided(self.add_instances(instance, symbol.item, keys))
                         }
+                        Err(error) if self.may_be_expected(&error) => self.leave_undecided(
+                            instance,
+                            symbol.item,
+                            None,
+                            &mut Errors::default(),
+                        ),
                         other => {
                             self.leave_undecided(instance, symbol.item, other.err(), &mut errors)
                         }
@@ -63,6 +69,10 @@ impl Evaluation {
 
     /// Returns the keys of a block, if they are known.
     fn keys(&self, instance: usize, item: Item) -> Result<Option<Keys>> {
+        if self.overridden(instance).is_some() {
+            return Ok(Some(Vec::new()));
+        }
+
         let keys = match self.repeat(instance, item) {
             Repeat::Once => Ok(Some(vec![None])),
             Repeat::Enabled(_) => enabled_keys(&self.item(instance, item)?),

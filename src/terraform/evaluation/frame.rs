@@ -207,6 +207,15 @@ impl Scope for Frame<'_> {
         }
 
         let evaluation = self.evaluation;
+        let may_be_of_test = self.instance == ROOT
+            && self
+                .owner
+                .as_ref()
+                .is_none_or(|it| matches!(it.item, Item::Provider(_)));
+        if may_be_of_test && let Some(found) = evaluation.resolve_for_test(root, keys) {
+            return found;
+        }
+
         let (target, taken) = evaluation
             .text_of(self.instance)
             .names

@@ -44,6 +44,14 @@ impl Evaluation {
             }
             Item::Local(index) => evaluate(&text.locals[index], &frame),
             Item::Output(index) => {
+                if let Some(outputs) = self.overridden(instance) {
+                    let output = &text.outputs[index];
+                    let marks = Marks {
+                        sensitive: output.is_sensitive,
+                        ..Marks::default()
+                    };
+                    return Ok(super::judge::entry(outputs, &output.name).marked(marks));
+                }
                 self.output_value(&text.outputs[index], &frame, self.is_outermost(instance))
             }
             Item::ResourceKeys(_) | Item::CallKeys(_) => {
@@ -184,7 +192,9 @@ impl Evaluation {
         match self.resource_of(node).category {
             Category::Ephemeral => Ok(object.marked(Marks::EPHEMERAL)),
             Category::Managed | Category::Data => Ok(object),
-            Category::RemoteState => self.remote_state(node),
+            Category::RemoteState => self
+                .overridden_state(node)
+                .map_or_else(|| self.remote_state(node), Ok),
         }
     }
 }

@@ -7,7 +7,7 @@ use crate::value::Value;
 use pravo_state::Type;
 
 /// Returns `base.name`.
-pub(super) fn attribute(base: &Value, name: &str) -> Result<Value> {
+pub(crate) fn attribute(base: &Value, name: &str) -> Result<Value> {
     if base.is_null() || !base.is_mapping() && !base.is_untyped() {
         let error = base.instead_of(&format!("an object with the attribute {name}"));
         if base.items().is_some() {

@@ -5,6 +5,7 @@ use crate::later;
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 
+#[derive(Clone)]
 pub(crate) struct ActionTrigger {
     pub(crate) span: Span,
     pub(crate) on_create: bool,

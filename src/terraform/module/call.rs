@@ -7,6 +7,7 @@ use crate::source::Span;
 use crate::syntax::{Argument, Block, Expression};
 use std::collections::BTreeMap;
 
+#[derive(Clone)]
 pub(crate) struct Call {
     pub(crate) name: String,
     pub(crate) span: Span,

@@ -12,6 +12,10 @@ use pravo_state::terraform::checks::Status;
 /// The maximum number of values that the error of a condition shows.
 const MAX_VALUES: usize = 5;
 
+/// The maximum length of a collection that it writes out.
+const MAX_VALUE_BYTES: usize = 300;
+
+#[derive(Clone)]
 pub(crate) struct Condition {
     condition: Expression,
     message: Expression,
@@ -19,7 +23,7 @@ pub(crate) struct Condition {
 
 impl Condition {
     /// Takes the blocks of one of these types out of a body.
-    pub(super) fn take(body: &mut Body, name: &str) -> Result<Vec<Self>> {
+    pub(crate) fn take(body: &mut Body, name: &str) -> Result<Vec<Self>> {
         let mut all = Vec::new();
         for mut block in body.take_blocks(name, 0)? {
             all.push(Self {
@@ -33,6 +37,19 @@ impl Condition {
 
     pub(crate) fn expressions(&self) -> [&Expression; 2] {
         [&self.condition, &self.message]
+    }
+
+    /// Like [`Condition::violation`], for the assertion of a test, which has to be known.
+    pub(crate) fn assertion(&self, scope: &dyn Scope) -> Result<Option<Error>> {
+        if typed(&self.condition, &Type::Bool, scope)?.is_unknown() {
+            let error = self
+                .condition
+                .span()
+                .invalid("this condition is known only after apply");
+            return Err(error
+                .with_help("use command = apply, or give the value with a mock or an override"));
+        }
+        self.violation(scope)
     }
 
     /// Evaluates it, without judging the result.
@@ -88,7 +105,7 @@ impl Condition {
             };
 
             if let Some(value) = value.ok().filter(|it| !it.is_unknown()) {
-                let line = format!("{name} is {}", value.quoted());
+                let line = format!("{name} is {}", briefly(&value));
                 if !described.contains(&line) && described.len() < MAX_VALUES {
                     described.push(line);
                 }
@@ -96,6 +113,20 @@ impl Condition {
         }
         described
     }
+}
+
+/// Returns a value for a message. A short collection is written out, unless it has a secret.
+fn briefly(value: &Value) -> String {
+    let is_plain_collection =
+        value.all_marks().is_empty() && (value.items().is_some() || value.entries().is_some());
+    let json = || pravo_state::json::to_plain(&crate::data::to_plain(value).ok()?).ok();
+
+    let text = is_plain_collection
+        .then(json)
+        .flatten()
+        .map(|it| it.to_string());
+    text.filter(|it| it.len() <= MAX_VALUE_BYTES)
+        .unwrap_or_else(|| value.quoted())
 }
 
 fn typed(expression: &Expression, kind: &Type, scope: &dyn Scope) -> Result<Value> {

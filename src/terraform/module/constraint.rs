@@ -11,12 +11,14 @@ use pravo_hcl::{Entry, Expr, Kind};
 use pravo_state::Type;
 use std::collections::BTreeMap;
 
+#[derive(Clone)]
 pub(crate) struct Constraint {
     pub(super) kind: Type,
     inner: Inner,
 }
 
 /// The constraints inside a constraint.
+#[derive(Clone)]
 enum Inner {
     Nothing,
     Element(Box<Constraint>),

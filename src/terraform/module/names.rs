@@ -39,7 +39,7 @@ pub(crate) enum Target {
 }
 
 /// The items of a module, by names such as `var.region` and `data.aws_ami.base`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Names(FxHashMap<String, (Item, Span)>);
 
 impl Names {

@@ -8,9 +8,9 @@ use pravo_hcl::Kind;
 use pravo_state::terraform::full_source;
 use std::fmt;
 
-/// The source of the provider that has `terraform_data`.
-pub(crate) const BUILT_IN: &str = "terraform.io/builtin/terraform";
+pub(crate) use pravo_state::mock::BUILT_IN;
 
+#[derive(Clone)]
 pub(crate) struct Provider {
     pub(crate) name: LocalName,
     pub(crate) span: Span,
@@ -27,13 +27,14 @@ pub(crate) struct LocalName {
 }
 
 /// A reference such as `aws.by_region[each.key]`.
+#[derive(Clone)]
 pub(crate) struct ProviderRef {
     pub(crate) name: LocalName,
     pub(crate) key: Option<Expression>,
     pub(crate) span: Span,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct RequiredProvider {
     source: Option<String>,
     /// Its entry, if that may name a source.
@@ -59,7 +60,7 @@ impl Module {
 }
 
 impl Provider {
-    pub(super) fn read(block: Block) -> Result<Self> {
+    pub(crate) fn read(block: Block) -> Result<Self> {
         let mut body = block.body;
         let alias = body.take_text("alias")?;
         let for_each = body.take_value("for_each")?;
@@ -92,7 +93,7 @@ impl Provider {
 }
 
 impl ProviderRef {
-    pub(super) fn read(expression: &Expression) -> Result<Self> {
+    pub(crate) fn read(expression: &Expression) -> Result<Self> {
         let expression = expression.unquoted()?;
         let (named, key) = match &*expression.expr.kind {
             Kind::Index(named, key) => (named, Some(expression.part(key))),
@@ -136,7 +137,7 @@ impl ProviderRef {
 }
 
 impl RequiredProvider {
-    pub(super) fn read(argument: &Argument) -> Result<Self> {
+    pub(crate) fn read(argument: &Argument) -> Result<Self> {
         if !matches!(*argument.value.expr.kind, Kind::Object(_)) {
             return Ok(Self {
                 version: Some(argument.value.text()?),

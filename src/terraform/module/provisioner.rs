@@ -6,6 +6,7 @@ use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_state::command::When;
 
+#[derive(Clone)]
 pub(crate) struct Provisioner {
     pub(crate) span: Span,
     /// Its type, such as `local-exec`.
@@ -17,6 +18,7 @@ pub(crate) struct Provisioner {
     pub(crate) local: Option<LocalExec>,
 }
 
+#[derive(Clone)]
 pub(crate) struct LocalExec {
     pub(crate) command: Expression,
     pub(crate) interpreter: Option<Expression>,

@@ -31,6 +31,7 @@ impl Category {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Resource {
     pub(crate) category: Category,
     pub(crate) kind: String,
@@ -50,7 +51,7 @@ pub(crate) struct Resource {
 }
 
 /// The settings in `lifecycle` that only a managed resource has.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Lifecycle {
     pub(crate) prevent_destroy: Option<Expression>,
     /// True for `destroy = false`.
@@ -63,6 +64,7 @@ pub(crate) struct Lifecycle {
 }
 
 /// The argument that says which instances a block has.
+#[derive(Clone)]
 pub(crate) enum Repeat {
     Once,
     Enabled(Expression),

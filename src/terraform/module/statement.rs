@@ -21,12 +21,14 @@ pub(crate) struct Segment<K = Step> {
     pub(crate) key: Option<K>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Moved {
     pub(crate) span: Span,
     pub(crate) from: Vec<Segment>,
     pub(crate) to: Vec<Segment>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Removed {
     pub(crate) span: Span,
     pub(crate) from: Vec<Segment>,
@@ -35,6 +37,7 @@ pub(crate) struct Removed {
     pub(crate) provisioners: Vec<Provisioner>,
 }
 
+#[derive(Clone)]
 pub(crate) struct Import {
     pub(crate) span: Span,
     pub(crate) to: Vec<Segment<Expression>>,

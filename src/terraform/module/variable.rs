@@ -23,6 +23,7 @@ const RESERVED: [&str; 9] = [
     "locals",
 ];
 
+#[derive(Clone)]
 pub(crate) struct Variable {
     pub(crate) name: String,
     pub(crate) span: Span,
@@ -36,7 +37,7 @@ pub(crate) struct Variable {
 }
 
 impl Variable {
-    pub(super) fn read(block: Block) -> Result<Self> {
+    pub(crate) fn read(block: Block) -> Result<Self> {
         let name = block.labels.concat();
         if RESERVED.contains(&name.as_str()) {
             return Err(block

@@ -234,14 +234,19 @@ impl<'a> Finder<'a> {
 
     fn provider(&mut self, index: usize) {
         let for_each = &self.text().providers[index].for_each;
-        self.read(for_each, &[], Need::Value);
+        let mut bound = Vec::new();
+        if self.module == ROOT && self.program.configuration.scenario.is_some() {
+            // The block may be from a test file, which has names of its own.
+            bound.extend(["run", "var"]);
+        }
+        self.read(for_each, &bound, Need::Value);
 
         let symbol = Symbol::new(self.module, Item::Provider(index));
         let mut blocks = self.program.providers.iter();
         if let Some(block) =
             blocks.find(|it| it.written.as_ref().is_some_and(|(own, _)| *own == symbol))
         {
-            let bound = for_each.as_ref().map(|_| "each");
+            bound.extend(for_each.as_ref().map(|_| "each"));
             self.content(&block.content, bound.as_slice());
         }
     }

@@ -38,6 +38,7 @@ fn ask(example: &Example, expression: &str) -> String {
 #[ignore = "needs a mock of AWS; `.ci/clouds aws` runs it"]
 fn the_example_is_created_edited_repaired_and_destroyed() {
     let example = example();
+    has(&example.pravo(0, "test"), "2 passed");
     create(&example);
     edit(&example);
     repair(&example);

@@ -25,6 +25,7 @@ fn kubectl(example: &Example, line: &str) -> String {
 #[ignore = "needs an API server; `.ci/clouds kubernetes` runs it"]
 fn the_example_is_created_edited_repaired_and_destroyed() {
     let example = example();
+    has(&example.pravo(0, "test"), "1 passed");
     create(&example);
     edit(&example);
     repair(&example);

@@ -61,6 +61,7 @@ impl Plan {
         let dir = context.dir.to_string_lossy().into_owned();
         let reads_stdin = flags.args.iter().any(|a| a == "-");
         let request = Request {
+            tests: false,
             dir: context.dir.clone(),
             args: flags.args.clone(),
             tags: flags.inject.clone(),

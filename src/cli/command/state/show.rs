@@ -17,7 +17,7 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
         return Ok(Code::Done);
     }
 
-    if context.ui.prints_as_opentofu {
+    if context.global.prints_as_opentofu() {
         context.ui.result(&as_opentofu(context, &state, &record)?);
         return Ok(Code::Done);
     }

@@ -18,6 +18,8 @@ use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
 use pravo_spec::{Settings, modules};
 use pravo_state::StateLocation;
 use pravo_state::hash::sha256_hex;
+use pravo_terraform::RemoteModule;
+use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Permissions};
@@ -25,6 +27,9 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+
+/// The needs of some modules, by the source of each provider.
+type Requirements = BTreeMap<String, Requirement>;
 
 impl Project {
     /// Installs the modules of a Terraform folder and nothing else, as `pravo get` does.
@@ -35,7 +40,7 @@ impl Project {
         let context = &Context::begin(self);
         let listener = |event: pravo_install::Event<'_>| emit(context, event);
         let installer = Installer::new(options(context, arguments), &listener)?;
-        with_new_modules(context, &installer).map(drop)
+        with_new_modules(context, arguments, &installer).map(drop)
     }
 }
 
@@ -71,13 +76,16 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             .join("providers"),
     );
     let mut installer = Installer::new(options, &listener)?;
-    let configuration = if arguments.keeps_modules {
-        with_installed_modules(context)?
+    let (configuration, of_tests) = if arguments.keeps_modules {
+        let installed = Installed::new(context);
+        let of_tests =
+            test_requirements(context, arguments, &mut |it| installed.module_directory(it));
+        (with_installed_modules(context)?, of_tests)
     } else {
-        with_new_modules(context, &installer)?
+        with_new_modules(context, arguments, &installer)?
     };
 
-    let requirements = configuration.requirements();
+    let mut requirements = configuration.requirements();
     let mut providers = Vec::new();
     for (source, requirement) in &requirements {
         providers.push(install(
@@ -86,6 +94,18 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             source,
             requirement.constraint(),
         )?);
+    }
+    for (source, requirement) in of_tests {
+        if requirements.contains_key(&source) {
+            continue;
+        }
+        match install(context, &mut installer, &source, requirement.constraint()) {
+            Ok(provider) => providers.push(provider),
+            Err(error) => context.warn(&format!(
+                "the tests need a provider that is not there: {error}"
+            )),
+        }
+        requirements.insert(source, requirement);
     }
     for source in recorded_providers(context)
         .iter()
@@ -129,14 +149,57 @@ fn read_root(context: &Context) -> Result<Configuration, Error> {
         .map_err(Error::Specification)
 }
 
-/// Reads a folder, and installs the modules that it calls.
-fn with_new_modules(context: &Context, installer: &Installer<'_>) -> Result<Configuration, Error> {
+/// Returns the providers that the modules of the tests need. A wrong test is only a warning here,
+/// so that it stops no plan.
+fn test_requirements(
+    context: &Context,
+    arguments: &InitOptions,
+    locate: &mut dyn FnMut(&RemoteModule) -> Result<String, String>,
+) -> Requirements {
+    let options = context.folder_options_for_tests();
+    let suite = Suite::new(options.host, options.inputs);
+
+    let mut all = Requirements::new();
+    let mut collect = || -> Result<(), Vec<pravo_state::Diagnostic>> {
+        for file in suite.files(
+            arguments
+                .test_directory
+                .as_deref()
+                .unwrap_or(DEFAULT_DIRECTORY),
+        )? {
+            for run in (0..file.runs.len()).filter(|it| file.runs[*it].module.is_some()) {
+                for (source, own) in suite
+                    .configuration(&file, run, &Recorded::default(), locate)?
+                    .requirements()
+                {
+                    all.entry(source).or_default().versions.extend(own.versions);
+                }
+            }
+        }
+        Ok(())
+    };
+    if let Err(errors) = collect() {
+        context.warn_of_errors("the tests can't run", &errors);
+    }
+    all
+}
+
+/// Reads a folder, and installs the modules that it and its tests call. Also returns the providers
+/// of the tests.
+fn with_new_modules(
+    context: &Context,
+    arguments: &InitOptions,
+    installer: &Installer<'_>,
+) -> Result<(Configuration, Requirements), Error> {
     let mut modules = Modules::read(&context.root, &context.data_directory())?;
     let configuration = read_root(context)?
         .with_modules(&mut |it| modules.install(installer, wanted(it)))
         .map_err(Error::Specification)?;
+    let of_tests = test_requirements(context, arguments, &mut |it| {
+        modules.install(installer, wanted(it))
+    });
     modules.finish()?;
-    Ok(configuration)
+    Ok((configuration, of_tests))
 }
 
 /// Reads a folder with the modules that are installed already.
@@ -271,7 +334,7 @@ fn recorded_providers(context: &Context) -> BTreeSet<String> {
 }
 
 /// Writes a file atomically, and makes its directory.
-pub(super) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
+pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
     let directory = path.parent().unwrap_or(path);
     let attempt = || -> io::Result<()> {
         fs::create_dir_all(directory)?;

@@ -99,14 +99,11 @@ impl Installation for Installed {
             .map_err(|error| crate::Error::from(error).to_string())?;
 
         let schema = Arc::clone(&found.installed.schema);
-        self.plugins().insert(
-            source.to_owned(),
-            Plugin {
-                found,
-                functions: None,
-                results: HashMap::new(),
-            },
-        );
+        self.plugins().entry(source.to_owned()).or_insert(Plugin {
+            found,
+            functions: None,
+            results: HashMap::new(),
+        });
         Ok(schema)
     }
 

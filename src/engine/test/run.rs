@@ -1,0 +1,232 @@
+//! Plans and applies one run, and has its script judge the result.
+
+use super::script::{Ending, Prepared, Script, Step};
+use super::states::{self, TestState};
+use super::{RunResult, Runner, Status};
+use crate::root::Opened;
+use crate::run::{Run, StartMode};
+use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
+use pravo_actors::{ApplyOptions, Options, Session};
+use pravo_plan::saved::{Inputs, Saved};
+use pravo_spec::{CachedConfig, Specified};
+use pravo_state::mock::{BUILT_IN, is_mock};
+use pravo_state::{Diagnostic, Mode};
+use pravo_store::{ObjectStore, State};
+use pravo_terraform::evaluation::Verdict;
+use pravo_terraform::suite::{Outputs, Recorded};
+use std::sync::{Arc, PoisonError};
+use std::time::Instant;
+
+/// The maximum number of applies of a run in which each leaves work for the next.
+const MAX_APPLIES: usize = 10;
+
+/// One run while it is at work.
+struct Attempt<'a> {
+    runner: &'a Runner<'a>,
+    script: &'a dyn Script,
+    index: usize,
+    result: RunResult,
+    verdict: Verdict,
+    /// The session of its last plan.
+    run: Option<Run>,
+    is_planned: bool,
+}
+
+impl Runner<'_> {
+    /// Returns the result of a run, and its outputs.
+    pub(super) fn run_step(
+        &self,
+        script: &dyn Script,
+        index: usize,
+        state: &mut TestState,
+        recorded: &Recorded,
+    ) -> (RunResult, Outputs) {
+        let started = Instant::now();
+        let mut attempt = Attempt {
+            runner: self,
+            script,
+            index,
+            result: RunResult::skipped(&script.steps()[index].name),
+            verdict: Verdict::default(),
+            run: None,
+            is_planned: false,
+        };
+        let ended = script
+            .prepare(&self.context, index, recorded)
+            .and_then(|it| attempt.converge(&it, state));
+
+        let Attempt {
+            mut result,
+            mut verdict,
+            run,
+            is_planned,
+            ..
+        } = attempt;
+        let errors = ended
+            .err()
+            .map(|it| it.diagnostics().to_vec())
+            .unwrap_or_default();
+        let ending = Ending {
+            run: run.as_ref(),
+            is_planned,
+            errors: errors.clone(),
+        };
+        if let Err(error) = script.judge(index, ending, &mut verdict) {
+            verdict.errors = [&errors, error.diagnostics()].concat();
+        }
+
+        result.status = Status::Pass;
+        result.add(Status::Fail, verdict.failures);
+        result.add(Status::Error, verdict.errors);
+        result.took = started.elapsed();
+        self.coverage
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .merge(verdict.coverage);
+        (result, verdict.outputs)
+    }
+}
+
+impl Attempt<'_> {
+    /// Plans, and applies until nothing is left for a next apply.
+    fn converge(&mut self, prepared: &Prepared, state: &mut TestState) -> Result<(), Error> {
+        for _ in 0..MAX_APPLIES {
+            let is_done = self.plan_and_apply(prepared, state);
+            let warnings = prepared.context.take_warnings().into_iter();
+            // A false condition is for the script to judge.
+            self.result.add(
+                Status::Pass,
+                warnings.filter(|it| it.code() != Some("condition")),
+            );
+            if is_done? {
+                return Ok(());
+            }
+        }
+        Err(Error::failed(format!(
+            "there is still work left after {MAX_APPLIES} applies"
+        )))
+    }
+
+    /// Returns true if no further apply is needed.
+    fn plan_and_apply(
+        &mut self,
+        prepared: &Prepared,
+        state: &mut TestState,
+    ) -> Result<bool, Error> {
+        let step = &self.script.steps()[self.index];
+        let context = &prepared.context;
+        let shelf = &self.runner.shelf;
+        let is_first = self.run.take().is_none();
+
+        let root = CachedConfig::load(prepared.options.clone(), None)?;
+        self.result.add(
+            Status::Pass,
+            root.declarations().warnings.iter().map(Diagnostic::warning),
+        );
+
+        let note_apply =
+            |state: &mut TestState| shelf.note_apply(state, self.script, self.index, prepared);
+        let objects = if step.applies {
+            if state.last_apply.is_none() && may_make_real_objects(&root) {
+                note_apply(state)?;
+            }
+            Arc::clone(&state.objects)
+        } else {
+            state.copy(context)?
+        };
+        states::follow_mocks(context, &objects, &root, step.applies)?;
+
+        let run = self
+            .run
+            .insert(start(prepared, root, objects, options_of(step, is_first))?);
+        let plan = run.call(Session::plan)?;
+        self.is_planned = true;
+        if self.runner.options.shows_plans {
+            let document = PlanDocument::new(Saved::new(plan.clone(), Inputs::default()));
+            self.result
+                .plan
+                .get_or_insert_default()
+                .push_str(&document.to_text(TextOptions::default()));
+        }
+
+        let is_allowed = !is_first
+            || self
+                .script
+                .review(self.index, run, &plan, &mut self.verdict);
+        if !step.applies || !is_allowed {
+            self.result.add(
+                Status::Pass,
+                plan.open
+                    .iter()
+                    .map(|it| Diagnostic::warning(run.wording.text(it))),
+            );
+            return Ok(true);
+        }
+
+        if state.last_apply.is_some() {
+            note_apply(state)?;
+        }
+        let applied = run.apply(ApplyOptions::default(), plan)?;
+        applied
+            .error
+            .map_or(Ok(applied.left.is_none()), |error| Err(error.into()))
+    }
+}
+
+/// Starts the engine on a state of a test. No interrupt reaches it.
+pub(super) fn start(
+    prepared: &Prepared,
+    root: CachedConfig,
+    objects: Arc<dyn ObjectStore>,
+    options: Options,
+) -> Result<Run, Error> {
+    let context = &prepared.context;
+    let opened = Opened {
+        state: context.wait(State::open_read(objects))?,
+        seal: None,
+        is_temporary: false,
+    };
+    Run::with(
+        context,
+        root,
+        opened,
+        options,
+        StartMode::Unfinished,
+        &CancelToken::default(),
+    )
+}
+
+fn options_of(step: &Step, is_first: bool) -> Options {
+    let written = step.options.clone();
+    Options {
+        refresh: if written.skips_refresh {
+            Refresh::Nothing
+        } else {
+            Refresh::All
+        },
+        refresh_only: written.is_refresh_only,
+        full: true,
+        replace: if is_first {
+            written.replace
+        } else {
+            Vec::new()
+        },
+        selection: if written.targets.is_empty() {
+            Selection::All
+        } else {
+            Selection::Only(written.targets)
+        },
+        apply_follows: step.applies,
+        ..Options::default()
+    }
+}
+
+/// Returns true if an apply may leave something that a cleanup has to destroy.
+fn may_make_real_objects(root: &CachedConfig) -> bool {
+    let mut resources = root.nodes().iter().filter(|it| it.mode == Mode::Managed);
+    root.waits()
+        || resources.any(|node| {
+            let kind = &node.resource_type;
+            node.extras.has_provisioners || !is_mock(&kind.provider_key) && kind.source != BUILT_IN
+        })
+}

@@ -1,0 +1,300 @@
+//! Keeps the states of tests.
+//!
+//! A state begins in memory. Before an apply that may make something real, it moves to the shelf, a
+//! directory or a bucket. Its manifest is written first and removed last, so a killed command leaves
+//! no state that the next one can't find.
+
+use super::script::{Prepared, Script};
+use crate::context::Context;
+use crate::error::Error;
+use pravo_spec::CachedConfig;
+use pravo_state::meta::Cloud;
+use pravo_state::mock::is_mock;
+use pravo_state::{Address, BucketLocation, Holder, Lock, Mode, StateLocation, TransactionId};
+use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, Written};
+use pravo_terraform::suite::Recorded;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const DEFAULT_PLACE: &str = ".pravo/tests";
+
+/// The directory of the manifests. The states lie beside it, each under its ID.
+const MANIFESTS: &str = "runs/";
+
+/// The state of one module in one script.
+pub(super) struct TestState {
+    pub(super) objects: Arc<dyn ObjectStore>,
+    /// The last run that applied to it, once it is on the shelf.
+    pub(super) last_apply: Option<(Manifest, Prepared)>,
+}
+
+/// All that another command needs to destroy the objects of a state.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Manifest {
+    pub(super) id: String,
+    /// The path of the script.
+    pub(super) path: String,
+    /// The name and the index of the run that applied last.
+    pub(super) run: String,
+    pub(super) step: usize,
+    pub(super) tags: Vec<String>,
+    pub(super) recorded: Recorded,
+    /// The command, in the form of a lock.
+    holder: String,
+}
+
+/// The place of the states that have to survive a kill.
+pub(super) struct Shelf {
+    context: Context,
+    place: StateLocation,
+    manifests: Arc<dyn ObjectStore>,
+}
+
+impl Default for TestState {
+    fn default() -> Self {
+        Self {
+            objects: Arc::new(MemoryStore::new()),
+            last_apply: None,
+        }
+    }
+}
+
+impl TestState {
+    /// Returns a copy in memory, for a plan that must leave no move or import behind.
+    pub(super) fn copy(&self, context: &Context) -> Result<Arc<dyn ObjectStore>, Error> {
+        let copy = MemoryStore::new();
+        context.wait(copy_objects(&*self.objects, &copy))?;
+        Ok(Arc::new(copy))
+    }
+}
+
+impl Manifest {
+    pub(super) fn holder(&self) -> Option<Holder> {
+        Some(Holder::clone(
+            &Lock::parse(self.holder.as_bytes()).ok()?.holder,
+        ))
+    }
+
+    fn key(&self) -> String {
+        format!("{MANIFESTS}{}.json", self.id)
+    }
+}
+
+impl Shelf {
+    pub(super) fn open(context: &Context, written: Option<&str>) -> Result<Self, Error> {
+        let place = parse_place(context, written.unwrap_or(DEFAULT_PLACE))?;
+        if let StateLocation::Bucket(_) = place {
+            context.refuse_clear(&place.to_string())?;
+        }
+        Ok(Self {
+            manifests: context.objects(&place)?,
+            context: context.clone(),
+            place,
+        })
+    }
+
+    pub(super) fn place_of(&self, id: &str) -> StateLocation {
+        let mut place = self.place.clone();
+        match &mut place {
+            StateLocation::Local(path) => path.push(id),
+            StateLocation::Bucket(bucket) => bucket.prefix = format!("{}/{id}", bucket.prefix),
+        }
+        place
+    }
+
+    /// Opens a state. It is too short-lived for a cache.
+    pub(super) fn objects(&self, id: &str) -> Result<Arc<dyn ObjectStore>, Error> {
+        Ok(match self.place_of(id) {
+            StateLocation::Local(path) => self.context.directory(&path),
+            StateLocation::Bucket(bucket) => self.context.new_bucket(&bucket, None)?,
+        })
+    }
+
+    /// Writes the manifest for an apply, and moves its state to the shelf if it is not there.
+    pub(super) fn note_apply(
+        &self,
+        state: &mut TestState,
+        script: &dyn Script,
+        step: usize,
+        prepared: &Prepared,
+    ) -> Result<(), Error> {
+        let context = &prepared.context;
+        let new_id = || TransactionId::make(&*context.clock()).to_string();
+        let lock = Lock {
+            holder: context.holder().into(),
+            ..Lock::lost(Address::parse("test")?)
+        };
+        let manifest = Manifest {
+            id: state
+                .last_apply
+                .as_ref()
+                .map_or_else(new_id, |(it, _)| it.id.clone()),
+            path: script.path(),
+            run: script.steps()[step].name.clone(),
+            step,
+            tags: self.context.tags.clone(),
+            recorded: prepared.recorded.clone(),
+            holder: lock.to_text(),
+        };
+
+        let text = serde_json::to_vec(&manifest).map_err(|error| error.to_string())?;
+        context.wait(self.manifests.prepare())?;
+        context.wait(overwrite(&*self.manifests, &manifest.key(), text))?;
+
+        if state.last_apply.is_none() {
+            let objects = self.objects(&manifest.id)?;
+            context.wait(copy_objects(&*state.objects, &*objects))?;
+            state.objects = objects;
+        }
+        state.last_apply = Some((manifest, prepared.clone()));
+        Ok(())
+    }
+
+    pub(super) fn manifests(&self) -> Result<Vec<Manifest>, Error> {
+        let mut all = Vec::new();
+        for key in self.context.wait(self.manifests.list(MANIFESTS))? {
+            let name = key[MANIFESTS.len()..].strip_suffix(".json");
+            let Some(id) = name.filter(|it| TransactionId::parse(it).is_ok()) else {
+                continue;
+            };
+            let Some(object) = self.context.wait(self.manifests.get(&key))? else {
+                continue;
+            };
+
+            let manifest = serde_json::from_slice::<Manifest>(&object.bytes)
+                .ok()
+                .filter(|it| it.id == id);
+            all.push(manifest.ok_or_else(|| {
+                format!(
+                    "{}/{key} is damaged; destroy the objects in {} by hand, and remove both",
+                    self.place,
+                    self.place_of(id)
+                )
+            })?);
+        }
+        Ok(all)
+    }
+
+    /// Removes a state that has no objects left, and then its manifest.
+    pub(super) fn remove(&self, manifest: &Manifest) -> Result<(), Error> {
+        let objects = self.objects(&manifest.id)?;
+        let mut keys = Vec::new();
+        for directory in [RECORDS, "locks/", "txn/", "cache/"] {
+            keys.extend(self.context.wait(objects.list(directory))?);
+        }
+        for key in keys.iter().map(String::as_str).chain([OUTPUTS, META]) {
+            self.context.wait(delete(&*objects, key))?;
+        }
+
+        if let StateLocation::Local(path) = self.place_of(&manifest.id) {
+            // Only empty directories and the store's own files are left.
+            std::fs::remove_dir_all(self.context.root.join(path)).ok();
+        }
+        self.context.wait(delete(&*self.manifests, &manifest.key()))
+    }
+}
+
+/// Prepares the records of the nodes that change between a mock and a real provider. A mocked
+/// object never existed, so its record goes. A real one can be mocked only in a copy of the state.
+pub(super) fn follow_mocks(
+    context: &Context,
+    objects: &Arc<dyn ObjectStore>,
+    root: &CachedConfig,
+    is_lasting: bool,
+) -> Result<(), Error> {
+    let state = context.wait(State::open_write(Arc::clone(objects), &*context.clock()))?;
+    let records = context.wait(state.records())?;
+
+    for node in root.nodes().iter().filter(|it| it.mode == Mode::Managed) {
+        let Some(stored) = records.get(&node.address) else {
+            continue;
+        };
+
+        let key = &node.resource_type.provider_key;
+        match (is_mock(&stored.origin.provider_key), is_mock(key)) {
+            (true, false) => context.wait(state.delete_record(&stored.addr, &stored.version))?,
+            (false, true) if !is_lasting => {
+                let mut record = stored.value.clone();
+                record.origin_mut().provider_key = key.clone();
+                context.wait(state.put_record(&record, Some(&stored.version)))?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn parse_place(context: &Context, text: &str) -> Result<StateLocation, Error> {
+    let Some((scheme, rest)) = text.split_once("://") else {
+        return Ok(StateLocation::Local(text.into()));
+    };
+
+    let wrong = || {
+        Error::failed(
+            "-state: want a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or az://ACCOUNT/CONTAINER/PREFIX",
+        )
+    };
+    let (cloud, (account, rest)) = match scheme {
+        "s3" => (Cloud::Aws, ("", rest)),
+        "gs" => (Cloud::Google, ("", rest)),
+        "az" => (Cloud::Azure, rest.split_once('/').ok_or_else(wrong)?),
+        _ => return Err(wrong()),
+    };
+    let (bucket, prefix) = rest
+        .trim_end_matches('/')
+        .split_once('/')
+        .ok_or_else(wrong)?;
+
+    let has_endpoint = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]
+        .iter()
+        .any(|it| context.platform.variable(it).is_some());
+    Ok(StateLocation::Bucket(
+        BucketLocation {
+            cloud,
+            account: account.to_owned(),
+            bucket: bucket.to_owned(),
+            prefix: prefix.to_owned(),
+            path_style: has_endpoint,
+            ..BucketLocation::default()
+        }
+        .into(),
+    ))
+}
+
+async fn copy_objects(
+    from: &dyn ObjectStore,
+    to: &dyn ObjectStore,
+) -> Result<(), pravo_store::Error> {
+    to.prepare().await?;
+    let records = from.list(RECORDS).await?;
+    for key in [META, OUTPUTS]
+        .into_iter()
+        .chain(records.iter().map(String::as_str))
+    {
+        if let Some(object) = from.get(key).await? {
+            overwrite(to, key, object.bytes).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn overwrite(
+    objects: &dyn ObjectStore,
+    key: &str,
+    bytes: Vec<u8>,
+) -> Result<(), pravo_store::Error> {
+    let version = objects.get(key).await?.map(|it| it.version);
+    match objects.put(key, bytes, version.as_ref()).await? {
+        Written::Done(_) => Ok(()),
+        Written::Refused => Err(pravo_store::Error::Conflict {
+            file: format!("{}/{key}", objects.location()),
+        }),
+    }
+}
+
+async fn delete(objects: &dyn ObjectStore, key: &str) -> Result<(), pravo_store::Error> {
+    if let Some(object) = objects.get(key).await? {
+        objects.delete(key, &object.version).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,158 @@
+//! Makes a `.tftest.hcl` file a [`Script`].
+
+use super::TestOptions;
+use super::script::{Ending, Prepared, Script, Step};
+use crate::context::Context;
+use crate::error::Error;
+use pravo_spec::LoadOptions;
+use pravo_spec::suite::Setup;
+use pravo_spec::terraform::Options;
+use pravo_state::Diagnostic;
+use pravo_terraform::evaluation::Verdict;
+use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite, TestFile};
+use std::sync::Arc;
+
+struct File {
+    suite: Arc<Suite>,
+    folder: Options,
+    file: Arc<TestFile>,
+    steps: Vec<Step>,
+}
+
+/// Reads all test files of a folder.
+pub(super) fn scripts(
+    context: &Context,
+    options: &TestOptions,
+) -> Result<Vec<Box<dyn Script>>, Error> {
+    if let Some(directory) = options
+        .directory
+        .as_ref()
+        .filter(|it| !context.root.join(it).is_dir())
+    {
+        context.warn(&format!(
+            "-test-directory {directory}: there is no such directory"
+        ));
+    }
+
+    let folder = context.folder_options_for_tests();
+    let mut suite = Suite::new(Arc::clone(&folder.host), folder.inputs.clone());
+    suite.mocks_wait_for_apply = options.mocks_wait_for_apply;
+
+    let files = suite
+        .files(options.directory.as_deref().unwrap_or(DEFAULT_DIRECTORY))
+        .map_err(Error::Specification)?;
+    let suite = Arc::new(suite);
+    Ok(files
+        .into_iter()
+        .map(|file| script_of(Arc::clone(&suite), folder.clone(), file))
+        .collect())
+}
+
+/// Reads one test file.
+pub(super) fn script(context: &Context, path: &str) -> Result<Box<dyn Script>, Error> {
+    let folder = context.folder_options_for_tests();
+    let suite = Suite::new(Arc::clone(&folder.host), folder.inputs.clone());
+    let file = suite.file(path).map_err(Error::Specification)?;
+    Ok(script_of(suite.into(), folder, file))
+}
+
+fn script_of(suite: Arc<Suite>, folder: Options, file: Arc<TestFile>) -> Box<dyn Script> {
+    let steps = file.runs.iter().enumerate().map(|(index, run)| Step {
+        name: run.name.clone(),
+        applies: run.applies,
+        state_key: run.state_key.clone(),
+        options: run.options.clone(),
+        is_parallel: run.is_parallel,
+        reads: file.runs_read_by(index),
+    });
+    Box::new(File {
+        steps: steps.collect(),
+        suite,
+        folder,
+        file,
+    })
+}
+
+impl Script for File {
+    fn path(&self) -> String {
+        self.file.path.clone()
+    }
+
+    fn matches(&self, filter: &str) -> bool {
+        self.file.path == filter.trim_start_matches("./")
+    }
+
+    fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    fn is_isolated(&self) -> bool {
+        let locate = &mut |it: &_| self.folder.installation.module_directory(it);
+        (0..self.steps.len()).all(|step| {
+            let configuration =
+                self.suite
+                    .configuration(&self.file, step, &Recorded::default(), locate);
+            configuration.is_ok_and(|it| it.is_isolated())
+        })
+    }
+
+    fn prepare(
+        &self,
+        context: &Context,
+        step: usize,
+        recorded: &Recorded,
+    ) -> Result<Prepared, Error> {
+        let locate = &mut |it: &_| self.folder.installation.module_directory(it);
+        let configuration = self
+            .suite
+            .prepare(&self.file, step, recorded, locate)
+            .map_err(Error::Specification)?;
+
+        let context = context.for_test_run(&Default::default());
+        Ok(Prepared {
+            recorded: Recorded {
+                runs: recorded.runs.clone(),
+                variables: configuration.plain_variables(),
+            },
+            options: LoadOptions {
+                test: Some(Setup {
+                    mocks: configuration.mocks().into(),
+                    ..Setup::default()
+                }),
+                terraform: Some(Options {
+                    of_test: Some(configuration),
+                    ..self.folder.clone()
+                }),
+                ..context.load_options()
+            },
+            context,
+        })
+    }
+
+    fn judge(&self, step: usize, ending: Ending<'_>, verdict: &mut Verdict) -> Result<(), Error> {
+        let Ending {
+            run,
+            is_planned,
+            mut errors,
+        } = ending;
+        let Some(run) = run.filter(|_| is_planned || !self.steps[step].applies) else {
+            if self.steps[step].applies && self.file.runs[step].expects_failures() {
+                errors.push(Diagnostic::warning(
+                    "a failure that stops the plan can be expected only with command = plan",
+                ));
+            }
+            verdict.errors = errors;
+            return Ok(());
+        };
+
+        *verdict = run.session().inspect(move |root, secrets| {
+            let folder = root.as_terraform().expect("a test file runs a folder");
+            let mut verdict = folder.evaluation().judge(errors);
+            for diagnostic in verdict.failures.iter_mut().chain(&mut verdict.errors) {
+                diagnostic.map_texts(&|text| secrets.mask(text));
+            }
+            verdict
+        })?;
+        Ok(())
+    }
+}
