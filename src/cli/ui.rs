@@ -198,11 +198,15 @@ impl Ui {
     }
 }
 
-/// Reads a file that a position names. The working directory is the root.
+/// Like [`read_source`], until a command has printed too many excerpts.
 pub(crate) fn source_to_quote(file: &str) -> Option<String> {
-    if EXCERPTS.fetch_add(1, Ordering::Relaxed) >= MAX_EXCERPTS
-        || !std::path::Path::new(file).is_file()
-    {
+    let is_allowed = EXCERPTS.fetch_add(1, Ordering::Relaxed) < MAX_EXCERPTS;
+    is_allowed.then(|| read_source(file)).flatten()
+}
+
+/// Reads a file that a position names. The working directory is the root.
+pub(crate) fn read_source(file: &str) -> Option<String> {
+    if !std::path::Path::new(file).is_file() {
         return None;
     }
     Some(pravo_load::decode(std::fs::read(file).ok()?).text)

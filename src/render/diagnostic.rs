@@ -80,6 +80,38 @@ pub fn for_terminal(diagnostic: &Diagnostic, paint: Paint, read: &ReadSource<'_>
     out
 }
 
+/// Returns the lines that a mistake points at, without their possible secrets, and its range in
+/// them.
+pub(crate) fn quoted_lines(
+    mistake: &Diagnostic,
+    read: &ReadSource<'_>,
+) -> Option<(String, Range<usize>)> {
+    let label = mistake
+        .labels()
+        .first()
+        .filter(|it| !holds_only_values(&it.start.file))?;
+    let source = read(&label.start.file)?;
+    let shown = Blanked::new(&source, mistake);
+    let span = shown.range(range(&source, label)?);
+
+    let start = shown
+        .text
+        .get(..span.start)?
+        .rfind('\n')
+        .map_or(0, |at| at + 1);
+    let end = span.end
+        + shown
+            .text
+            .get(span.end..)?
+            .lines()
+            .next()
+            .map_or(0, str::len);
+    Some((
+        shown.text[start..end].to_owned(),
+        span.start - start..span.end - start,
+    ))
+}
+
 fn headline(diagnostic: &Diagnostic, paint: Paint) -> String {
     let mut out = match diagnostic.severity {
         Severity::Error => paint.red("Error:"),

@@ -1,6 +1,6 @@
 //! Renders the results of `pravo test`: as text, as OpenTofu's messages, as JUnit and as lcov.
 
-use crate::diagnostic::{ReadSource, for_terminal};
+use crate::diagnostic::{ReadSource, for_terminal, quoted_lines};
 use crate::paint::Paint;
 use crate::text::counted;
 use pravo_state::results::{Cleanup, Coverage, FileResult, PointKind, Report, RunResult, Status};
@@ -32,6 +32,19 @@ pub fn run(path: &str, run: &RunResult) -> Value {
         &format!("  run {:?}... {}", run.name, word(run.status)),
         body,
     )
+}
+
+/// Returns the `snippet` of a run's diagnostic, which has the text of its assertion.
+pub fn snippet(mistake: &Diagnostic, read: &ReadSource<'_>) -> Option<Value> {
+    let (code, span) = quoted_lines(mistake, read)?;
+    Some(json!({
+        "context": null,
+        "code": code,
+        "start_line": mistake.labels().first()?.start.line,
+        "highlight_start_offset": span.start,
+        "highlight_end_offset": span.end,
+        "values": [],
+    }))
 }
 
 /// Returns the message for the end of a file.

@@ -88,9 +88,16 @@ impl<'a> Filler<'a> {
 
         let mut object = Entries::default();
         for attribute in attributes {
+            let name = attribute.name.as_str();
+            let inner = part.field(name);
+            let stays_null = inner.config.is_null() && part.given.get(name) == Some(NULL);
             object.insert(
-                attribute.name.as_str(),
-                self.attribute(attribute, &part.field(&attribute.name)),
+                name,
+                if stays_null {
+                    Data::Null
+                } else {
+                    self.attribute(attribute, &inner)
+                },
             );
         }
         for NestedBlock {
@@ -197,10 +204,11 @@ impl<'a> Filler<'a> {
             (Type::Object(types, _), Data::Null | Data::Map(_)) => {
                 let mut object = Entries::default();
                 for (name, kind) in types {
-                    object.insert(
-                        name.as_str(),
-                        self.value(kind, given.get(name).unwrap_or(NULL), &below(path, name)),
-                    );
+                    let value = match given.get(name) {
+                        Some(Data::Null) => Data::Null,
+                        inner => self.value(kind, inner.unwrap_or(NULL), &below(path, name)),
+                    };
+                    object.insert(name.as_str(), value);
                 }
                 self.check_names(&object, given, path);
                 Data::Map(object)

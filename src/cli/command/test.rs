@@ -4,7 +4,7 @@ use crate::args::test::Test;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::report::{Reporter, TestPlace};
-use crate::ui::source_to_quote;
+use crate::ui::read_source;
 use pravo_engine::test::{Cleanup, Status, TestEvent, TestOptions};
 use pravo_render::results;
 use pravo_render::text::counted;
@@ -37,7 +37,7 @@ pub(super) fn run(context: &Context, arguments: &Test) -> Result<Code, Failure> 
         reporter.test_message(TestPlace::default(), results::summary(&report));
     }
     if let Some(path) = &arguments.junit_xml {
-        write(path, &results::junit(&report, &source_to_quote))?;
+        write(path, &results::junit(&report, &read_source))?;
     }
     if let Some(path) = &arguments.lcov {
         write(path, &results::lcov(&report.coverage))?;

@@ -7,11 +7,11 @@ use super::{Outcome, Reporter, TestPlace, TypedOutputs, applied};
 use crate::exit::{Code, Failure};
 use crate::render::{progress, steps};
 use crate::system;
-use crate::ui::Ui;
+use crate::ui::{Ui, read_source};
 use pravo_engine::{Applied, Diagnostic, Event, PlanDocument, PlanRef, Project, Severity};
-use pravo_render::Spelling;
 use pravo_render::opentofu::messages;
 use pravo_render::terraform::TERRAFORM_VERSION;
+use pravo_render::{Spelling, results};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
@@ -97,11 +97,16 @@ impl Reporter for Stream {
                 Severity::Error => ("error", "Error"),
                 Severity::Warning => ("warn", "Warning"),
             };
-            let message = json!({
+            let mut message = json!({
                 "@message": format!("{word}: {}", mistake.message()),
                 "type": "diagnostic",
                 "diagnostic": entry(mistake),
             });
+            if place.run.is_some()
+                && let Some(snippet) = results::snippet(mistake, &read_source)
+            {
+                message["diagnostic"]["snippet"] = snippet;
+            }
             self.emit(level, placed(message, place));
         }
     }

@@ -120,8 +120,9 @@ impl Shelf {
     ) -> Result<(), Error> {
         let context = &prepared.context;
         let new_id = || TransactionId::make(&*context.clock()).to_string();
+        let locker = context.locker(context.wait(State::open_read(Arc::clone(&state.objects)))?);
         let lock = Lock {
-            holder: context.holder().into(),
+            holder: locker.holder().clone().into(),
             ..Lock::lost(Address::parse("test")?)
         };
         let manifest = Manifest {

@@ -36,7 +36,7 @@ const DECLARATIONS: [&str; 8] = [
 /// Returns true for a file of values, in which even a bare word may be a secret.
 pub(super) fn holds_only_values(file: &str) -> bool {
     let name = file.rsplit('/').next().unwrap_or(file);
-    let is_code = [".cue", ".tf", ".tofu"]
+    let is_code = [".cue", ".tf", ".tofu", ".tftest.hcl", ".tofutest.hcl"]
         .iter()
         .any(|end| name.ends_with(end));
     !is_code || name == "secrets.cue"
