@@ -45,7 +45,7 @@ pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
-pub use options::{ApplyOptions, Imported, Options};
+pub use options::{ApplyOptions, Imported, LastCheck, Options};
 pub use planner::Interrupt;
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Drift, ErrorKind, RunError};

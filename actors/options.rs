@@ -81,6 +81,17 @@ pub struct ApplyOptions {
     pub approvals: Vec<Approval>,
     /// The policies, for checking values that only the apply makes known.
     pub checker: Option<Arc<PolicyChecker>>,
+    /// A check to make once all locks are held.
+    pub last_check: Option<LastCheck>,
+}
+
+/// Fails if something outside of the state has made a plan stale. It may block.
+pub struct LastCheck(pub Box<dyn FnOnce() -> Result<(), RunError> + Send + Sync>);
+
+impl std::fmt::Debug for LastCheck {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("LastCheck")
+    }
 }
 
 /// An object that was imported.

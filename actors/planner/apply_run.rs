@@ -31,7 +31,7 @@ use crate::loaded::Reading;
 use crate::lock::Lock;
 use crate::node::apply::Outcome;
 use crate::node::messages::ActorId;
-use crate::options::ApplyOptions;
+use crate::options::{ApplyOptions, LastCheck};
 use crate::planner::context::RunContext;
 use crate::run::{Applied, RunError};
 use crate::transaction::{Begin, Close, Transaction};
@@ -169,6 +169,7 @@ async fn apply_part(
         locks: HashMap::new(),
         finished: 0,
         checker: options.checker,
+        last_check: options.last_check,
         neighbours: Neighbours::default(),
         losses: 0,
     };
@@ -208,6 +209,7 @@ struct ApplyRun<'a> {
     renewal: Option<Renewal>,
     claim: Option<Claim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
+    last_check: Option<LastCheck>,
     neighbours: Neighbours,
     /// The number of steps so far that destroyed an object.
     losses: usize,
@@ -286,6 +288,10 @@ impl ApplyRun<'_> {
     async fn check_plan(&mut self) -> Result<Records, RunError> {
         // The locks are checked first, so that an apply which ends in between shows in the records.
         self.check_other_applies().await?;
+        if let Some(LastCheck(check)) = self.last_check.take() {
+            let checked = tokio::task::spawn_blocking(check).await;
+            checked.map_err(|_| actor_ended("the check of other roots"))??;
+        }
 
         let addresses: Vec<Address> = self
             .plan

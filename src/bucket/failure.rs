@@ -12,8 +12,21 @@ pub(crate) enum Cause {
     Throttled,
     /// The credentials have to be read again.
     Expired,
+    /// The credentials are good, and lack a permission.
+    Denied,
     /// A retry would fail in the same way.
     Permanent,
+}
+
+impl Cause {
+    /// Returns the cause of a refusal that no retry would mend.
+    pub(crate) fn of_refusal(status: u16) -> Self {
+        if status == 403 {
+            Self::Denied
+        } else {
+            Self::Permanent
+        }
+    }
 }
 
 /// A failed attempt. Its text may still contain secrets.

@@ -12,6 +12,7 @@ use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Service, Tag};
 use pravo_state::meta::Cloud;
 use pravo_state::{BucketLocation, ClockAndRng, hash};
 use pravo_store::Error;
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -227,6 +228,13 @@ impl Requests {
                 throttles += 1;
                 continue;
             }
+            if cause == Cause::Denied {
+                return Err(self.io_error(
+                    verb,
+                    key,
+                    io::Error::new(io::ErrorKind::PermissionDenied, text),
+                ));
+            }
             if !self.tries_again(cause, attempt, renewals) {
                 self.has_given_up
                     .fetch_or(cause != Cause::Permanent, Ordering::Relaxed);
@@ -245,7 +253,7 @@ impl Requests {
     /// Returns true if a failed request should be retried, given the attempts and renewals so far.
     fn tries_again(&self, cause: Cause, attempt: u32, renewals: u32) -> bool {
         let can_pass = match cause {
-            Cause::Permanent => false,
+            Cause::Denied | Cause::Permanent => false,
             Cause::Expired => renewals < RENEWALS,
             Cause::Temporary | Cause::Throttled => true,
         };
@@ -265,13 +273,17 @@ impl Requests {
     }
 
     pub(crate) fn failed(&self, verb: &str, key: &str, why: impl Into<String>) -> Error {
+        self.io_error(verb, key, io::Error::other(why.into()))
+    }
+
+    fn io_error(&self, verb: &str, key: &str, source: io::Error) -> Error {
         let at = self
             .service
             .endpoint()
             .map(|endpoint| format!(" at {endpoint}"));
         Error::Io {
             what: format!("{verb} {}/{key}{}", self.backend, at.unwrap_or_default()),
-            source: std::io::Error::other(why.into()),
+            source,
         }
     }
 }

@@ -16,6 +16,10 @@ mod seen;
 mod specification;
 mod state;
 mod trust;
+mod upstream;
+
+pub(crate) use external::Unreadable;
+pub(crate) use upstream::Upstream;
 
 use crate::error::Error;
 use crate::platform::git::{Base, Git, History};
@@ -29,7 +33,7 @@ use pravo_state::meta::Dialect;
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -67,8 +71,10 @@ pub(crate) struct Context {
     system: Option<Vec<(String, String)>>,
     /// The clock, which follows that of a bucket.
     machine: Arc<Machine>,
-    /// The values from outside the root, which stay the same once they are read.
-    pinned: Arc<external::Pinned>,
+    /// The variables of a saved plan or a test, which override those of the process.
+    pinned_variables: Arc<BTreeMap<String, Option<String>>>,
+    /// The outputs of other roots, which stay the same once they are read.
+    upstream: Arc<Mutex<upstream::Reads>>,
 
     /// The buckets that the operation has used.
     buckets: state::Buckets,
@@ -116,7 +122,8 @@ impl Context {
             began: machine.now(),
             system: options.inject_vars.then(|| project.system_variables()),
             machine: Arc::new(machine),
-            pinned: Arc::default(),
+            pinned_variables: Arc::default(),
+            upstream: Arc::default(),
 
             buckets: state::Buckets::default(),
             seals: Arc::default(),
@@ -141,30 +148,33 @@ impl Context {
             known_dialect: Arc::default(),
             written: Arc::default(),
             system: inputs.system.clone(),
-            pinned: Arc::new(self.pinned.with(inputs)),
+            pinned_variables: Arc::new(inputs.environment.clone()),
+            upstream: Arc::new(upstream::Reads::of_plan(inputs).into()),
+            ..self.clone()
+        }
+    }
+
+    /// Returns this context without the outputs that it has of other roots.
+    pub(crate) fn with_current_outputs(&self) -> Self {
+        Self {
+            upstream: Arc::default(),
             ..self.clone()
         }
     }
 
     /// Returns this context for one run of a test, which reads these variables of the environment
     /// in place of the real ones. It emits no event, and collects its own warnings.
-    pub(crate) fn for_test_run(
-        &self,
-        environment: &std::collections::BTreeMap<String, String>,
-    ) -> Self {
-        let inputs = pravo_plan::saved::Inputs {
-            environment: environment
-                .iter()
-                .map(|(name, value)| (name.clone(), Some(value.clone())))
-                .collect(),
-            ..Default::default()
-        };
+    pub(crate) fn for_test_run(&self, environment: &BTreeMap<String, String>) -> Self {
+        let variables = environment
+            .iter()
+            .map(|(name, value)| (name.clone(), Some(value.clone())));
         Self {
             options: Arc::new(ProjectOptions {
                 listener: None,
                 ..ProjectOptions::clone(&self.options)
             }),
-            pinned: Arc::new(self.pinned.with(&inputs)),
+            pinned_variables: Arc::new(variables.collect()),
+            upstream: Arc::default(),
             collected: Arc::new(Mutex::new(Some(Vec::new()))),
             ..self.clone()
         }

@@ -182,6 +182,7 @@ impl Planned {
         }
 
         let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
+        context.keep_outputs_read(&mut document.saved.inputs);
         document.saved.before_drift = run.objects_before_drift(document.plan())?;
         let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();
         document.saved.notices = misnamed.iter().map(|it| misnamed_warning(it)).collect();
@@ -254,6 +255,10 @@ impl Planned {
         }
         if self.run.is_temporary {
             self = self.take_over_and_plan_again()?;
+        }
+
+        if self.has_paused {
+            self.context.check_outputs(&self.run.location, false)?;
         }
 
         let has_new_policies = self.has_paused && self.run.reload_policies()?;
@@ -368,7 +373,8 @@ impl Planned {
             purpose: Purpose::Apply,
             ..self.options
         };
-        let again = Self::make(self.context, &options)?;
+        let mut again = Self::make(self.context, &options)?;
+        again.has_paused = self.has_paused;
 
         if !have_same_effects(again.document.plan(), self.document.plan()) {
             return Err(Error::stale(

@@ -25,7 +25,7 @@ use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
 use pravo_actors::{
-    Applied, ApplyOptions, Job, Loaded, Options, Reading, RunError, Session, Writes,
+    Applied, ApplyOptions, Job, LastCheck, Loaded, Options, Reading, RunError, Session, Writes,
 };
 use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
@@ -67,6 +67,8 @@ pub(crate) struct Run {
     session: Option<Arc<Session>>,
     events: Receiver<Event>,
     context: Context,
+    /// The place of the root's state.
+    pub(crate) location: StateLocation,
     pub(crate) locker: Locker,
     pub(crate) seal: Option<Arc<Sealed>>,
     /// The records that the run began with, for a look at the stored plans.
@@ -175,6 +177,7 @@ impl Run {
         let (installed, plugins) = installer.installed(sources)?;
 
         let wording = Wording::new(&spelling, specification.declarations(), &loaded.records);
+        let location = specification.settings().state.clone();
         let mut plan_with_moved_records = None;
         let mut baseline = Baseline::default();
         if let StartMode::Saved(must_be_current) = mode {
@@ -195,6 +198,7 @@ impl Run {
                 wording.error(&mut error);
                 return Err(error.into());
             }
+            context.check_outputs(&location, true)?;
             options.deciding_values = Some(plan.deciding_values.clone());
             plan_with_moved_records = has_moved_records.then_some(plan);
         } else {
@@ -242,6 +246,7 @@ impl Run {
             session: Some(session),
             events,
             context: context.clone(),
+            location,
             locker,
             seal: opened.seal,
             baseline,
@@ -287,7 +292,16 @@ impl Run {
     }
 
     /// Applies a plan.
-    pub(crate) fn apply(&self, options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
+    pub(crate) fn apply(&self, mut options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
+        // Other roots may change while this one waits for its locks.
+        if !self.lock_timeout.is_zero() {
+            let context = self.context.clone();
+            let own = self.location.clone();
+            let is_saved = options.later.is_some();
+            options.last_check = Some(LastCheck(Box::new(move || {
+                context.check_outputs(&own, is_saved)
+            })));
+        }
         let moves_or_imports = plan
             .changes
             .iter()

@@ -224,7 +224,8 @@ fn start_unless_stale(
         is_stored: request.is_stored,
     });
 
-    let specification = run::load(context, saved.plan.is_destroy())?;
+    let specification = run::load(context, saved.plan.is_destroy())
+        .or_else(|error| load_if_edited(context, saved).ok_or(error))?;
     for description in saved.inputs.changed_files(specification.files()) {
         context.emit(&Event::FileChanged { description });
     }
@@ -248,6 +249,16 @@ fn start_unless_stale(
         StartMode::Saved(current),
         &request.options.cancel,
     )
+}
+
+/// Loads a specification that was edited to read an output which the plan has not kept. The plan is
+/// then reported as stale, and not the output as missing.
+fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::CachedConfig> {
+    if saved.inputs.remote.is_empty() {
+        return None;
+    }
+    let root = run::load(&context.with_current_outputs(), saved.plan.is_destroy()).ok()?;
+    (!saved.inputs.changed_files(root.files()).is_empty()).then_some(root)
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.

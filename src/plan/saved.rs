@@ -34,6 +34,9 @@ pub struct Inputs {
     /// The outputs that `#RemoteOutputs` read, by the full name of their state.
     #[serde(default)]
     pub remote: BTreeMap<String, Published>,
+    /// The names that were read there. Earlier releases did not note them, and kept all outputs.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub remote_names: BTreeMap<String, pravo_state::OutputNames>,
     /// The SHA-256 of each file of the specification; empty in plans of earlier releases.
     #[serde(default)]
     pub files: BTreeMap<String, String>,

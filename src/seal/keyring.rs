@@ -106,10 +106,13 @@ impl Keys {
         version: Version,
     ) -> Result<Self, Error> {
         let clear = file::open(&access.identity, keyring.keys.as_bytes()).map_err(|problem| {
-            state.unfit(format!(
-                "{problem}; an admin has to put the key into {READERS_FILE} and run \"pravo \
-                 protect rekey\""
-            ))
+            Error::NotReader {
+                backend: state.location().to_string(),
+                problem: format!(
+                    "{problem}; an admin has to put the key into {READERS_FILE} and run \"pravo \
+                     protect rekey\""
+                ),
+            }
         })?;
         let (epochs @ [_, ..], []) = clear.as_chunks::<32>() else {
             return Err(state.broken(KEYRING, "has incomplete keys"));

@@ -98,6 +98,9 @@ impl CachedConfig {
             && let Some(files) = Snapshot::take(&seen)
             && this.options.environment.gives(&declared.answers)
         {
+            this.options
+                .environment
+                .note_outputs_read(&declared.answers);
             this.seen = Some(seen);
             this.files = Some(files);
             this.declared = declared;

@@ -4,7 +4,7 @@ use crate::json::{self, Fields, pretty};
 use crate::{Address, Step};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The key that marks a recorded output as sensitive.
@@ -56,6 +56,38 @@ pub struct OutputChanges {
     pub set: BTreeMap<String, Output>,
     /// Outputs that are gone.
     pub removed: Vec<String>,
+}
+
+/// The outputs of another root that a text reads, whether they exist or not.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutputNames {
+    /// True if it reads them as a whole, and so future ones too.
+    is_all: bool,
+    named: BTreeSet<String>,
+}
+
+impl OutputNames {
+    /// Adds a reference to one output, or without a name to all.
+    pub fn insert(&mut self, name: Option<&str>) {
+        self.is_all |= name.is_none();
+        self.named.extend(name.map(str::to_owned));
+    }
+
+    /// Adds those of another text.
+    pub fn merge(&mut self, other: &Self) {
+        self.is_all |= other.is_all;
+        self.named.extend(other.named.iter().cloned());
+    }
+
+    /// Returns true if an output is read.
+    pub fn contains(&self, name: &str) -> bool {
+        self.is_all || self.named.contains(name)
+    }
+
+    /// Returns true if none is read.
+    pub fn is_empty(&self) -> bool {
+        !self.is_all && self.named.is_empty()
+    }
 }
 
 /// The outputs of a root as other roots see them.

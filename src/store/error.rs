@@ -63,6 +63,13 @@ pub enum Error {
         /// The reason, and what to do.
         problem: String,
     },
+    /// The state is sealed, and the identity is not one of its readers.
+    NotReader {
+        /// The location of the state.
+        backend: String,
+        /// The reason, and what to do.
+        problem: String,
+    },
     /// The run was interrupted before it had all its locks.
     Stopped,
     /// A write was attempted on a state that was opened for reading.
@@ -73,6 +80,13 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns true if the caller lacks a permission or a key.
+    pub fn is_denial(&self) -> bool {
+        match self {
+            Self::Io { source, .. } => source.kind() == io::ErrorKind::PermissionDenied,
+            other => matches!(other, Self::NotReader { .. }),
+        }
+    }
     /// Returns true if one object is unusable, as opposed to a failure of the whole backend.
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::Broken { .. } | Self::Outdated { .. })
@@ -106,7 +120,9 @@ impl fmt::Display for Error {
                     "{file} is held by another process that does not finish writing it"
                 )
             }
-            Self::Unfit { backend, problem } => write!(f, "state at {backend} {problem}"),
+            Self::Unfit { backend, problem } | Self::NotReader { backend, problem } => {
+                write!(f, "state at {backend} {problem}")
+            }
             Self::Stopped => f.write_str("stopped before all locks were taken"),
             Self::ReadOnly { backend } => {
                 write!(f, "state at {backend} was opened for reading only")

@@ -114,6 +114,8 @@ pub struct RemoteState {
     pub settings: Entries,
     /// The name of the workspace.
     pub workspace: String,
+    /// The outputs that the module reads from it.
+    pub read: pravo_state::OutputNames,
 }
 
 /// An output of another root.

@@ -24,7 +24,8 @@ use content::Content;
 use graph::{Graph, Symbol};
 use pravo_state::schema::Misplaced;
 use pravo_state::{
-    Attribute, AttributeKind, AttributePath, Block, Diagnostic, PathStep, ProviderSchema, Type,
+    Attribute, AttributeKind, AttributePath, Block, Diagnostic, OutputNames, PathStep,
+    ProviderSchema, Type,
 };
 use providers::{Choice, ProviderBlock};
 use std::collections::{BTreeMap, HashMap};
@@ -54,6 +55,8 @@ pub(crate) struct Linked {
     pub(crate) ignored: Vec<AttributePath>,
     /// The indexes of the root's `import` blocks that name it.
     pub(crate) imports: Vec<usize>,
+    /// For a `terraform_remote_state`, the outputs that its module reads.
+    pub(crate) outputs_read: OutputNames,
 }
 
 /// A schema, and the type of its objects.
@@ -102,6 +105,9 @@ impl Program {
         program.link_imports()?;
 
         let found = uses::find(&program)?;
+        for ((module, resource), names) in found.outputs_read {
+            program.resources[module][resource].outputs_read = names;
+        }
         program.graph = Graph::new(&program.configuration, found.uses)?;
         program.configuration.warnings.extend(found.warnings);
         program.created_first = program.spread_create_before_destroy();
@@ -185,6 +191,7 @@ impl Program {
             provider,
             ignored,
             imports: Vec::new(),
+            outputs_read: OutputNames::default(),
         })
     }
 

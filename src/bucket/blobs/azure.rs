@@ -174,5 +174,5 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
         (409 | 412, _) => "remove any lease, snapshot or immutability policy from the blob",
         _ => "check the names of the account and the container, and the endpoint",
     };
-    Verdict::Failed(Cause::Permanent, advice)
+    Verdict::Failed(Cause::of_refusal(refusal.status), advice)
 }

@@ -88,5 +88,5 @@ pub(super) fn judge(refusal: &Refusal, is_listing: bool) -> Verdict {
         412 => "set kms_encryption_key if your organisation demands it",
         _ => "check the settings of the state",
     };
-    Verdict::Failed(Cause::Permanent, advice)
+    Verdict::Failed(Cause::of_refusal(refusal.status), advice)
 }

@@ -27,7 +27,7 @@ impl Failure {
             }
             (_, "KMS.ThrottlingException") => (Cause::Temporary, "; try again later"),
             (400..500, _) if is_about_kms => (
-                Cause::Permanent,
+                Cause::of_refusal(status),
                 "; pravo needs kms:Decrypt and kms:GenerateDataKey on an enabled key",
             ),
             (403, _) if message.contains("s3:PutObject") && message.contains("explicit deny") => (
@@ -36,7 +36,7 @@ impl Failure {
                  the state",
             ),
             (401 | 403, _) => (
-                Cause::Permanent,
+                Cause::Denied,
                 "; pravo needs s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject, and \
                  encrypt or kms_key_id in its settings if the bucket demands encryption",
             ),

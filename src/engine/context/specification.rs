@@ -118,16 +118,17 @@ impl Context {
         }
     }
 
-    /// Returns the values that the specification read from this machine, for a saved plan.
+    /// Returns the values that the specification read from this machine, for a saved plan. The
+    /// outputs of other roots are added once the plan is made.
     pub(crate) fn inputs(&self, specification: &mut CachedConfig) -> Result<Inputs, Error> {
         let names = specification.variables().into_iter();
         let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
         Ok(Inputs {
             system: self.system.clone(),
             environment: values.collect(),
-            remote: self.pinned.outputs().clone(),
             files: specification.files().clone(),
             terraform: self.terraform_inputs(specification)?,
+            ..Inputs::default()
         })
     }
 }

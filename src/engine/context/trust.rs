@@ -1,7 +1,7 @@
 //! Opens the sealed state of another root, whose readers file is not the one of this checkout.
 
 use super::Context;
-use super::external::wait;
+use super::external::{Unreadable, wait};
 use super::keys::read;
 use pravo_seal::{Access, READERS_FILE, Readers, Sealed};
 use pravo_state::StateLocation;
@@ -18,11 +18,13 @@ impl Context {
         &self,
         location: &StateLocation,
         stored: State,
-    ) -> Result<State, String> {
+    ) -> Result<State, Unreadable> {
         let signer = wait(pravo_seal::keyring_signer(&stored))?;
         let access = self
             .access_for(location, Readers(vec![signer.clone()]))
-            .map_err(|problem| format!("state at {location} is sealed, and {problem}"))?;
+            .map_err(|problem| {
+                Unreadable::Denied(format!("state at {location} is sealed, and {problem}"))
+            })?;
         let files = self.trust_files(location)?;
         let mut admins = files.iter().flat_map(|readers| readers.admins());
         if files.is_empty() {
@@ -31,8 +33,7 @@ impl Context {
             return Err(format!(
                 "state at {location} is sealed by {:?}, which is not an admin that this checkout knows; \
                  copy the admins' lines from the readers file of that root into {TRUSTED_FILE}",
-                signer.key
-            ));
+                signer.key ).into());
         }
         let sealed = Arc::new(wait(Sealed::open(stored.clone(), access))?);
         self.watch(location, &sealed)?;

@@ -9,7 +9,7 @@ mod initialised;
 pub(crate) mod installation;
 mod plugins;
 pub(crate) mod recorded;
-mod remote_state;
+pub(crate) mod remote_state;
 mod shelter;
 mod switch;
 pub(crate) mod take_over;

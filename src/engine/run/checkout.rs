@@ -34,6 +34,11 @@ impl Checkout {
         })
     }
 
+    /// Returns the place of its state.
+    pub(crate) fn location(&self) -> &pravo_state::StateLocation {
+        &self.specification.settings().state
+    }
+
     /// Compares a saved plan with the checkout and the state, as its apply would.
     pub(crate) fn differences(&self, plan: &Plan, state: &State, records: &Records) -> Vec<String> {
         let records = &mut records.clone();

@@ -166,6 +166,13 @@ impl StoredPlan<'_> {
             let as_planned = context.as_planned(&document.saved);
             let reviewer = Reviewer::new(&as_planned, store, baseline, document.is_destroy())?;
             let warnings = reviewer.complete(&mut review, &document.saved.rest().plan);
+            if let Some(checkout) = &reviewer.checkout {
+                let changes = as_planned.changed_outputs(checkout.location());
+                review
+                    .differences
+                    .get_or_insert_default()
+                    .extend(changes.unwrap_or_else(|problem| vec![problem]));
+            }
 
             document.saved.notices.extend(warnings);
             document.verdict = review.verdict.clone();

@@ -199,7 +199,7 @@ fn evaluate_and_discover(
             continue;
         }
 
-        let evaluated = evaluated.and_then(|()| environment.check_remote(view, found));
+        let evaluated = evaluated.and_then(|()| environment.check_remote(view, found, answers));
         calls.add_parts(view, &mut discovery.found);
         return Ok((evaluated, discovery));
     }

@@ -7,7 +7,7 @@ use crate::discover::{Found, Kind};
 use crate::fill::Filling;
 use crate::view::View;
 use crate::{Position, SpecErrors};
-use pravo_state::{Address, Published, StateLocation, hash};
+use pravo_state::{Address, OutputNames, Published, StateLocation, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env::VarError;
@@ -27,6 +27,9 @@ pub trait ExternalValues: Send + Sync {
     /// # Errors
     /// Fails if its state can't be read.
     fn outputs(&self, location: &StateLocation) -> Result<Published, String>;
+
+    /// Notes which of those outputs the specification reads.
+    fn note_outputs_read(&self, _location: &StateLocation, _names: &OutputNames) {}
 }
 
 /// The outside values that one specification may read. The default has none.
@@ -47,6 +50,8 @@ impl fmt::Debug for Environment {
 pub(crate) struct Answers {
     pub(crate) variables: BTreeMap<String, String>,
     pub(crate) remote: Vec<(StateLocation, String)>,
+    /// The outputs that each `#RemoteOutputs` is asked for.
+    pub(crate) outputs_read: Vec<(StateLocation, OutputNames)>,
 }
 
 impl Environment {
@@ -81,7 +86,12 @@ impl Environment {
     }
 
     /// Returns true if the environment still has these values.
-    pub(crate) fn gives(&self, Answers { variables, remote }: &Answers) -> bool {
+    pub(crate) fn gives(
+        &self,
+        Answers {
+            variables, remote, ..
+        }: &Answers,
+    ) -> bool {
         variables
             .iter()
             .all(|(name, digest)| self.digest(name) == *digest)

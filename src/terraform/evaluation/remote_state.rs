@@ -45,7 +45,7 @@ impl Evaluation {
 
         let mut attributes = written.entries().cloned().unwrap_or_default();
         let outputs = if self.reads_states && !written.has_unknown() {
-            self.remote_outputs(&attributes)?
+            self.remote_outputs(node, &attributes)?
         } else {
             Value::unknown(Type::Dynamic)
         };
@@ -53,8 +53,9 @@ impl Evaluation {
         Ok(Value::object(attributes))
     }
 
-    fn remote_outputs(&self, arguments: &Entries) -> Result<Value> {
+    fn remote_outputs(&self, node: usize, arguments: &Entries) -> Result<Value> {
         let state = RemoteState {
+            read: self.linked_of(node).outputs_read.clone(),
             backend: arguments["backend"].as_str().unwrap_or_default().to_owned(),
             workspace: arguments["workspace"]
                 .as_str()

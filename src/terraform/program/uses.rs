@@ -14,13 +14,16 @@ use crate::module::names::{Item, Target};
 use crate::module::resource::Category;
 use crate::syntax::Expression;
 use pravo_hcl::Expr;
-use pravo_state::{Diagnostic, Type};
+use pravo_state::{Diagnostic, OutputNames, Type};
+use std::collections::BTreeMap;
 
 #[derive(Default)]
 pub(super) struct Found {
     pub(super) uses: Uses,
     /// The uses of deprecated variables and outputs, and the mistakes that may never be reached.
     pub(super) warnings: Vec<Diagnostic>,
+    /// The outputs that are read of each `terraform_remote_state`, by its module and its index.
+    pub(super) outputs_read: BTreeMap<(usize, usize), OutputNames>,
     errors: Errors,
 }
 
@@ -301,6 +304,11 @@ impl<'a> Finder<'a> {
                 match self.resolve(reference) {
                     Ok(None) => {}
                     Ok(Some(symbol)) => {
+                        if let Item::Resource(index) = symbol.item
+                            && need != Need::Changes
+                        {
+                            self.note_remote_output(index, reference);
+                        }
                         if let Item::Output(index) = symbol.item {
                             let output =
                                 &self.program.configuration.text(symbol.module).outputs[index];
@@ -327,6 +335,34 @@ impl<'a> Finder<'a> {
             for (call, error) in unknown_functions(&expression.expr) {
                 self.warn(error.at(expression.source.span(&call.range)));
             }
+        }
+    }
+
+    /// Notes the output that a reference reads, if it is to a `terraform_remote_state`.
+    fn note_remote_output(&mut self, index: usize, reference: &Reference<'_>) {
+        let resource = &self.text().resources[index];
+        if resource.category != Category::RemoteState {
+            return;
+        }
+
+        // The first steps are the type, the name and the key of the block.
+        let steps = reference
+            .steps
+            .iter()
+            .skip(2 + usize::from(resource.repeat.has_keys()));
+        let mut names = steps
+            .map_while(|step| match step {
+                Step::Name(name) => Some(*name),
+                Step::Index(key) => key.as_str(),
+            })
+            .fuse();
+        if names.next().is_none_or(|attribute| attribute == "outputs") {
+            let read = self
+                .found
+                .outputs_read
+                .entry((self.module, index))
+                .or_default();
+            read.insert(names.next());
         }
     }
 

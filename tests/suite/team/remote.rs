@@ -4,6 +4,7 @@ use super::{APPLY, READERS, seal, served, shell, state_at};
 use crate::estate::Estate;
 use crate::plans::{edit, fresh, standing};
 use crate::world::has;
+use pravo_test_bucket::Fault;
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -43,7 +44,7 @@ fn nothing_stands_in_for_an_output_that_is_not_there() {
 }
 
 #[test]
-fn a_new_value_reaches_its_readers_and_a_saved_plan_keeps_the_old_one() {
+fn a_new_value_reaches_its_readers_and_makes_a_saved_plan_stale() {
     let each = r#"for n in net.outputs["all-names"] {
         (n): $test.#Resource.test_thing & {name: n, note: net.outputs.id}
     }"#;
@@ -61,6 +62,11 @@ fn a_new_value_reaches_its_readers_and_a_saved_plan_keeps_the_old_one() {
     publish("two");
     estate.ends(2, "plan -detailed-exitcode -out p");
     publish("three");
+    has(
+        &estate.ends(3, "apply p"),
+        "the output id of ./net has changed",
+    );
+    publish("two");
     estate.ends(0, "apply p");
     assert_eq!(estate.record("a").unwrap()["attributes"]["note"], "two");
     estate.world.write("net/outputs.json", "{");
@@ -163,4 +169,74 @@ fn the_admins_of_a_sealed_bucket_come_from_the_checkout_or_the_first_use() {
     );
     estate.world.write(TRUSTED, lines.lines().next().unwrap());
     assert!(!estate.by("dan").ends(0, "plan").contains("Warning"));
+}
+
+#[test]
+fn only_the_outputs_that_are_read_count_also_with_a_cached_evaluation() {
+    let estate = fresh(&format!("{NET} a: T & {{note: net.outputs.id}}"));
+    let publish =
+        |outputs: serde_json::Value| estate.world.write("net/outputs.json", outputs.to_string());
+    publish(json!({"id": "one", "other": "unread-4410"}));
+    estate.apply();
+    estate.plan();
+    estate.ends(0, "plan -out p");
+    assert!(!estate.world.read("p").contains("unread-4410"));
+    let id = super::store(&estate, "-replace a");
+
+    publish(json!({"id": {"$sensitive": "one"}}));
+    has(&estate.ends(3, "apply p"), "has become sensitive");
+    has(
+        &estate.ends(0, &format!("plan show {id}")),
+        "has become sensitive",
+    );
+
+    publish(json!({"id": "one", "new": "two"}));
+    estate.ends(0, "apply p");
+    edit(&estate, &format!("{NET} a: T & {{note: net.outputs.new}}"));
+    estate.ends(3, &format!("apply {id}"));
+}
+
+#[test]
+fn a_denied_apply_keeps_the_outputs_and_one_without_an_answer_fails() {
+    let (net, server) = served(&[], "n: T; id: #Output & {value: n.id}");
+    net.apply();
+    let state = state_at(&server.endpoint(), "");
+    let estate = fresh(&format!(
+        "net: pravo.#RemoteOutputs & {{state: {state}}}; a: T & {{note: net.outputs.id}}"
+    ));
+    estate.ends(0, "plan -out p");
+
+    server.fail(|_| Some(Fault::Refuse(400, "BadRequest")));
+    has(&estate.ends(1, "apply p"), "cannot check the outputs");
+    assert!(estate.deeds().is_empty());
+
+    server.fail(|_| Some(Fault::Refuse(403, "AccessDenied")));
+    has(&estate.ends(0, "apply p"), "which may have changed");
+    assert_eq!(estate.record("a").unwrap()["attributes"]["note"], "made-n");
+}
+
+#[test]
+fn an_apply_without_a_key_keeps_the_sealed_outputs() {
+    let net = seal(standing("n: T; id: #Output & {value: n.id}"));
+    let estate = reader_of(
+        &net,
+        &json!({"path": net.world.dir.join("pravo.state")}).to_string(),
+    );
+    estate.by("rae").ends(0, "plan -out p");
+
+    estate.by("nobody").ends(0, "id new --name nobody");
+    has(&estate.ends(0, "apply p"), "which may have changed");
+}
+
+#[test]
+fn an_apply_that_may_have_waited_plans_again_with_the_new_outputs() {
+    let mut estate = fresh(&format!("{NET} a: T & {{note: net.outputs.id}}"));
+    estate.world.write("net/outputs.json", r#"{"id": "old"}"#);
+    estate.rules = json!([{"call": "plan", "times": 1, "delay": 2000}]);
+
+    let apply = estate.start("apply -auto-approve -lock-timeout=1m");
+    estate.wait_for("plan");
+    estate.world.write("net/outputs.json", r#"{"id": "new"}"#);
+    assert!(apply.wait_with_output().unwrap().status.success());
+    assert_eq!(estate.record("a").unwrap()["attributes"]["note"], "new");
 }

@@ -3,8 +3,8 @@
 //! They come from pravo's state beside the state file if pravo has applied there, and else from the
 //! file.
 
-use super::tfstate::{read_beside, supersedes};
-use crate::context::Context;
+use super::tfstate::supersedes;
+use crate::context::{Context, Unreadable, Upstream};
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::terraform::Stamp;
@@ -34,24 +34,25 @@ struct Output {
 }
 
 pub(super) fn outputs(context: &Context, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-    let place = Place::of_remote(&state, context)?;
-    let pinned = context.pinned_outputs(
-        format!("terraform_remote_state {}", place.usual_state().full_name()),
-        || {
-            let values = read(context, &place)?
-                .into_iter()
-                .map(|(name, it)| (name, serde_json::json!(it)));
-            Ok(Published {
-                values: values.collect(),
-                sensitive: Vec::new(),
-            })
-        },
-    )?;
+    let place = Upstream::File(Place::of_remote(&state, context)?.into());
+    context.note_names(&place, &state.read);
+    let pinned = context.pinned_outputs(&place)?;
 
     let decoded = pinned.values.into_iter().map(|(name, output)| {
         decode(&name, output).ok_or_else(|| format!("the output {name} of {place} is damaged"))
     });
     decoded.collect()
+}
+
+/// Reads the outputs in the form in which a saved plan keeps them.
+pub(crate) fn published(context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+    let outputs = read(context, place)?.into_iter();
+    Ok(Published {
+        values: outputs
+            .map(|(name, it)| (name, serde_json::json!(it)))
+            .collect(),
+        sensitive: Vec::new(),
+    })
 }
 
 fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
@@ -74,8 +75,8 @@ fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
     })
 }
 
-fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, String> {
-    let bytes = read_beside(context, place, &place.path).map_err(|error| error.to_string())?;
+fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, Unreadable> {
+    let bytes = context.foreign_file(place)?;
     let text = bytes.map(|it| pravo_spec::decode(it).text);
     // The words of the JSON reader may quote a secret.
     let file = text
@@ -96,8 +97,8 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 
     if !is_managed_by_pravo(context, place, stamp.as_ref())? {
         return file.map(|it| it.outputs).ok_or_else(|| match text {
-            Some(_) => format!("{place} is encrypted, or is not a state file of version 4"),
-            None => format!("{place} does not exist; apply that root first"),
+            Some(_) => format!("{place} is encrypted, or is not a state file of version 4").into(),
+            None => Unreadable::Missing(place.to_string()),
         });
     }
 
@@ -129,7 +130,7 @@ fn is_managed_by_pravo(
     context: &Context,
     place: &Tfstate,
     file: Option<&Stamp>,
-) -> Result<bool, String> {
+) -> Result<bool, Unreadable> {
     let location = place.state_beside(context);
     let Some(meta) = context.foreign_meta(&location)? else {
         return Ok(false);
@@ -143,6 +144,7 @@ fn is_managed_by_pravo(
         Some(imported) if imported.sha256 == file.sha256 => Ok(true),
         _ => Err(format!(
             "both {place} and {location} have changed; make a plan in that root to choose one"
-        )),
+        )
+        .into()),
     }
 }

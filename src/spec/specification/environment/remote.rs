@@ -8,7 +8,7 @@ use crate::graph::{Graph, Target};
 use crate::specification::build::vertex;
 use crate::specification::settings::state;
 use crate::view::View;
-use pravo_state::{Published, StateLocation, hash, json};
+use pravo_state::{OutputNames, Published, StateLocation, hash, json};
 use std::collections::BTreeSet;
 
 impl Environment {
@@ -54,7 +54,13 @@ impl Environment {
 
     /// Refuses outputs that are read or declared here and not published there. A default or a value
     /// written here would otherwise stand in for them.
-    pub(crate) fn check_remote(&self, view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
+    pub(crate) fn check_remote(
+        &self,
+        view: &mut View,
+        found: &[Found],
+        answers: &mut Answers,
+    ) -> Result<(), SpecErrors> {
+        answers.outputs_read.clear();
         let mut errors = SpecErrors::default();
         for thing in found
             .iter()
@@ -64,6 +70,12 @@ impl Environment {
             let Published { values, sensitive } = self.published(thing, &location)?;
             let path = [&thing.path[..], &[view.ev.string_label("outputs")]].concat();
             let (hits, _) = Graph::new(&[(path.clone(), Target::Node(0))]).reads(&[], view);
+            let mut named = OutputNames::default();
+            for hit in &hits {
+                named.insert(hit.rest.first().map(|it| view.label(*it)).as_deref());
+            }
+            answers.outputs_read.push((location.clone(), named));
+
             let read = hits.iter().filter_map(|hit| hit.rest.first().copied());
             let declared = view
                 .vertex(&path)
@@ -82,7 +94,16 @@ impl Environment {
                 ));
             }
         }
+        self.note_outputs_read(answers);
         errors.into_result()
+    }
+
+    /// Tells the caller which outputs a specification reads.
+    pub(crate) fn note_outputs_read(&self, answers: &Answers) {
+        let Some(values) = &self.values else { return };
+        for (location, names) in &answers.outputs_read {
+            values.note_outputs_read(location, names);
+        }
     }
 
     fn published(&self, thing: &Found, location: &StateLocation) -> Result<Published, SpecErrors> {

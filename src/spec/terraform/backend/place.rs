@@ -67,6 +67,7 @@ impl Place {
             backend,
             settings,
             workspace,
+            ..
         } = state;
         let required = kinds::required(backend);
         if let Some(name) = required.iter().find(|name| settings.get(name).is_none()) {

@@ -1,0 +1,250 @@
+//! Keeps the outputs that a command has read of other roots, and finds out if they still hold.
+//!
+//! A command evaluates with one version of them: that of its saved plan, or the first that it reads.
+//! An apply that has waited reads them again, and is stale if one that its text names differs.
+
+use super::Context;
+use super::external::Unreadable;
+use crate::root::folder::remote_state;
+use pravo_actors::RunError;
+use pravo_plan::saved::Inputs;
+use pravo_spec::terraform::Tfstate;
+use pravo_state::{OutputNames, Published, StateLocation};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{MutexGuard, PoisonError};
+
+/// The state of another root, as its reader names it.
+#[derive(Clone)]
+pub(crate) enum Upstream {
+    /// By `#RemoteOutputs`.
+    State(StateLocation),
+    /// By `terraform_remote_state`.
+    File(Box<Tfstate>),
+}
+
+/// All that a command knows about other roots. Each map has the keys of [`Upstream::key`].
+#[derive(Default)]
+pub(super) struct Reads {
+    outputs: BTreeMap<String, Published>,
+    names: BTreeMap<String, OutputNames>,
+    /// The states that the evaluation has asked for.
+    asked: BTreeMap<String, Upstream>,
+    /// The reads that failed. They aren't repeated, because the graph was built without them.
+    failures: BTreeMap<String, String>,
+    /// The root's own state, once the others were compared with the plan.
+    checked_for: Option<StateLocation>,
+}
+
+impl Reads {
+    pub(super) fn of_plan(saved: &Inputs) -> Self {
+        Self {
+            outputs: saved.remote.clone(),
+            names: saved.remote_names.clone(),
+            ..Self::default()
+        }
+    }
+}
+
+impl Upstream {
+    /// Returns its name in a saved plan.
+    fn key(&self) -> String {
+        match self {
+            Self::State(location) => location.full_name(),
+            Self::File(place) => {
+                format!("terraform_remote_state {}", place.usual_state().full_name())
+            }
+        }
+    }
+
+    fn location(&self, context: &Context) -> StateLocation {
+        match self {
+            Self::State(location) => location.clone(),
+            Self::File(place) => place.state_beside(context),
+        }
+    }
+
+    fn read(&self, context: &Context) -> Result<Published, Unreadable> {
+        let read = || match self {
+            Self::State(location) => Ok(context.read_outputs(location)?.published()),
+            Self::File(place) => remote_state::published(context, place),
+        };
+
+        // The evaluator may ask from the runtime of the actors, in which no other can be run.
+        let reading = std::thread::scope(|scope| scope.spawn(read).join());
+        reading.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+
+    /// Returns the value of an output without its type, and true if it is sensitive.
+    fn output<'a>(&self, all: &'a Published, name: &String) -> Option<(&'a Value, bool)> {
+        match (self, all.values.get(name)) {
+            (_, None) => all.sensitive.contains(name).then_some((&Value::Null, true)),
+            (Self::State(_), Some(value)) => Some((value, false)),
+            (Self::File(_), Some(output)) => Some((&output["value"], output["sensitive"] == true)),
+        }
+    }
+
+    /// Says how one output differs, without its values.
+    fn difference(&self, then: &Published, now: &Published, name: &String) -> Option<String> {
+        let change = match (self.output(then, name), self.output(now, name)) {
+            (old, new) if old == new => return None,
+            (None, _) => "is new",
+            (_, None) => "is gone",
+            (Some((_, false)), Some((_, true))) => "has become sensitive",
+            (Some((_, true)), Some((_, false))) => "is no longer sensitive",
+            _ => "has changed",
+        };
+        Some(format!("the output {name} of {self} {change}"))
+    }
+}
+
+impl std::fmt::Display for Upstream {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::State(location) => location.fmt(f),
+            Self::File(place) => place.fmt(f),
+        }
+    }
+}
+
+impl Context {
+    /// Returns the outputs that this command or its saved plan has of a state, and else reads them.
+    pub(crate) fn pinned_outputs(&self, upstream: &Upstream) -> Result<Published, String> {
+        let key = upstream.key();
+        if !self.reads().asked.contains_key(&key) {
+            if let Err(failure) = self.read_first(upstream) {
+                self.reads().failures.insert(key.clone(), failure);
+            }
+            self.reads().asked.insert(key.clone(), upstream.clone());
+        }
+
+        let reads = self.reads();
+        reads
+            .failures
+            .get(&key)
+            .cloned()
+            .map_or_else(|| Ok(reads.outputs[&key].clone()), Err)
+    }
+
+    fn read_first(&self, upstream: &Upstream) -> Result<(), String> {
+        if !self.reads().outputs.contains_key(&upstream.key()) {
+            let published = upstream.read(self).map_err(|it| it.to_string())?;
+            self.reads()
+                .outputs
+                .entry(upstream.key())
+                .or_insert(published);
+            return Ok(());
+        }
+
+        // A location that comes from a resource is known only after the check of the saved plan.
+        let Some(own) = self.reads().checked_for.clone() else {
+            return Ok(());
+        };
+        match self.changes_in(upstream, &own)?.first() {
+            Some(change) => Err(format!(
+                "{change} since the plan was made; run \"pravo plan\" again"
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Notes some outputs that the root reads.
+    pub(crate) fn note_names(&self, upstream: &Upstream, names: &OutputNames) {
+        self.reads()
+            .names
+            .entry(upstream.key())
+            .or_default()
+            .merge(names);
+    }
+
+    /// Puts the outputs that were read into the inputs of a plan. The others may be secrets.
+    pub(crate) fn keep_outputs_read(&self, inputs: &mut Inputs) {
+        let reads = self.reads();
+        inputs.remote = reads.outputs.clone();
+        inputs.remote_names = reads.names.clone();
+
+        for (key, kept) in &mut inputs.remote {
+            let is_read = |name: &String| reads.names.get(key).is_some_and(|it| it.contains(name));
+            kept.values.retain(|name, _| is_read(name));
+            kept.sensitive.retain(is_read);
+        }
+    }
+
+    /// Reads the other roots again, and returns a sentence for each output that is read and differs.
+    pub(crate) fn changed_outputs(&self, own: &StateLocation) -> Result<Vec<String>, String> {
+        self.reads().checked_for = Some(own.clone());
+        let asked = self.reads().asked.clone();
+
+        let mut changes = Vec::new();
+        for upstream in asked.values() {
+            changes.extend(self.changes_in(upstream, own)?);
+        }
+        Ok(changes)
+    }
+
+    /// Like [`Context::changed_outputs`], and fails if there are any.
+    pub(crate) fn check_outputs(
+        &self,
+        own: &StateLocation,
+        is_saved: bool,
+    ) -> Result<(), RunError> {
+        let changes = self.changed_outputs(own).map_err(RunError::failed)?;
+        if changes.is_empty() {
+            Ok(())
+        } else {
+            Err(RunError::stale(is_saved, &changes))
+        }
+    }
+
+    fn changes_in(&self, upstream: &Upstream, own: &StateLocation) -> Result<Vec<String>, String> {
+        let names = self
+            .reads()
+            .names
+            .get(&upstream.key())
+            .cloned()
+            .unwrap_or_default();
+        let then = self.reads().outputs.get(&upstream.key()).cloned();
+        let is_own = self.real_name(&upstream.location(self)) == self.real_name(own);
+        let Some(then) = then.filter(|_| !names.is_empty() && !is_own) else {
+            return Ok(Vec::new());
+        };
+
+        let now = match upstream.read(self) {
+            Ok(now) => now,
+            Err(Unreadable::Missing(_)) => Published::default(),
+            Err(Unreadable::Denied(why)) => {
+                self.warn_once(format!(
+                    "the plan keeps the outputs of {upstream}, which may have changed: {why}"
+                ));
+                return Ok(Vec::new());
+            }
+            Err(Unreadable::Failed(why)) => {
+                return Err(format!(
+                    "cannot check the outputs that the plan has read: {why}"
+                ));
+            }
+        };
+
+        let all = [&then, &now]
+            .into_iter()
+            .flat_map(|it| it.values.keys().chain(&it.sensitive));
+        let read = BTreeSet::from_iter(all.filter(|name| names.contains(name)));
+        Ok(read
+            .into_iter()
+            .filter_map(|name| upstream.difference(&then, &now, name))
+            .collect())
+    }
+
+    /// Returns a name that is the same for all ways to write the place of a state.
+    fn real_name(&self, location: &StateLocation) -> String {
+        let real = match location {
+            StateLocation::Local(path) => self.provider_dir.join(path).canonicalize().ok(),
+            StateLocation::Bucket(_) => None,
+        };
+        real.map_or_else(|| location.full_name(), |it| it.display().to_string())
+    }
+
+    fn reads(&self) -> MutexGuard<'_, Reads> {
+        self.upstream.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
