@@ -289,11 +289,14 @@ impl Specified for CachedConfig {
         answers: Vec<Answer>,
         focus: Option<&[Address]>,
     ) -> Result<Option<Box<dyn SecondOpinion>>, SpecErrors> {
+        // The objects of a test are destroyed anyway, and a plain evaluation knows no `$tests`.
+        if self.options.test.is_some() {
+            return Ok(None);
+        }
         if let Some(folder) = self.folder() {
             return folder.second_opinion(&answers).map(Some);
         }
-        // A plain evaluation knows nothing of `$tests`, whose objects are all destroyed anyway.
-        let Some(files) = self.files.as_ref().filter(|_| self.options.test.is_none()) else {
+        let Some(files) = &self.files else {
             return Ok(None);
         };
         Ok(Some(Box::new(PlainEvaluation::load(

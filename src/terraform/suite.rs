@@ -158,8 +158,7 @@ impl Suite {
         let mut configuration = configuration.with_modules_from(&mut parsed, &mut locate)?;
         drop(parsed);
 
-        let is_terraform =
-            file.needs_terraform || self.inputs.dialect == pravo_state::meta::Dialect::Terraform;
+        let is_terraform = scope.follows_terraform();
         Scenario::install(
             &mut configuration,
             scope,

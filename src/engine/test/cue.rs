@@ -160,14 +160,18 @@ impl Script for CueTest {
     fn judge(&self, step: usize, ending: Ending<'_>, verdict: &mut Verdict) -> Result<(), Error> {
         let written = &self.test.runs[step];
         if let Some(code) = &written.error {
-            let mut mistakes = ending.errors.iter().flat_map(Diagnostic::mistakes);
-            if mistakes.any(|it| it.code() == Some(code)) {
+            let mistakes = ending.errors.iter().flat_map(Diagnostic::mistakes);
+            let codes = Vec::from_iter(mistakes.filter_map(Diagnostic::code));
+            if codes.contains(&code.as_str()) {
                 return Ok(());
             }
-            let summary = format!("the run has no error with the code {code}");
-            verdict
-                .failures
-                .push(failure(&summary, String::new(), written.position.as_ref()));
+
+            let mut missing =
+                Diagnostic::error(format!("the run has no error with the code {code}"));
+            if let Some(other) = codes.first() {
+                missing.add_help(format!("it has one with the code {other}"));
+            }
+            verdict.failures.push(missing.at(written.position.as_ref()));
         }
 
         verdict.errors = ending.errors;

@@ -13,6 +13,7 @@ use crate::module::statement::Segment;
 use crate::suite::{Outputs, Scenario};
 use crate::value::Value;
 use pravo_state::results::{Coverage, Point, PointKind};
+use pravo_state::terraform::checks::Status;
 use pravo_state::{Diagnostic, Step, Type};
 
 /// The findings about one run.
@@ -206,7 +207,14 @@ impl Evaluation {
                 |it| self.name_of(it).to_string(),
             )
         };
-        let error = condition.violation(&frame).ok()??.inside(name).into();
+        let found = match item {
+            // Like an assertion, a check has to be decided by the end of the run.
+            Item::Check(_) => condition.assertion(&frame).unwrap_or_else(|error| {
+                (condition.result(&frame).0 == Status::Unknown).then_some(error)
+            }),
+            _ => condition.violation(&frame).ok()?,
+        };
+        let error = found?.inside(name).into();
 
         if let Some(check) = node.and_then(|it| self.resource_of(it).check) {
             item = Item::Check(check);

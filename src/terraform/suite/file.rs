@@ -2,6 +2,7 @@
 
 use super::mocks::{MockProvider, Override};
 use crate::error::Result;
+use crate::expression::Site;
 use crate::expression::references::{self, Key};
 use crate::functions::files::clean;
 use crate::host::{Host, RemoteModule};
@@ -11,9 +12,11 @@ use crate::module::provider::{LocalName, Provider, ProviderRef};
 use crate::module::statement::{Segment, constant_address};
 use crate::module::variable::Variable;
 use crate::source::Span;
-use crate::syntax::{Block, Body, Expression};
+use crate::syntax::{Block, Body, Expression, is_identifier};
+use crate::value::Value;
 use pravo_state::Address;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Mutex;
 
 /// A test file.
 #[derive(Default)]
@@ -29,6 +32,17 @@ pub struct TestFile {
     pub(super) overrides: Vec<Override>,
     /// True if it has syntax that only Terraform knows.
     pub(super) needs_terraform: bool,
+    /// The results of functions such as `uuid` in its variables, which are called only once.
+    pub(super) impure: Mutex<HashMap<ImpureCall, Value>>,
+}
+
+/// A call in the value of a variable.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) struct ImpureCall {
+    /// The run that sets the variable, unless the file does.
+    pub(super) run: Option<usize>,
+    pub(super) variable: String,
+    pub(super) site: Site,
 }
 
 /// A `run` block.
@@ -158,6 +172,11 @@ impl Run {
     }
     fn read(block: Block, path: &str, is_parallel: bool) -> Result<Self> {
         let name = block.labels.concat();
+        if !is_identifier(&name) {
+            return Err(block.span.invalid(
+                "the name of a run starts with a letter, and has only letters, digits, _ and -",
+            ));
+        }
         let mut body = block.body;
         let module = body
             .take_block("module")?
@@ -183,6 +202,13 @@ impl Run {
             expected_failures: Vec::new(),
         };
 
+        for [condition, _] in run.assertions.iter().map(Condition::expressions) {
+            if references::find(&condition.expr).is_empty() {
+                return Err(condition.span().invalid(
+                    "this assertion reads nothing of the configuration, so it tests nothing",
+                ));
+            }
+        }
         if let Some(providers) = body.take("providers") {
             for (inner, outer) in providers.entries()? {
                 run.providers

@@ -1,6 +1,6 @@
 //! Evaluates the expressions of a test file, which read variables and the outputs of earlier runs.
 
-use super::TestFile;
+use super::file::{ImpureCall, TestFile};
 use crate::configuration::{Given, Inputs};
 use crate::data::{from_data, to_data};
 use crate::dialect::Rules;
@@ -14,10 +14,11 @@ use crate::module::variable::Variable;
 use crate::source::Source;
 use crate::syntax::Expression;
 use crate::value::{Marks, Value};
+use pravo_state::meta::Dialect;
 use pravo_state::{Data, Time, Type};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 /// The values that a run takes from earlier ones. A cleanup gets them from the run that it undoes.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -42,20 +43,22 @@ impl Outputs {
         Ok(())
     }
 
-    fn get(&self, name: &str) -> Option<Result<Value>> {
-        let (data, sensitive) = self.0.get(name)?;
-        let marks = Marks {
-            sensitive: *sensitive,
-            ..Marks::default()
+    /// Returns one value. A sensitive one gets the marks `hidden`.
+    fn get(&self, name: &str, hidden: Marks) -> Option<Result<Value>> {
+        let (data, is_sensitive) = self.0.get(name)?;
+        let marks = if *is_sensitive {
+            hidden
+        } else {
+            Marks::default()
         };
         Some(from_data(data, &Type::Dynamic).map(|value| value.marked(marks)))
     }
 
-    fn object(&self) -> Result<Value> {
+    fn object(&self, hidden: Marks) -> Result<Value> {
         let entries = self
             .0
             .keys()
-            .filter_map(|name| Some(self.get(name)?.map(|it| (name.clone(), it))));
+            .filter_map(|name| Some(self.get(name, hidden)?.map(|it| (name.clone(), it))));
         Ok(Value::object(entries.collect::<Result<Vec<_>>>()?))
     }
 }
@@ -121,6 +124,21 @@ impl TestScope {
         self.lookup().resolve(root, keys)
     }
 
+    /// Returns true if Terraform decides where it differs from OpenTofu.
+    pub(super) fn follows_terraform(&self) -> bool {
+        self.file.needs_terraform || self.inputs.dialect == Dialect::Terraform
+    }
+
+    /// Returns the marks of an earlier run's secrets. OpenTofu drops them, so there they are only
+    /// hidden, and cause no error.
+    fn secret_marks(&self) -> Marks {
+        Marks {
+            sensitive: self.follows_terraform(),
+            suspected: !self.follows_terraform(),
+            ..Marks::default()
+        }
+    }
+
     fn lookup(&self) -> Lookup<'_> {
         Lookup {
             scope: self,
@@ -166,7 +184,7 @@ impl TestScope {
             );
             return Err(error.suggesting(name, self.recorded.runs.keys().map(String::as_str)));
         };
-        outputs.object()
+        outputs.object(self.secret_marks())
     }
 }
 
@@ -175,7 +193,7 @@ impl Lookup<'_> {
     /// first, and then its neighbours.
     fn variable(&self, name: &str) -> Result<Option<Value>> {
         let scope = self.scope;
-        if let Some(value) = scope.recorded.variables.get(name) {
+        if let Some(value) = scope.recorded.variables.get(name, scope.secret_marks()) {
             return value.map(Some);
         }
 
@@ -245,8 +263,23 @@ impl Scope for Lookup<'_> {
         ))
     }
 
-    fn once(&self, _: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>> {
-        call().map(Some)
+    fn once(&self, site: &Site, call: &dyn Fn() -> Result<Value>) -> Result<Option<Value>> {
+        let mut result = call()?;
+        if let Some((level, name)) = self.unfinished.last() {
+            let key = ImpureCall {
+                run: (*level == Level::Run).then_some(self.scope.run),
+                variable: (*name).to_owned(),
+                site: site.clone(),
+            };
+            let mut earlier = self
+                .scope
+                .file
+                .impure
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
+            result = earlier.entry(key).or_insert(result).clone();
+        }
+        Ok(Some(result))
     }
 
     fn rules(&self) -> Rules {
