@@ -81,10 +81,7 @@ impl Evaluation {
         targets: &mut Vec<Target>,
     ) -> Option<()> {
         let Symbol { module, item } = used.symbol;
-        let around = |module| {
-            let mut all = self.tree.ancestors(from);
-            all.find(|it| self.tree.instances[*it].module == module)
-        };
+        let around = |module| self.enclosing(from, module);
 
         match item {
             Item::Call(_) if used.need == Need::Changes => return None,
@@ -104,6 +101,13 @@ impl Evaluation {
             _ => self.add_item(around(module)?, item, used.need, targets),
         }
         Some(())
+    }
+
+    /// Returns the instance of a module that another instance is, or lies in.
+    fn enclosing(&self, inner: usize, module: usize) -> Option<usize> {
+        self.tree
+            .ancestors(inner)
+            .find(|it| self.tree.instances[*it].module == module)
     }
 
     /// Returns the one instance of a call that a reference can mean.
@@ -128,11 +132,9 @@ impl Evaluation {
         self.found.of_modules.get(instance, || {
             let mut targets = Vec::new();
             for Use { symbol, need, .. } in self.program.graph.uses(call) {
-                match &self.tree.instances[instance].caller {
-                    Some(caller) if symbol.module == call.module => {
-                        self.add_item(caller.instance, symbol.item, *need, &mut targets);
-                    }
-                    _ => self.add_item(instance, symbol.item, *need, &mut targets),
+                // A call uses its own items, and the keys of the calls that lead to it.
+                if let Some(scope) = self.enclosing(instance, symbol.module) {
+                    self.add_item(scope, symbol.item, *need, &mut targets);
                 }
             }
             sorted(targets).into()
