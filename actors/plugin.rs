@@ -2,10 +2,12 @@
 //! ones.
 
 mod background;
+mod early;
 mod masked;
 mod mock;
 
-pub use background::Background;
+use background::Background;
+pub use early::EarlyPlugins;
 pub(crate) use masked::Masking;
 pub use mock::{Mocking, Validator};
 
@@ -182,12 +184,18 @@ pub trait Plugins: Send + Sync + 'static {
 pub struct Processes {
     located: BTreeMap<String, Located>,
     options: LaunchOptions,
+    /// The processes that may have been started already.
+    pub early: std::sync::Weak<EarlyPlugins>,
 }
 
 impl Processes {
     /// Creates a launcher that starts these plugins on demand.
     pub fn new(located: BTreeMap<String, Located>, options: LaunchOptions) -> Self {
-        Self { located, options }
+        Self {
+            located,
+            options,
+            early: Default::default(),
+        }
     }
 }
 
@@ -203,6 +211,10 @@ impl Plugins for Processes {
                     "the provider {source} is not installed; run \"pravo init\""
                 ))
             })?;
+            if let Some(early) = self.early.upgrade().and_then(|it| it.take(source, located)) {
+                return early.plugin().await;
+            }
+
             let client = Client::launch(located, &self.options)
                 .await
                 .map_err(unstarted)?;

@@ -1,4 +1,4 @@
-//! Runs a plugin on a thread of its own, so that it can outlive a session.
+//! Runs a plugin on a thread of its own, so that it can start before a session and outlive it.
 
 use super::{Plugin, Plugins, Processes, unstarted};
 use pravo_provider::CallError;
@@ -9,14 +9,14 @@ use tokio::sync::{oneshot, watch};
 type Launched = Result<Arc<dyn Plugin>, String>;
 
 /// A plugin process that is starting or has started. Dropping this ends it.
-pub struct Background {
+pub(super) struct Background {
     launched: watch::Receiver<Option<Launched>>,
     thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
 
 impl Background {
     /// Starts the plugin of a provider, and does not wait for it.
-    pub fn launch(processes: Processes, source: String) -> Self {
+    pub(super) fn launch(processes: Processes, source: String) -> Self {
         let (report, launched) = watch::channel(None);
         let (stop, stopped) = oneshot::channel();
 

@@ -27,6 +27,7 @@ use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use crate::root::{self, RootKind};
 use pravo_actors::Ancestry;
+use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
 use pravo_spec::Settings;
 use pravo_state::meta::Dialect;
@@ -36,7 +37,7 @@ use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 /// The context of one operation.
 #[derive(Clone)]
@@ -57,6 +58,8 @@ pub(crate) struct Context {
 
     /// The base of a branch, if the specification is read from its files.
     pub(crate) base: Option<Arc<Base>>,
+    /// The plugins that start during the load, if a plan follows.
+    pub(crate) early_plugins: Weak<EarlyPlugins>,
     /// The plugins that all runs share, if the operation is a test.
     pub(crate) testing: Option<Arc<crate::test::SharedPlugins>>,
 
@@ -115,6 +118,7 @@ impl Context {
             kind: root::kind(project.is_terraform()),
             planned: None,
             base: None,
+            early_plugins: Weak::new(),
             testing: None,
             known_dialect: Arc::default(),
             written: Arc::default(),

@@ -24,6 +24,7 @@ use crate::root::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
+use pravo_actors::plugin::EarlyPlugins;
 use pravo_actors::{
     Applied, ApplyOptions, Job, LastCheck, Loaded, Options, Reading, RunError, Session, Writes,
 };
@@ -65,6 +66,8 @@ pub(crate) enum StartMode<'a> {
 pub(crate) struct Run {
     /// This is `None` only while the run is dropped.
     session: Option<Arc<Session>>,
+    /// The processes that were started during the load, until the plugins are closed.
+    early_plugins: RefCell<Option<Arc<EarlyPlugins>>>,
     events: Receiver<Event>,
     context: Context,
     /// The place of the root's state.
@@ -116,6 +119,10 @@ impl Run {
             Some(reference) => StartMode::Branch(reference),
             None => StartMode::Whole,
         };
+        let early_plugins = Arc::default();
+        let context = &mut context.clone();
+        context.early_plugins = Arc::downgrade(&early_plugins);
+
         let specification = load(context, options.destroy)?;
         let opened = open_state(context, &specification, &options)?;
         Self::with(context, specification, opened, options, mode, cancel)
@@ -174,7 +181,8 @@ impl Run {
         let mut installer = installer(context, &specification);
         installer.types = used_types(&specification, &loaded.records);
         let sources = sources(context, &specification, &loaded.records);
-        let (installed, plugins) = installer.installed(sources)?;
+        let (installed, mut plugins) = installer.installed(sources)?;
+        plugins.early = context.early_plugins.clone();
 
         let wording = Wording::new(&spelling, specification.declarations(), &loaded.records);
         let location = specification.settings().state.clone();
@@ -244,6 +252,7 @@ impl Run {
 
         Ok(Self {
             session: Some(session),
+            early_plugins: context.early_plugins.upgrade().into(),
             events,
             context: context.clone(),
             location,
@@ -429,6 +438,7 @@ impl Run {
     /// Ends the plugins. An apply starts them again.
     pub(crate) fn close_plugins(&self) {
         self.session().close_plugins();
+        self.early_plugins.take();
         self.deliver_events();
     }
 }

@@ -87,10 +87,9 @@ impl Called {
 
         for resource in &text.resources {
             let source = text.source_of(&resource.provider.name.provider);
-            all.entry(source)
-                .or_default()
-                .types
-                .insert(resource.kind.clone());
+            let requirement = all.entry(source).or_default();
+            requirement.types.insert(resource.kind.clone());
+            requirement.has_data_sources |= resource.category == crate::Category::Data;
         }
     }
 }

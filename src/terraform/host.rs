@@ -146,6 +146,8 @@ pub struct Requirement {
     pub versions: BTreeSet<String>,
     /// The types of resources and data sources that are used.
     pub types: BTreeSet<String>,
+    /// True if any of them is a data source, which every plan reads.
+    pub has_data_sources: bool,
 }
 
 impl Requirement {

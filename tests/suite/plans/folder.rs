@@ -174,3 +174,37 @@ fn a_redacted_plan_has_no_sensitive_key() {
         "open-sesame",
     );
 }
+
+#[test]
+fn a_plugin_that_starts_during_the_load_is_used_and_ended() {
+    let estate = Estate::installed("");
+    std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
+    estate.world.write("provider.tf", PROVIDER);
+    write(&estate, r#"data "test_lookup" "a" { name = "a" }"#);
+    estate.ends(0, "init");
+
+    let count_starts = || {
+        let output = estate
+            .command(&["plan"])
+            .env("PRAVO_LOG", "debug")
+            .output()
+            .unwrap();
+        assert_eq!(estate.world.processes(), [""; 0]);
+        let log = crate::world::text(&output.stderr);
+        (
+            output.status.code(),
+            log.lines()
+                .filter(|it| it.contains("provider started") && it.contains("protocol"))
+                .count(),
+        )
+    };
+    assert_eq!(count_starts(), (Some(0), 1));
+
+    estate.forget();
+    write(
+        &estate,
+        r#"data "test_lookup" "a" { name = local.missing }"#,
+    );
+    assert_eq!(count_starts(), (Some(6), 1));
+    assert_eq!(estate.count_asked("configure"), 0);
+}

@@ -98,6 +98,12 @@ impl Installation for Installed {
             .one(source)
             .map_err(|error| crate::Error::from(error).to_string())?;
 
+        if requirement.has_data_sources
+            && let Some(early) = self.context.early_plugins.upgrade()
+        {
+            early.start(source, &found.located, &installer.launch);
+        }
+
         let schema = Arc::clone(&found.installed.schema);
         self.plugins().entry(source.to_owned()).or_insert(Plugin {
             found,
