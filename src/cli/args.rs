@@ -221,7 +221,7 @@ pub(crate) enum Command {
     #[command(after_help = "Example:\n  pravo validate -t env=prod")]
     Validate(Validate),
     /// Run the tests in _test.cue or .tftest.hcl files, and destroy what they have made
-    #[command(after_help = "Example:\n  pravo test -filter tests/main.tftest.hcl")]
+    #[command(after_help = "Example:\n  pravo test -filter main.tftest.hcl")]
     Test(test::Test),
     /// Lay out the files of both languages in their standard style
     #[command(after_help = "Example:\n  pravo fmt -check -recursive")]

@@ -183,7 +183,49 @@ impl Suite {
         if let Some(scenario) = &configuration.scenario {
             scenario.errors.check()?;
         }
+        self.check_mock_names(file, &configuration, locate)?;
         Ok(configuration)
+    }
+
+    /// Refuses a mock of a provider that neither the root nor a helper needs. If its name is
+    /// misspelt, the real provider would run.
+    fn check_mock_names(
+        &self,
+        file: &Arc<TestFile>,
+        of_run: &Configuration,
+        locate: &mut Locate<'_>,
+    ) -> Result<(), Vec<Diagnostic>> {
+        let mocks = file.providers.iter().filter(|(_, mock)| mock.is_some());
+        let mut unused = Vec::from_iter(mocks.map(|(block, _)| block));
+        let mut are_all_used_with = |configuration: &Configuration| {
+            unused.retain(|it| configuration.module_needing(&it.name.provider).is_none());
+            unused.is_empty()
+        };
+
+        if are_all_used_with(of_run) {
+            return Ok(());
+        }
+        for run in 0..file.runs.len() {
+            if are_all_used_with(&self.configuration(file, run, &Recorded::default(), locate)?) {
+                return Ok(());
+            }
+        }
+        let root = Configuration::of(
+            Arc::clone(&self.host),
+            self.inputs.clone(),
+            self.read_module(".")?,
+        );
+        if are_all_used_with(&root.with_modules(locate)?) {
+            return Ok(());
+        }
+
+        let error = unused[0].span.invalid(format!(
+            "no module needs a provider {}",
+            unused[0].name.provider
+        ));
+        Err(error
+            .with_help("correct the name of this mock, or remove it")
+            .into())
     }
 
     fn read_module(&self, directory: &str) -> Result<Module, Vec<Diagnostic>> {

@@ -21,7 +21,7 @@ pub(crate) struct Test {
     /// Leave the real objects until the next test or cleanup
     #[arg(long)]
     pub(crate) keep: bool,
-    /// Record real objects in this directory or s3://, gs:// or az:// prefix [default: .pravo/tests]
+    /// Record real objects in this directory, or in s3://BUCKET/PREFIX [default: .pravo/tests]
     #[arg(long, value_name = "PLACE")]
     pub(crate) state: Option<String>,
     /// Run files with real providers at the same time too
@@ -30,7 +30,7 @@ pub(crate) struct Test {
     /// Have the real plugins validate mocked resources
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set)]
     pub(crate) validate: bool,
-    /// When the values of mocks are known, unless a block says: plan as in OpenTofu, or apply as in Terraform
+    /// When the values of mocks are known: at plan as in OpenTofu, or at apply as in Terraform
     #[arg(long, value_name = "WHEN", value_parser = ["plan", "apply"])]
     pub(crate) override_during: Option<String>,
     /// Write the results to this file in the format of JUnit

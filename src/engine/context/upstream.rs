@@ -1,6 +1,6 @@
 //! Keeps the outputs that a command has read of other roots, and finds out if they still hold.
 //!
-//! A command evaluates with one version of them: that of its saved plan, or the first that it reads.
+//! A command uses one version of them: that of its saved plan, or the first that it reads.
 //! An apply that has waited reads them again, and is stale if one that its text names differs.
 
 use super::Context;
@@ -170,7 +170,7 @@ impl Context {
         }
     }
 
-    /// Reads the other roots again, and returns a sentence for each output that is read and differs.
+    /// Reads the other roots again, and describes each output that is read and differs.
     pub(crate) fn changed_outputs(&self, own: &StateLocation) -> Result<Vec<String>, String> {
         self.reads().checked_for = Some(own.clone());
         let asked = self.reads().asked.clone();

@@ -1,8 +1,8 @@
 //! Keeps the states of tests.
 //!
 //! A state begins in memory. Before an apply that may make something real, it moves to the shelf, a
-//! directory or a bucket. Its manifest is written first and removed last, so a killed command leaves
-//! no state that the next one can't find.
+//! directory or a bucket. Its manifest is written first and removed last, so a killed command
+//! leaves no state that the next one can't find.
 
 use super::script::{Prepared, Script};
 use crate::context::Context;

@@ -36,6 +36,8 @@ struct Violation {
     /// The key of the resource that it belongs to.
     key: Option<Step>,
     error: Diagnostic,
+    /// True for a check that is unknown, and not false.
+    is_undecided: bool,
 }
 
 impl Evaluation {
@@ -51,7 +53,9 @@ impl Evaluation {
             self.begin_apply();
         }
 
-        let violations = self.violations(&scenario, &mut verdict.coverage);
+        let mut violations = self.violations(&scenario, &mut verdict.coverage);
+        // A run that has failed did not get to its checks.
+        violations.retain(|it| errors.is_empty() || !it.is_undecided);
         let reported = errors.clone();
         for violation in &violations {
             let is_same = |it: &Diagnostic| {
@@ -207,12 +211,13 @@ impl Evaluation {
                 |it| self.name_of(it).to_string(),
             )
         };
-        let found = match item {
-            // Like an assertion, a check has to be decided by the end of the run.
-            Item::Check(_) => condition.assertion(&frame).unwrap_or_else(|error| {
-                (condition.result(&frame).0 == Status::Unknown).then_some(error)
-            }),
-            _ => condition.violation(&frame).ok()?,
+        // Like an assertion, a check has to be decided by the end of the run.
+        let is_undecided =
+            matches!(item, Item::Check(_)) && condition.result(&frame).0 == Status::Unknown;
+        let found = if is_undecided {
+            condition.assertion(&frame).err()
+        } else {
+            condition.violation(&frame).ok()?
         };
         let error = found?.inside(name).into();
 
@@ -220,6 +225,7 @@ impl Evaluation {
             item = Item::Check(check);
         }
         Some(Violation {
+            is_undecided,
             instance,
             item,
             key: node.and_then(|it| self.tree.nodes[it].key.clone()),

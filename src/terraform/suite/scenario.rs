@@ -46,6 +46,14 @@ impl Configuration {
             && resources.all(|it| it.provisioners.is_empty())
     }
 
+    /// Returns the first module in which a name stands for a provider that is needed. An example
+    /// often leaves the source of a provider to the module that it calls.
+    pub(super) fn module_needing(&self, provider: &str) -> Option<&crate::module::Module> {
+        let required = self.requirements();
+        let mut texts = self.modules.iter().map(|it| &*it.text);
+        texts.find(|it| required.contains_key(&it.source_of(provider)))
+    }
+
     /// Returns the values of the root's variables that are no secrets.
     pub fn plain_variables(&self) -> Outputs {
         let mut plain = Outputs::default();
@@ -268,10 +276,7 @@ fn replace_provider(
     block: &Provider,
     is_mock: bool,
 ) -> Option<ProviderName> {
-    // An example often leaves the source of a provider to the module that it calls.
-    let required = configuration.requirements();
-    let mut texts = configuration.modules.iter().map(|it| &it.text);
-    let naming = texts.find(|it| required.contains_key(&it.source_of(&name.provider)))?;
+    let naming = configuration.module_needing(&name.provider)?;
     let source = naming.source_of(&name.provider);
     let entry = naming.required_providers.get(&name.provider).cloned();
 
@@ -330,7 +335,10 @@ fn group_of(configuration: &Configuration, target: &[Segment]) -> Option<Address
         path.extend(names.map(|name| Some(Step::Field(name.to_owned()))));
 
         let (module, item) = configuration.find_block(ROOT, &target[..=at])?;
-        let is_keyed_call = matches!(item, Item::Call(call) if configuration.text(module).calls[call].repeat.has_keys());
+        let is_keyed_call = match item {
+            Item::Call(call) => configuration.text(module).calls[call].repeat.has_keys(),
+            _ => false,
+        };
         if is_keyed_call || segment.key.is_some() {
             path.push(segment.key.clone());
         }
