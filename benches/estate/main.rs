@@ -5,7 +5,7 @@
 //! `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's first plan is
 //! measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to that row.
 //!
-//! It needs Linux, because it reads the use of each process from `/proc`.
+//! It needs Linux, because it reads the CPU time and the memory of each process from `/proc`.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(

@@ -8,7 +8,7 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Status {
-    /// It did not run, because of an earlier error or an interrupt.
+    /// An earlier error or an interrupt kept the test from running.
     #[default]
     Skip,
     /// All its assertions hold.

@@ -1,6 +1,6 @@
 //! Follows the references of an item through the instances of modules, to the blocks behind them.
 //!
-//! Where a key says which instance of a call is meant, the way leads into that one. Elsewhere it
+//! A reference whose key names one instance of a call is followed into that instance. Any other
 //! takes all instances at once, by the edges between blocks. A block without instances is replaced
 //! by its own targets, which still order its dependents.
 
