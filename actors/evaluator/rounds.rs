@@ -114,7 +114,7 @@ impl Handler<FindUnused> for Evaluator {
     }
 }
 
-/// Lets a test look at the root with all values.
+/// Lets the engine look at the root with all values.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Inspect(pub(crate) super::state::Inspection);

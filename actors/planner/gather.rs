@@ -132,6 +132,7 @@ pub(super) async fn gather(
         providers: providers(context, findings, &changes),
         left_alone,
         order: expected.order,
+        output_facts: outputs::facts(graph, findings, &outputs, &held[held_nodes..]),
         outputs,
         ephemerals: context.nodes.ephemerals.used(),
         summary,

@@ -12,13 +12,16 @@
 mod events;
 mod external;
 mod keys;
+mod planned;
 mod seen;
 mod specification;
 mod state;
+mod state_id;
 mod trust;
 mod upstream;
 
 pub(crate) use external::Unreadable;
+pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 
 use crate::error::Error;
@@ -26,6 +29,7 @@ use crate::platform::git::{Base, Git, History};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use crate::root::{self, RootKind};
+use crate::roots::Link;
 use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
@@ -78,6 +82,8 @@ pub(crate) struct Context {
     pinned_variables: Arc<BTreeMap<String, Option<String>>>,
     /// The outputs of other roots, which stay the same once they are read.
     upstream: Arc<Mutex<upstream::Reads>>,
+    /// The connection to the roots that run together with this one.
+    link: Option<Arc<Link>>,
 
     /// The buckets that the operation has used.
     buckets: state::Buckets,
@@ -128,6 +134,7 @@ impl Context {
             machine: Arc::new(machine),
             pinned_variables: Arc::default(),
             upstream: Arc::default(),
+            link: project.link.clone(),
 
             buckets: state::Buckets::default(),
             seals: Arc::default(),

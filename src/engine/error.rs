@@ -75,6 +75,14 @@ impl Error {
         Self::Failed(vec![Diagnostic::error(summary)])
     }
 
+    pub(crate) fn failed_if_any(errors: Vec<Diagnostic>) -> Result<(), Self> {
+        if errors.is_empty() {
+            Ok(())
+        } else {
+            Err(Self::Failed(errors))
+        }
+    }
+
     pub(crate) fn stale(summary: impl Into<String>) -> Self {
         RunError::of(ErrorKind::Stale, Diagnostic::error(summary)).into()
     }

@@ -24,6 +24,7 @@ mod project;
 mod providers;
 mod retry;
 mod root;
+pub mod roots;
 mod run;
 mod saved;
 mod schemas;

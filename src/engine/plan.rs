@@ -24,7 +24,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
-use crate::stored;
+use crate::{roots, stored};
 use pravo_actors::{ApplyOptions, Trunk};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
@@ -55,6 +55,10 @@ impl Project {
         options.check()?;
         let context = Context::begin_job(self, options.sequence);
         let mut planned = Planned::make_after(context, options, done)?;
+        if self.link.is_none() {
+            let warnings = roots::warnings_about_readers(self, &planned);
+            planned.document.saved.plan.warnings.extend(warnings);
+        }
         planned.emit_warnings();
         planned.find_overlaps();
 
@@ -144,8 +148,8 @@ pub struct Planned {
     has_paused: bool,
     has_emitted_overlaps: bool,
     // Fields are dropped in their order, and the run has to end before its context does.
-    run: Run,
-    context: ContextGuard,
+    pub(crate) run: Run,
+    pub(crate) context: ContextGuard,
 }
 
 impl Planned {

@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 use std::env::VarError;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -20,15 +21,30 @@ pub(crate) const IDENTITY: &str = "PRAVO_IDENTITY";
 
 /// Environment variables, and the directory that relative paths in them start from.
 pub(crate) struct Platform {
-    variables: BTreeMap<OsString, OsString>,
+    variables: Arc<BTreeMap<OsString, OsString>>,
     pub(crate) start: PathBuf,
+    /// The value of `path.cwd`.
+    pub(crate) working_dir: PathBuf,
 }
 
 impl Platform {
     /// Creates a platform. If a variable is given twice, the last value counts.
     pub(crate) fn new(variables: Vec<(OsString, OsString)>, start: PathBuf) -> Self {
-        let variables = variables.into_iter().collect();
-        Self { variables, start }
+        Self {
+            variables: Arc::new(variables.into_iter().collect()),
+            working_dir: start.clone(),
+            start,
+        }
+    }
+
+    /// Returns the platform for one of many roots, whose text sees its own directory as the current
+    /// one.
+    pub(crate) fn for_root(&self, root: &Path) -> Self {
+        Self {
+            variables: Arc::clone(&self.variables),
+            start: self.start.clone(),
+            working_dir: root.to_owned(),
+        }
     }
 
     /// Returns a variable, unless it is empty or not Unicode.
@@ -52,7 +68,7 @@ impl Platform {
 
     /// Returns the variables for child processes.
     pub(crate) fn public_variables(&self) -> Vec<(OsString, OsString)> {
-        let all = self.variables.clone().into_iter();
+        let all = BTreeMap::clone(&self.variables).into_iter();
         all.filter(|(name, _)| name != IDENTITY).collect()
     }
 

@@ -15,6 +15,7 @@ pub use options::{Listener, ProjectOptions};
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::{self, Platform};
+use crate::roots::Link;
 use pravo_plan::Refresh;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -32,6 +33,8 @@ pub struct Project {
     pub(crate) provider_dir: PathBuf,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
+    /// The connection to the other roots, if this is one of many that run together.
+    pub(crate) link: Option<Arc<Link>>,
 }
 
 impl Project {
@@ -56,6 +59,7 @@ impl Project {
             root,
             options: Arc::new(options),
             platform: Arc::new(platform),
+            link: None,
         })
     }
 

@@ -14,8 +14,10 @@ use crate::init::{InitOptions, InitReport};
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform::Surroundings;
 use pravo_seal::Sealed;
-use pravo_spec::{CachedConfig, Declarations, Language, LoadOptions, NodeDecl, Settings};
-use pravo_state::{Address, Diagnostic, Record, Syntax};
+use pravo_spec::{
+    CachedConfig, Declarations, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch,
+};
+use pravo_state::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_store::State;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -48,6 +50,22 @@ pub(crate) trait RootKind: Sync {
     /// Loads the settings, even if the rest of the root is wrong. Also returns the error of that
     /// rest, if it was evaluated.
     fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error>;
+
+    /// Reads the facts that tell a root from a module. Nothing has to be installed.
+    fn sketch(&self, context: &Context) -> Result<Sketch, Error>;
+
+    /// Loads the settings of a root whose upstream roots may never have been applied.
+    fn early_settings(&self, context: &Context) -> Result<Settings, Error> {
+        context.settings()
+    }
+
+    /// Returns the likely location of the state of a root whose settings do not load.
+    fn likely_state(&self, _context: &Context) -> StateLocation {
+        Settings::default().state
+    }
+
+    /// Finds the reads of other roots, without opening any state. With an error, there may be more.
+    fn remote_reads(&self, context: &Context) -> (Vec<RemoteRead>, Option<Error>);
 
     /// Returns a warning for each version of the language that the root asks for in vain.
     fn version_warnings(&self, _root: &mut dyn Language) -> Vec<Diagnostic> {

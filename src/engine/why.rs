@@ -26,6 +26,9 @@ pub struct Explanation {
     pub reasons: Vec<String>,
     /// The direct dependents that the plan changes too.
     pub reaches: Vec<Address>,
+    /// In a preview of many roots, the changes that read it through an output, each as
+    /// `DIRECTORY:ADDRESS`.
+    pub reaches_in_other_roots: Vec<String>,
 }
 
 impl Project {
@@ -63,7 +66,7 @@ impl Project {
     }
 }
 
-fn explain(plan: &Plan) -> Vec<Explanation> {
+pub(crate) fn explain(plan: &Plan) -> Vec<Explanation> {
     let spelling = &plan.spelling();
     let changed = plan.changes.iter().map(|change| Explanation {
         address: change.address.clone(),
@@ -76,6 +79,7 @@ fn explain(plan: &Plan) -> Vec<Explanation> {
             .filter(|it| plan.expects.contains_key(*it))
             .cloned()
             .collect(),
+        reaches_in_other_roots: Vec::new(),
     });
     let left_alone = plan.left_alone.iter().map(|node| Explanation {
         address: node.address.clone(),
@@ -86,6 +90,7 @@ fn explain(plan: &Plan) -> Vec<Explanation> {
         action: Action::NoOp,
         reasons: sentences(&node.reasons, spelling),
         reaches: Vec::new(),
+        reaches_in_other_roots: Vec::new(),
     });
 
     let ranks: HashMap<&Address, usize> = plan.order.iter().zip(0..).collect();

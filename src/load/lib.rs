@@ -31,7 +31,7 @@ pub use data::{DataFile, Encoding};
 pub use disk::{Answer, Disk, Names, Question, Seen, Snapshot};
 pub use heads::{Head, heads, misnamed, module_root};
 pub use import::members::{Definition, Member, MemberOf};
-pub use import::survey::{CachedModule, dependencies, imports};
+pub use import::survey::{CachedModule, UsedFile, dependencies, imports, survey};
 pub use instance::{Instance, Set, Shadow};
 pub use module::Module;
 pub use rewrite::{Sources, sources};

@@ -9,6 +9,7 @@
 
 pub mod change;
 pub mod closing;
+pub mod cover;
 pub mod decide;
 pub mod document;
 pub mod drift;
@@ -30,7 +31,7 @@ pub mod written;
 pub use change::{Action, Change, ChangeExtras, Order, ReadKind};
 pub use closing::{Summary, some_of};
 pub use document::{Shown, document};
-pub use outputs::{OutputAction, OutputChange, OutputValue};
+pub use outputs::{OutputAction, OutputChange, OutputFacts, OutputValue};
 pub use plan::{
     DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Seen,
     UsedEphemeral,
@@ -38,7 +39,7 @@ pub use plan::{
 pub use pravo_state::Mode;
 pub use pravo_state::{AttributePath as Path, PathStep};
 pub use reach::{Age, Refresh};
-pub use reason::Reason;
+pub use reason::{ChangedOutput, Reason};
 pub use triggers::Triggers;
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Plans the changes to outputs.
 
-use pravo_state::Data;
+use pravo_state::{Address, Data};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -51,6 +51,17 @@ pub struct OutputChange {
     pub after: Option<Data>,
     /// True if the old or the new value is sensitive.
     pub sensitive: bool,
+}
+
+/// The facts about the outputs of a new plan that only other roots need.
+#[derive(Clone, Debug, Default)]
+pub struct OutputFacts {
+    /// True if the state has recorded its outputs before, even an empty set.
+    pub are_recorded: bool,
+    /// The outputs that are left for the next plan, each with true if it is sensitive.
+    pub held: BTreeMap<String, bool>,
+    /// The nodes that each changed or held output reads.
+    pub dependencies: BTreeMap<String, Vec<Address>>,
 }
 
 /// Returns the outputs that differ, by name.

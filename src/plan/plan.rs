@@ -5,7 +5,7 @@ mod seen;
 
 pub use seen::Seen;
 
-use crate::{Change, OutputChange, Reason, Summary};
+use crate::{Change, OutputChange, OutputFacts, Reason, Summary};
 use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_state::transaction::Commit;
 use pravo_state::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
@@ -236,6 +236,9 @@ pub struct Plan {
     /// were due.
     #[serde(skip)]
     pub scoped_reads: Option<usize>,
+    /// More about the outputs, for the roots that read them.
+    #[serde(skip)]
+    pub output_facts: OutputFacts,
 }
 
 impl Plan {

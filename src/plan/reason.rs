@@ -28,6 +28,8 @@ pub enum Reason {
     NotInSpecification,
     /// The cause of that, if Terraform's text still has its block or moves it.
     Undeclared(Box<str>),
+    /// The node reads an output that another root plans to change. Only a preview has this reason.
+    OutputChanges(Box<ChangedOutput>),
     /// The configuration hash differs: recorded, now.
     SpecificationChanged(Box<str>, Box<str>),
     /// The configuration holds unknown parts that come from these nodes.
@@ -118,6 +120,32 @@ pub enum Reason {
     NotRead(Box<str>, Box<str>),
 }
 
+/// An output that another root plans to change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ChangedOutput {
+    /// The directory of that root.
+    pub root: String,
+    /// The name of the output.
+    pub name: String,
+    /// The changed resources behind it, each as `DIRECTORY:ADDRESS`.
+    pub causes: Vec<String>,
+}
+
+impl fmt::Display for ChangedOutput {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "the output {} of {}, which changes",
+            self.name, self.root
+        )?;
+        if !self.causes.is_empty() {
+            let causes = Vec::from_iter(self.causes.iter().map(String::as_str));
+            write!(f, " with {}", crate::some_of(&causes))?;
+        }
+        Ok(())
+    }
+}
+
 impl Reason {
     /// Returns true if it only requires rewriting the record, without calling the provider.
     pub fn is_about_record(&self) -> bool {
@@ -171,6 +199,8 @@ impl Reason {
             Self::New => f.write_str("not in the state: a new resource"),
             Self::NotInSpecification => f.write_str("not in the specification"),
             Self::Undeclared(cause) => f.write_str(cause),
+            Self::OutputChanges(output) => write!(f, "it reads {output}"),
+            Self::InputsUnknown(nodes) if nodes.is_empty() => f.write_str(INPUTS_UNKNOWN),
             Self::Tainted => f.write_str("it is tainted, because its create did not finish"),
             Self::SpecificationChanged(was, now) => specification(f, was, now),
             Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", spelt(nodes)),

@@ -3,6 +3,10 @@
 //! Text from the specification, the state or a provider only ever stands in code spans, fenced
 //! blocks or escaped HTML. So it can't become markup, a link or a mention.
 
+mod estate;
+
+pub use estate::{Estate, RootPlan};
+
 use crate::plan::{self, Style};
 use crate::text::counted;
 use pravo_graph::{Graph, Node};
@@ -80,6 +84,28 @@ impl Page {
         self.left_out
             .extend((left > 0).then(|| counted(left, noun)));
     }
+
+    /// Lets `fill` use at most so many bytes.
+    fn within(&mut self, bytes: usize, fill: impl FnOnce(&mut Self)) {
+        let reserved = self.budget().saturating_sub(bytes);
+        self.limit -= reserved;
+        fill(self);
+        self.limit += reserved;
+    }
+
+    /// Ends the text with a note on what is left out, and with advice on how to see it.
+    fn finish(mut self, advice: &str, unnamed_destroys: usize) -> Markdown {
+        if !self.left_out.is_empty() {
+            self.text += &format!(
+                "_Left out for size: {}. {advice}._\n",
+                self.left_out.join(", ")
+            );
+        }
+        Markdown {
+            text: self.text.trim_end().to_owned() + "\n",
+            unnamed_destroys,
+        }
+    }
 }
 
 /// Renders a plan in at most `max_bytes`, or [`MIN_BYTES`] if that is more.
@@ -91,7 +117,10 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         limit: max_bytes.max(MIN_BYTES) - NOTE_BYTES,
         left_out: Vec::new(),
     };
-    let unnamed_destroys = push_destroys(&mut page, plan, &destroys);
+    let listed = destroys
+        .iter()
+        .map(|it| Destroy::new(plan.address_of(it), plan, it));
+    let unnamed_destroys = push_destroys(&mut page, &Vec::from_iter(listed));
     push_review(&mut page, plan, report);
 
     let rest = Some(plan::other_changes(plan, style)).filter(|text| !text.is_empty());
@@ -113,14 +142,10 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         Some(sum + diff.len()).filter(|it| *it + 20 <= page.budget())
     });
     if size.is_none() {
-        let (limit, half) = (page.limit, page.budget() / 2);
-        page.limit -= half;
-        page.section(
-            "#### Other changes\n\n",
-            "name",
-            others.iter().map(|change| item(plan, change)),
-        );
-        page.limit = limit;
+        let names = others.iter().map(|it| item(&plan.address_of(it), plan, it));
+        page.within(page.budget().div_ceil(2), |page| {
+            page.section("#### Other changes\n\n", "name", names)
+        });
     }
     page.section("#### Changes\n\n", "diff", diffs);
     match reach(&plan.spelling(), all().copied()) {
@@ -137,17 +162,7 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
             .left_out
             .push(format!("the graph, which has over {MOST_NODES} resources")),
     }
-    if !page.left_out.is_empty() {
-        let note = format!(
-            "_Left out for size: {}. `pravo view` shows the whole plan._\n",
-            page.left_out.join(", ")
-        );
-        page.text.push_str(&note);
-    }
-    Markdown {
-        text: page.text.trim_end().to_owned() + "\n",
-        unnamed_destroys,
-    }
+    page.finish("`pravo view` shows the whole plan", unnamed_destroys)
 }
 
 /// Adds the refusals of policies, the facts for reviewers and the warnings.
@@ -170,16 +185,12 @@ fn push_review(page: &mut Page, plan: &Plan, report: &Report) {
     );
 
     // A provider may warn of every resource, and must not crowd out the changes.
-    let reserved = page.budget() / 2;
     let warnings = plan.summary.left_line().into_iter();
     let warnings = report.warnings.iter().cloned().chain(warnings);
-    page.limit -= reserved;
-    page.section(
-        "#### Warnings\n\n",
-        "warning",
-        warnings.map(|text| fenced("text", &text)),
-    );
-    page.limit += reserved;
+    let blocks = warnings.map(|text| fenced("text", &text));
+    page.within(page.budget().div_ceil(2), |page| {
+        page.section("#### Warnings\n\n", "warning", blocks)
+    });
 }
 
 fn heading(plan: &Plan, report: &Report) -> String {
@@ -196,18 +207,33 @@ fn heading(plan: &Plan, report: &Report) -> String {
     )
 }
 
+/// A resource that is destroyed, in its two forms.
+struct Destroy {
+    name: String,
+    item: String,
+}
+
+impl Destroy {
+    fn new(name: String, plan: &Plan, change: &Change) -> Self {
+        Self {
+            item: item(&name, plan, change),
+            name,
+        }
+    }
+}
+
 /// Adds the list of destroys, in the fullest form that fits. Returns the number that is not named.
-fn push_destroys(page: &mut Page, plan: &Plan, destroys: &[&Change]) -> usize {
+fn push_destroys(page: &mut Page, destroys: &[Destroy]) -> usize {
     let heading = format!("#### Destroys {}\n\n", counted(destroys.len(), "resource"));
-    let items = destroys.iter().map(|change| item(plan, change));
+    let items = destroys.iter().map(|it| it.item.clone());
     // The full form must leave enough bytes for the policy results.
     if items.clone().map(|item| item.len()).sum::<usize>() + heading.len() < page.budget() * 3 / 4 {
         return page.push_some(&heading, items, "\n");
     }
     let names = destroys
         .iter()
-        .map(|change| format!("{}\n", one_line(&plan.address_of(change))));
-    // No address begins with a backtick, so none can close the block.
+        .map(|it| format!("{}\n", one_line(&it.name)));
+    // Only a line of nothing but backticks could close the block.
     let unnamed = page.push_some(&(heading + "```text\n"), names, "```\n\n");
     if unnamed > 0 {
         let count = counted(unnamed, "more destroyed resource");
@@ -230,8 +256,8 @@ fn outcome(plan: &Plan, change: &Change) -> String {
     Vec::from_iter(parts).join("; ")
 }
 
-fn item(plan: &Plan, change: &Change) -> String {
-    let (address, kind) = (code(&plan.address_of(change)), code(&change.type_name));
+fn item(name: &str, plan: &Plan, change: &Change) -> String {
+    let (address, kind) = (code(name), code(&change.type_name));
     let outcome = outcome(plan, change);
     // Remarks such as "moved from" quote the user's text.
     let is_plain = outcome

@@ -40,6 +40,17 @@ pub(crate) enum Filling {
     Struct(Vec<(String, Filling)>),
 }
 
+impl Filling {
+    /// Returns true if any part of it is unknown.
+    pub(crate) fn has_unknown(&self) -> bool {
+        match self {
+            Self::List(items) => items.iter().any(Self::has_unknown),
+            Self::Struct(fields) => fields.iter().any(|(_, value)| value.has_unknown()),
+            other => *other == Self::Unknown,
+        }
+    }
+}
+
 /// A part of a written element that has no value, because the element can't be told apart from
 /// others in the answer.
 #[derive(Clone, Debug, PartialEq, Eq)]

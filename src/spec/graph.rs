@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::Hash;
 use std::sync::Arc;
 
-pub(crate) use cycle::cycles;
+pub use cycle::cycles;
 
 /// A reference in the specification.
 #[derive(Clone, Debug, PartialEq, Eq)]

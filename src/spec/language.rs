@@ -5,8 +5,8 @@
 
 use crate::terraform::{Command, Folder, Provisioned};
 use crate::{
-    Declarations, FormerName, LoadOptions, OutputValue, Position, Reference, SensitiveInputs,
-    SpecErrors, Specification,
+    Declarations, FormerName, LoadOptions, OutputValue, Position, Reference, RemoteRead,
+    SensitiveInputs, SpecErrors, Specification,
 };
 use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Schema, SecretOrigins};
 
@@ -130,6 +130,17 @@ pub trait Language: Send {
 
     /// Returns the references in a node's configuration to other nodes.
     fn references(&mut self, _address: &Address) -> Vec<Reference> {
+        Vec::new()
+    }
+
+    /// Returns the reads of other roots, also those in modules.
+    fn remote_reads(&mut self) -> Vec<RemoteRead> {
+        Vec::new()
+    }
+
+    /// Returns the reads of other roots that reach a node or an output through no other node. Each
+    /// has only the names that reach it.
+    fn remote_reads_of(&mut self, _address: &Address) -> Vec<RemoteRead> {
         Vec::new()
     }
 

@@ -33,9 +33,11 @@ mod load;
 pub mod modules;
 pub mod node;
 mod reason;
+mod remote;
 mod rounds;
 pub mod saved;
 pub mod settings;
+mod sketch;
 pub mod specification;
 mod specified;
 pub mod suite;
@@ -49,6 +51,7 @@ mod waits;
 pub use conventions::{Conventions, NodeView};
 pub use declarations::Declarations;
 pub use error::{Position, SpecErrors};
+pub use graph::cycles;
 pub use language::{Language, SecondOpinion, load};
 pub use lifecycle::{Ignored, Lifecycle};
 pub use load::{
@@ -61,9 +64,11 @@ pub use node::{
 };
 pub use pravo_load::{decode, misnamed};
 pub use pravo_state::Mode;
+pub use remote::{RemoteRead, RemoteSource};
 pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};
 pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
+pub use sketch::Sketch;
 pub use specification::{
     Environment, ExternalValues, FormerName, Given, LoadOptions, Recorded, Reference, RuleResult,
     SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,

@@ -107,7 +107,7 @@ pub struct OpenContainer {
     pub undecided: Undecided,
     /// The path below which nodes may appear, or `None` for the whole package.
     pub path: Option<Address>,
-    /// The nodes whose values decide it, sorted.
+    /// The nodes and the remote outputs whose values decide it, sorted.
     pub waits_for: Vec<Address>,
     /// The declared nodes that read something in it, sorted.
     pub readers: Vec<Address>,
@@ -176,7 +176,7 @@ pub enum Ephemeral {
     Ephemeral(ResourceType),
     /// A call of a function.
     Call(ResourceType),
-    /// The outputs of another root, in a command that reads no state.
+    /// The outputs of another root, which are not read or not all known yet.
     Unread,
     /// A value that passes between CUE and a module. A specification computes these itself, and
     /// declares none.

@@ -307,6 +307,14 @@ impl Specified for CachedConfig {
         )?)))
     }
 
+    fn awaits_other_root(&mut self, address: &Address) -> Result<bool, SpecErrors> {
+        let Some(outside) = self.options.environment.with_planned_outputs() else {
+            return Ok(false);
+        };
+        let reads = self.language()?.remote_reads_of(address);
+        Ok(reads.iter().any(|read| outside.awaits_changes(read)))
+    }
+
     fn unread_protection(&self) -> Option<UnreadProtection> {
         protection::find(self).filter(|_| self.declared.conventions.obeys_prevent_destroy)
     }
@@ -358,6 +366,10 @@ impl Specified for CachedConfig {
         let mut remote = self.declared.answers.remote.iter();
         if self.settings().state.has_keys() || remote.any(|(location, _)| location.has_keys()) {
             // Keys are never saved, so each command has to evaluate them.
+            return Ok(());
+        }
+        if self.options.environment.with_planned_outputs().is_some() {
+            // They are only shown, so they must not shape a later plan.
             return Ok(());
         }
         cache.write(&self.options, &(seen, &self.digests, &self.declared))?;

@@ -3,6 +3,7 @@
 mod part;
 
 pub use part::Part;
+pub(crate) use part::{without_comments, words};
 pub use pravo_state::StateLocation;
 
 use pravo_state::meta::Dialect;

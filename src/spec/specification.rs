@@ -117,6 +117,7 @@ pub struct Specification {
     environment: Environment,
     /// The digests of the values that came from there.
     answers: Answers,
+    remote: environment::RemoteBlocks,
 
     /// The bodies that were read lately, without the values filled in at their own addresses.
     bodies: FxHashMap<usize, Body>,

@@ -64,6 +64,14 @@ pub trait Specified: Send + 'static {
         Ok(None)
     }
 
+    /// Returns true if a node reads an output behind which another root has changes to apply.
+    ///
+    /// # Errors
+    /// See [`Specified::language`].
+    fn awaits_other_root(&mut self, _address: &Address) -> Result<bool, SpecErrors> {
+        Ok(false)
+    }
+
     /// Returns the first protection in the text if not all nodes are known, because the root has
     /// errors or open containers.
     fn unread_protection(&self) -> Option<UnreadProtection> {

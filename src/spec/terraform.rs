@@ -19,8 +19,8 @@ pub(crate) use watched::Watched;
 
 use crate::fingerprint::Fingerprint;
 use crate::{
-    Declarations, Language, LoadOptions, OutputValue, Position, Reference, SensitiveInputs,
-    SpecErrors,
+    Declarations, Language, LoadOptions, OutputValue, Position, Reference, RemoteRead,
+    SensitiveInputs, SpecErrors,
 };
 use flow::{ConfigSecrets, add_scalars};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
@@ -319,6 +319,26 @@ impl Language for Folder {
         let dependencies = self.declared.dependencies_at(*index);
 
         flow::references(self.evaluation.references(node), &dependencies)
+    }
+
+    fn remote_reads(&mut self) -> Vec<RemoteRead> {
+        self.evaluation
+            .remote_blocks()
+            .into_iter()
+            .map(RemoteRead::from)
+            .collect()
+    }
+
+    fn remote_reads_of(&mut self, address: &Address) -> Vec<RemoteRead> {
+        let blocks = match (
+            self.evaluation.find_node(address),
+            self.outputs.get(address.as_str()),
+        ) {
+            (Some(node), _) => self.evaluation.remote_blocks_of_node(node),
+            (None, Some((label, _))) => self.evaluation.remote_blocks_of_output(label),
+            (None, None) => Vec::new(),
+        };
+        blocks.into_iter().map(RemoteRead::from).collect()
     }
 
     fn import_ids(&self) -> Vec<Option<String>> {

@@ -1,7 +1,7 @@
 //! The outputs of a root, which are stored as `outputs.json`.
 
 use crate::json::{self, Fields, pretty};
-use crate::{Address, Step};
+use crate::{Address, Data, Step};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -97,21 +97,43 @@ pub struct Published {
     pub values: Map<String, Value>,
     /// The names of the sensitive outputs, whose values are left out.
     pub sensitive: Vec<String>,
+    /// In a preview, the values that their root plans for some of `values`. They may be unknown,
+    /// and are never saved.
+    #[serde(skip)]
+    pub planned: BTreeMap<String, Data>,
+}
+
+impl Published {
+    /// Returns the name under which other roots see an output: the label of a top-level one, and
+    /// the address of any other.
+    pub fn name_of(address: &str) -> String {
+        match Address::parse(address).map(|it| it.steps()).as_deref() {
+            Ok([Step::Field(label)]) if !label.contains(['.', '[']) => label.clone(),
+            _ => address.to_owned(),
+        }
+    }
+
+    /// Returns the values as one struct, with the planned ones in their places.
+    ///
+    /// # Errors
+    /// Fails if a value is past a limit.
+    pub fn into_data(self) -> Result<Data, json::Error> {
+        let mut all = json::from_plain(&self.values.into())?;
+        if let Data::Map(entries) = &mut all {
+            for (name, value) in self.planned {
+                entries.insert(name.as_str(), value);
+            }
+        }
+        Ok(all)
+    }
 }
 
 impl Outputs {
-    /// Returns the outputs for other roots. A top-level output is named by its label, and any other
-    /// by its address.
+    /// Returns the outputs for other roots.
     pub fn published(self) -> Published {
         let mut published = Published::default();
-        for (name, output) in self.0 {
-            let name = match Address::parse(&name)
-                .map(|address| address.steps())
-                .as_deref()
-            {
-                Ok([Step::Field(label)]) if !label.contains(['.', '[']) => label.clone(),
-                _ => name,
-            };
+        for (address, output) in self.0 {
+            let name = Published::name_of(&address);
             if output.sensitive {
                 published.sensitive.push(name)
             } else {

@@ -6,10 +6,12 @@
 mod backend;
 mod constants;
 mod inputs;
+mod sketch;
 
 pub use backend::Backend;
 pub use inputs::{Assignment, Inputs};
 pub(crate) use inputs::{Given, automatic_files};
+pub use sketch::{RemoteBlocks, Sketch};
 
 use crate::convert::require;
 use crate::dialect::Rules;
@@ -190,9 +192,19 @@ impl Configuration {
 
     /// Like [`Configuration::with_modules`], with the modules that are parsed already.
     pub(crate) fn with_modules_from(
+        self,
+        by_directory: &mut HashMap<String, Arc<Module>>,
+        locate: &mut Locate<'_>,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        self.add_modules(by_directory, locate, Err)
+    }
+
+    /// Reads all modules. `recover` gets the errors of one, and may return a module in its place.
+    fn add_modules(
         mut self,
         by_directory: &mut HashMap<String, Arc<Module>>,
         locate: &mut Locate<'_>,
+        mut recover: impl FnMut(Vec<Diagnostic>) -> Result<Arc<Module>, Vec<Diagnostic>>,
     ) -> Result<Self, Vec<Diagnostic>> {
         let mut parent = ROOT;
 
@@ -204,16 +216,11 @@ impl Configuration {
                 self.check_limits(&path)
                     .map_err(|error| error.at(call.span.clone()))?;
 
-                let directory = self.directory_of(parent, call, &path, locate)?;
-                let text = match by_directory.get(&directory) {
-                    Some(text) => Arc::clone(text),
-                    None => {
-                        let files = files::configuration(&*self.host, &directory, self.rules())
-                            .map_err(|error| error.at(call.source.span()))?;
-                        read_called(&*self.host, &directory, &files)?.into()
-                    }
-                };
-                by_directory.insert(directory, Arc::clone(&text));
+                let text = self
+                    .directory_of(parent, call, &path, locate)
+                    .map_err(Vec::from)
+                    .and_then(|directory| self.module_in(directory, call, by_directory))
+                    .or_else(&mut recover)?;
 
                 let child = self.modules.len();
                 self.modules[parent].children.push(child);
@@ -229,6 +236,23 @@ impl Configuration {
 
         self.warn_of_bare_removed_blocks();
         Ok(self)
+    }
+
+    fn module_in(
+        &self,
+        directory: String,
+        call: &Call,
+        by_directory: &mut HashMap<String, Arc<Module>>,
+    ) -> Result<Arc<Module>, Vec<Diagnostic>> {
+        if let Some(text) = by_directory.get(&directory) {
+            return Ok(Arc::clone(text));
+        }
+
+        let files = files::configuration(&*self.host, &directory, self.rules())
+            .map_err(|error| error.at(call.source.span()))?;
+        let text = Arc::new(read_called(&*self.host, &directory, &files)?);
+        by_directory.insert(directory, Arc::clone(&text));
+        Ok(text)
     }
 
     /// Warns of each `removed` block that forgets its objects only because of the dialect.

@@ -22,6 +22,7 @@ mod judge;
 mod lifecycle;
 mod outline;
 mod provider_functions;
+mod remote_reads;
 mod remote_state;
 mod report;
 mod tree;

@@ -1,7 +1,7 @@
 //! The traits through which an evaluation reaches the world.
 
 use crate::module::resource::Category;
-use pravo_state::{Data, Entries, ProviderSchema, Time};
+use pravo_state::{Data, Entries, OutputNames, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -99,11 +99,16 @@ pub trait Installation: Send + Sync {
     /// Fails if the function refuses its arguments, or can't be called.
     fn call(&self, source: &str, function: &str, arguments: Vec<Data>) -> Result<Data, CallError>;
 
-    /// Reads the outputs of another root. Repeated calls have to return the same.
+    /// Reads all outputs of another root, of which the module names `read`. Repeated calls have to
+    /// return the same.
     ///
     /// # Errors
     /// Fails with a message if its state can't be read.
-    fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String>;
+    fn remote_outputs(
+        &self,
+        state: RemoteState,
+        read: &OutputNames,
+    ) -> Result<Vec<RemoteOutput>, String>;
 }
 
 /// The arguments of a `terraform_remote_state`.
@@ -114,8 +119,16 @@ pub struct RemoteState {
     pub settings: Entries,
     /// The name of the workspace.
     pub workspace: String,
-    /// The outputs that the module reads from it.
-    pub read: pravo_state::OutputNames,
+}
+
+/// A `terraform_remote_state`, or one instance of it.
+pub struct RemoteBlock {
+    /// Its address.
+    pub name: String,
+    /// Its arguments, if they are known.
+    pub state: Option<RemoteState>,
+    /// The outputs that are read from it.
+    pub read: OutputNames,
 }
 
 /// An output of another root.

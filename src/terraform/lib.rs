@@ -45,13 +45,14 @@ mod types;
 mod value;
 
 pub use called::{Callable, Parameter, Passed, PassedProvider};
-pub use configuration::{Assignment, Backend, Configuration, Inputs};
+pub use configuration::{Assignment, Backend, Configuration, Inputs, RemoteBlocks, Sketch};
 pub use console::data_text;
 pub use dialect::Rules;
 pub use evaluation::Evaluation;
 pub use functions::{pure, signatures};
 pub use host::{
-    CallError, FileKind, Host, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
+    CallError, FileKind, Host, Installation, RemoteBlock, RemoteModule, RemoteOutput, RemoteState,
+    Requirement,
 };
 pub use limits::MAX_BYTES;
 pub use module::files::{configuration_files, is_configuration_file, is_override};

@@ -44,6 +44,8 @@ pub(crate) struct Program {
     pub(crate) moves: Arc<Moves>,
     /// The blocks that one with `create_before_destroy` depends on, directly or not.
     pub(crate) created_first: FxHashSet<Symbol>,
+    /// The outputs that each item names, with their `terraform_remote_state`.
+    pub(crate) outputs_read: BTreeMap<Symbol, Vec<(Symbol, OutputNames)>>,
 }
 
 /// The parts of a resource that depend on its provider.
@@ -89,6 +91,7 @@ impl Program {
             resources: Vec::new(),
             graph: Graph::default(),
             created_first: FxHashSet::default(),
+            outputs_read: BTreeMap::new(),
         };
 
         let mut errors = Errors::default();
@@ -105,9 +108,14 @@ impl Program {
         program.link_imports()?;
 
         let found = uses::find(&program)?;
-        for ((module, resource), names) in found.outputs_read {
-            program.resources[module][resource].outputs_read = names;
+        for (block, names) in found.outputs_read.values().flatten() {
+            if let Item::Resource(index) = block.item {
+                program.resources[block.module][index]
+                    .outputs_read
+                    .merge(names);
+            }
         }
+        program.outputs_read = found.outputs_read;
         program.graph = Graph::new(&program.configuration, found.uses)?;
         program.configuration.warnings.extend(found.warnings);
         program.created_first = program.spread_create_before_destroy();

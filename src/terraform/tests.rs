@@ -115,6 +115,7 @@ impl Installation for Memory {
     fn remote_outputs(
         &self,
         _: crate::RemoteState,
+        _: &pravo_state::OutputNames,
     ) -> std::result::Result<Vec<crate::RemoteOutput>, String> {
         Err("there is no other root".to_owned())
     }

@@ -80,6 +80,9 @@ impl EvalState {
             causes.push(Reason::NewlySensitive);
         }
         if node.decl.mode == Mode::Data {
+            // In a preview, the object that it looks for may be one that another root will make.
+            let is_early = is_new_question(&causes) && self.spec.awaits_other_root(address)?;
+            let hash = hash.filter(|_| !is_early);
             return Ok(self.diff_data(index, config, hash, causes, provider));
         }
 

@@ -9,7 +9,7 @@ use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
 use pravo_plan::outputs::output_changes;
-use pravo_plan::{OutputAction, OutputChange, OutputValue};
+use pravo_plan::{OutputAction, OutputChange, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
 use pravo_state::{Address, Outputs, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,6 +137,33 @@ pub(super) fn hold(
         }
     }
     held.into_iter().collect()
+}
+
+/// Describes the outputs that are changed or held.
+pub(super) fn facts(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    changed: &BTreeMap<String, OutputChange>,
+    held: &[Address],
+) -> OutputFacts {
+    let mut facts = OutputFacts {
+        are_recorded: findings.outputs.is_some(),
+        held: held.iter().map(|name| (name.to_string(), false)).collect(),
+        dependencies: BTreeMap::new(),
+    };
+
+    for output in &graph.outputs {
+        let name = output.address.as_str();
+        if let Some(is_sensitive) = facts.held.get_mut(name) {
+            *is_sensitive = output.sensitive;
+        }
+        if changed.contains_key(name) || facts.held.contains_key(name) {
+            facts
+                .dependencies
+                .insert(name.to_owned(), output.dependencies.clone());
+        }
+    }
+    facts
 }
 
 /// Returns the recorded outputs as plain data.

@@ -2,7 +2,7 @@
 
 use super::{Context, Upstream};
 use crate::platform;
-use pravo_spec::ExternalValues;
+use pravo_spec::{ExternalValues, RemoteRead};
 use pravo_state::{Meta, OutputNames, Outputs, Published, StateLocation};
 use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
 use std::env::VarError;
@@ -51,6 +51,18 @@ impl ExternalValues for Context {
 
     fn note_outputs_read(&self, location: &StateLocation, names: &OutputNames) {
         self.note_names(&Upstream::State(location.clone()), names);
+    }
+
+    fn has_planned_outputs(&self) -> bool {
+        self.link
+            .as_ref()
+            .is_some_and(|link| link.has_given_changes())
+    }
+
+    fn awaits_changes(&self, read: &RemoteRead) -> bool {
+        self.planned_outputs_in(read)
+            .iter()
+            .any(|output| !output.origin.causes.is_empty())
     }
 }
 

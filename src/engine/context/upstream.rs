@@ -3,12 +3,13 @@
 //! A command uses one version of them: that of its saved plan, or the first that it reads.
 //! An apply that has waited reads them again, and is stale if one that its text names differs.
 
-use super::Context;
 use super::external::Unreadable;
+use super::{Context, StateId};
 use crate::root::folder::remote_state;
 use pravo_actors::RunError;
 use pravo_plan::saved::Inputs;
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::RemoteSource;
+use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::{OutputNames, Published, StateLocation};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +48,16 @@ impl Reads {
 }
 
 impl Upstream {
+    /// Returns the state that a reader names, or `None` if pravo keeps none in that backend.
+    pub(crate) fn of(source: &RemoteSource, context: &Context) -> Result<Option<Self>, String> {
+        Ok(match source {
+            RemoteSource::State(location) => Some(Self::State(location.clone())),
+            RemoteSource::Backend(it) => {
+                let place = Place::new(&it.backend, &it.settings, context, &it.workspace)?;
+                place.tfstate.map(|file| Self::File(file.into()))
+            }
+        })
+    }
     /// Returns its name in a saved plan.
     fn key(&self) -> String {
         match self {
@@ -57,14 +68,14 @@ impl Upstream {
         }
     }
 
-    fn location(&self, context: &Context) -> StateLocation {
+    pub(crate) fn id(&self, context: &Context) -> StateId {
         match self {
-            Self::State(location) => location.clone(),
-            Self::File(place) => place.state_beside(context),
+            Self::State(location) => context.state_id(location),
+            Self::File(place) => context.state_id(&place.state_beside(context)),
         }
     }
 
-    fn read(&self, context: &Context) -> Result<Published, Unreadable> {
+    pub(super) fn read(&self, context: &Context) -> Result<Published, Unreadable> {
         let read = || match self {
             Self::State(location) => Ok(context.read_outputs(location)?.published()),
             Self::File(place) => remote_state::published(context, place),
@@ -128,7 +139,9 @@ impl Context {
 
     fn read_first(&self, upstream: &Upstream) -> Result<(), String> {
         if !self.reads().outputs.contains_key(&upstream.key()) {
-            let published = upstream.read(self).map_err(|it| it.to_string())?;
+            let published = self
+                .read_with_planned(upstream)
+                .map_err(|it| it.to_string())?;
             self.reads()
                 .outputs
                 .entry(upstream.key())
@@ -155,6 +168,17 @@ impl Context {
             .entry(upstream.key())
             .or_default()
             .merge(names);
+    }
+
+    /// Returns the states that the root has asked for so far, with the outputs that it names.
+    pub(crate) fn states_read(&self) -> Vec<(Upstream, OutputNames)> {
+        let reads = self.reads();
+        let names = |key| reads.names.get(key).cloned().unwrap_or_default();
+        reads
+            .asked
+            .iter()
+            .map(|(key, it)| (it.clone(), names(key)))
+            .collect()
     }
 
     /// Puts the outputs that were read into the inputs of a plan. The others may be secrets.
@@ -204,7 +228,7 @@ impl Context {
             .cloned()
             .unwrap_or_default();
         let then = self.reads().outputs.get(&upstream.key()).cloned();
-        let is_own = self.real_name(&upstream.location(self)) == self.real_name(own);
+        let is_own = upstream.id(self) == self.state_id(own);
         let Some(then) = then.filter(|_| !names.is_empty() && !is_own) else {
             return Ok(Vec::new());
         };
@@ -233,15 +257,6 @@ impl Context {
             .into_iter()
             .filter_map(|name| upstream.difference(&then, &now, name))
             .collect())
-    }
-
-    /// Returns a name that is the same for all ways to write the place of a state.
-    fn real_name(&self, location: &StateLocation) -> String {
-        let real = match location {
-            StateLocation::Local(path) => self.provider_dir.join(path).canonicalize().ok(),
-            StateLocation::Bucket(_) => None,
-        };
-        real.map_or_else(|| location.full_name(), |it| it.display().to_string())
     }
 
     fn reads(&self) -> MutexGuard<'_, Reads> {

@@ -22,7 +22,7 @@ pub struct TextOptions {
 }
 
 impl TextOptions {
-    pub(super) fn style(self) -> Style {
+    pub(crate) fn style(self) -> Style {
         Style {
             paint: Paint { on: self.color },
             verbose: self.verbose,
@@ -90,16 +90,24 @@ impl PlanDocument {
 
     /// Renders a comment for a pull request in at most `max_bytes`, or in 1,000 if that is more.
     pub fn to_markdown(&self, options: TextOptions, max_bytes: usize) -> Markdown {
-        let report = Report {
-            refusals: self.verdict.refusals.clone(),
-            warnings: self.warnings(),
-            facts: self.facts(),
-        };
         let options = TextOptions {
             color: false,
             ..options
         };
-        markdown(self.plan(), &report, options.style(), max_bytes)
+        markdown(
+            self.plan(),
+            &self.for_reviewers(),
+            options.style(),
+            max_bytes,
+        )
+    }
+
+    pub(crate) fn for_reviewers(&self) -> Report {
+        Report {
+            refusals: self.verdict.refusals.clone(),
+            warnings: self.warnings(),
+            facts: self.facts(),
+        }
     }
 
     /// Returns the document of `pravo plan --json --redact`.

@@ -83,7 +83,7 @@ impl Default for PlanOptions {
 
 impl PlanOptions {
     /// Fails if the options contradict each other.
-    pub(super) fn check(&self) -> Result<(), Error> {
+    pub(crate) fn check(&self) -> Result<(), Error> {
         let is_selected = !matches!(self.selection, Selection::All);
         if self.base.is_some() && (self.destroy || is_selected || self.sequence.is_some()) {
             return Err(Error::failed(
@@ -199,7 +199,7 @@ impl Purpose {
         matches!(self, Self::Save | Self::Store | Self::Any)
     }
 
-    pub(super) fn can_be_applied(self) -> bool {
+    pub(crate) fn can_be_applied(self) -> bool {
         !matches!(self, Self::Show | Self::Save)
     }
 }

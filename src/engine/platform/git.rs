@@ -69,6 +69,12 @@ impl fmt::Debug for Git {
     }
 }
 
+/// Returns the top directory of the checkout that a root lies in.
+pub(crate) fn checkout_of(root: &Path) -> Option<&Path> {
+    root.ancestors()
+        .find(|directory| directory.join(".git").exists())
+}
+
 fn is_hash(text: &str) -> bool {
     text.len() >= 40 && text.chars().all(|c| c.is_ascii_hexdigit())
 }
@@ -76,8 +82,7 @@ fn is_hash(text: &str) -> bool {
 /// Returns the commit that is checked out, or `None` outside of a repository and before its first
 /// commit. Only an edit of the `tracked` files makes it dirty, so a state or a saved plan does not.
 pub(crate) fn commit(root: &Path, tracked: &[&str], platform: &Platform) -> Option<Commit> {
-    let mut directories = root.ancestors().map(|directory| directory.join(".git"));
-    let repository = directories.find(|directory| directory.exists())?;
+    let repository = checkout_of(root)?.join(".git");
     let commit =
         ask_git(root, &repository, tracked, platform).or_else(|| read_head(&repository))?;
     is_hash(&commit.hash).then_some(commit)

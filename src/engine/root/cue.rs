@@ -10,7 +10,9 @@ use pravo_plan::Plan;
 use pravo_render::terraform::Surroundings;
 use pravo_spec::settings::Part;
 use pravo_spec::terraform::SETTINGS_FILE;
-use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, Settings};
+use pravo_spec::{
+    CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
+};
 use pravo_state::{Diagnostic, Severity, Syntax};
 use pravo_store::State;
 use std::path::{Path, PathBuf};
@@ -61,6 +63,24 @@ impl RootKind for Cue {
                 let part = context.load_part(Part::Settings, broken.clone())?;
                 Ok((part.settings().clone(), Some(broken)))
             }
+        }
+    }
+
+    fn sketch(&self, context: &Context) -> Result<Sketch, Error> {
+        let mut options = context.load_options();
+        options.environment = options.environment.without_outputs();
+        Ok(Sketch::of_package(&options))
+    }
+
+    fn early_settings(&self, context: &Context) -> Result<Settings, Error> {
+        let part = Specification::load_part(&context.load_options(), Part::Settings);
+        Ok(part.or_else(|_| context.load())?.settings().clone())
+    }
+
+    fn remote_reads(&self, context: &Context) -> (Vec<RemoteRead>, Option<Error>) {
+        match context.load_any(Variables::MayBeUnknown) {
+            Ok(mut root) => (root.remote_reads(), None),
+            Err(error) => (Vec::new(), Some(error)),
         }
     }
 

@@ -11,6 +11,7 @@ mod plugins;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
 mod shelter;
+mod survey;
 mod switch;
 pub(crate) mod take_over;
 mod tfstate;
@@ -31,10 +32,12 @@ use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform::Surroundings;
 use pravo_spec::modules::Loader;
 use pravo_spec::terraform::Options;
-use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, Settings, Specified};
+use pravo_spec::{
+    CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specified,
+};
 use pravo_state::meta::Dialect;
 use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, Diagnostic, Record, Syntax};
+use pravo_state::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
 use std::collections::BTreeMap;
@@ -103,6 +106,22 @@ impl RootKind for TerraformFolder {
         let settings = pravo_spec::terraform::settings(&context.load_options(), &own)?;
         context.check_place(&settings)?;
         Ok((settings, None))
+    }
+
+    fn sketch(&self, context: &Context) -> Result<Sketch, Error> {
+        // A wrong workspace is reported when the root runs.
+        let inputs = context
+            .folder_inputs()
+            .unwrap_or_else(|_| context.module_inputs());
+        Ok(Sketch::of_folder(Arc::new(context.clone()), inputs)?)
+    }
+
+    fn likely_state(&self, context: &Context) -> StateLocation {
+        survey::remembered_state(context).unwrap_or_else(|| Settings::default().state)
+    }
+
+    fn remote_reads(&self, context: &Context) -> (Vec<RemoteRead>, Option<Error>) {
+        survey::remote_reads(context)
     }
 
     fn version_warnings(&self, root: &mut dyn Language) -> Vec<Diagnostic> {

@@ -17,6 +17,26 @@ type Place = (String, String);
 /// Returns the import paths of the package in a directory, and of all that it imports in turn.
 /// Generated packages are not looked into. `cache` is the module cache.
 pub fn imports(disk: &Disk, dir: &Path, cache: Option<&Path>) -> BTreeSet<String> {
+    survey(disk, dir, cache, &mut |_| {})
+}
+
+/// A file of a package or of its imports.
+pub struct UsedFile<'a> {
+    /// Its directory.
+    pub directory: &'a Path,
+    /// Its content.
+    pub bytes: &'a [u8],
+    /// True if it belongs to an imported package.
+    pub is_imported: bool,
+}
+
+/// Like [`imports`], and shows each file that it reads to `visit`.
+pub fn survey(
+    disk: &Disk,
+    dir: &Path,
+    cache: Option<&Path>,
+    visit: &mut dyn FnMut(UsedFile<'_>),
+) -> BTreeSet<String> {
     let start = path::clean(&dir.to_string_lossy());
     let cache = cache.map(|it| path::clean(&it.to_string_lossy()));
     let module = module_of(disk, &start);
@@ -25,7 +45,16 @@ pub fn imports(disk: &Disk, dir: &Path, cache: Option<&Path>) -> BTreeSet<String
     let mut found = BTreeSet::new();
     let mut open = vec![(start, top)];
     while let Some(place) = open.pop() {
-        for import in files(disk, &place).into_iter().flat_map(|it| it.imports) {
+        let files = files(disk, &place);
+        for (directory, head) in &files {
+            visit(UsedFile {
+                directory,
+                bytes: &head.bytes,
+                is_imported: !found.is_empty(),
+            });
+        }
+
+        for import in files.into_iter().flat_map(|(_, head)| head.imports) {
             let parts = Parts::of(&import);
             if found.insert(import)
                 && let Some(module) = &module
@@ -107,21 +136,22 @@ fn places(module: &Module, parts: &Parts, cache: Option<&str>) -> Vec<Place> {
         .collect()
 }
 
-/// Returns the files of a directory, and those of the same package above it.
-fn files(disk: &Disk, (directory, top): &Place) -> Vec<Head> {
-    let read = |directory: &Path| {
+/// Returns the files of a directory and those of the same package above it, with their directories.
+fn files<'a>(disk: &Disk, (directory, top): &'a Place) -> Vec<(&'a Path, Head)> {
+    let read = |directory: &'a Path| {
         preambles(disk, directory)
             .into_iter()
             .filter(Head::takes_part)
+            .map(move |head| (directory, head))
     };
     let mut files = Vec::from_iter(read(directory.as_ref()));
-    let packages = BTreeSet::from_iter(files.iter().filter_map(|it| it.package.clone()));
+    let packages = BTreeSet::from_iter(files.iter().filter_map(|(_, it)| it.package.clone()));
 
     let above = Path::new(directory)
         .ancestors()
         .skip(1)
         .take_while(|it| it.starts_with(top));
-    files.extend(above.flat_map(read).filter(|it| {
+    files.extend(above.flat_map(read).filter(|(_, it)| {
         it.package
             .as_ref()
             .is_some_and(|name| packages.contains(name))

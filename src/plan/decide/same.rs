@@ -102,6 +102,24 @@ impl Succession<'_> {
     }
 }
 
+/// Returns true if two reads of one type may have found the same object: they agree in the `id` and
+/// in what the type requires. Without a distinctive `id`, they have to agree in everything.
+pub fn may_be_one_object(block: &Block, one: &Data, other: &Data) -> bool {
+    let agree = |name: &str| match (one.get(name), other.get(name)) {
+        (Some(one), Some(other)) => one == other || one.is_null() || other.is_null(),
+        _ => true,
+    };
+
+    let has_id = distinctive_id(one).is_some();
+    let mut telling = block.attributes.iter().filter(|it| it.required || !has_id);
+    id(one) == id(other) && telling.all(|it| agree(&it.name))
+}
+
+/// Returns the `id` of an object, unless many objects may have it.
+pub fn distinctive_id(object: &Data) -> Option<&str> {
+    id(object).filter(|id| is_distinctive(id))
+}
+
 fn id(object: &Data) -> Option<&str> {
     object.get("id")?.as_str()
 }

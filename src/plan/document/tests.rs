@@ -52,6 +52,7 @@ fn created() -> Change {
 fn plan() -> Plan {
     Plan {
         scoped_reads: None,
+        output_facts: Default::default(),
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {

@@ -31,6 +31,7 @@ fn plan() -> Plan {
     ];
     Plan {
         scoped_reads: None,
+        output_facts: Default::default(),
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {

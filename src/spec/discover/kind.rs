@@ -15,6 +15,8 @@ pub(crate) enum Kind {
     RemoteOutputs,
     /// Remote outputs in a command that reads no state.
     UnreadOutputs,
+    /// Remote outputs in a preview, of which some are unknown until their root is applied.
+    PlannedOutputs,
     Policy,
     /// A call of a Terraform module.
     Module,
@@ -52,7 +54,7 @@ impl Kind {
             Self::Env => "an environment variable",
             Self::SecretEnv => "a secret environment variable",
             Self::SensitiveEnv => "a sensitive environment variable",
-            Self::RemoteOutputs | Self::UnreadOutputs => "remote outputs",
+            Self::RemoteOutputs | Self::UnreadOutputs | Self::PlannedOutputs => "remote outputs",
             Self::Policy => "a policy",
             Self::Module => "a call of a module",
             Self::OfCall => "a value of a module",
@@ -73,7 +75,16 @@ impl Kind {
                 | Self::Ephemeral
                 | Self::Call
                 | Self::UnreadOutputs
+                | Self::PlannedOutputs
                 | Self::OfCall
+        )
+    }
+
+    /// Returns true for the outputs of another root, known or not.
+    pub(crate) fn is_remote(self) -> bool {
+        matches!(
+            self,
+            Self::RemoteOutputs | Self::UnreadOutputs | Self::PlannedOutputs
         )
     }
 }

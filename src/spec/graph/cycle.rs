@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 /// Returns the groups of nodes that form cycles, each sorted. `edges` has the direct dependencies
 /// of each node. A node that depends on itself is a group.
-pub(crate) fn cycles(edges: &[Vec<usize>]) -> Vec<Vec<usize>> {
+pub fn cycles(edges: &[Vec<usize>]) -> Vec<Vec<usize>> {
     let mut search = Search {
         edges,
         number: vec![0; edges.len()],

@@ -25,7 +25,7 @@ use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
 use pravo_load::Disk;
-use pravo_state::{Address, Block, Data, json};
+use pravo_state::{Address, Block, Data};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -288,8 +288,7 @@ impl PlainEvaluation {
         read::concrete(&read::body(&self.view, state, 0))?;
         let location = state_location(&mut self.view, path).ok()?;
         let published = self.environment.outputs(&location).ok()?;
-        let values = json::from_plain(&published.values.into()).ok()?;
-        Some(fill::known(&values))
+        Some(fill::known(&published.into_data().ok()?))
     }
 
     /// Adds `$state` to the values of a node, if the text may read it.

@@ -305,7 +305,7 @@ fn blank(text: &str, ranges: impl Iterator<Item = Range<usize>>) -> String {
 }
 
 /// Returns the text without comments to the end of a line.
-fn without_comments(text: &str) -> String {
+pub(crate) fn without_comments(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let (mut in_text, mut before) = (false, ' ');
     let mut characters = text.chars();
@@ -328,7 +328,7 @@ fn without_comments(text: &str) -> String {
 }
 
 /// Returns the words of a text: names, keywords, numbers.
-fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c| !is_inside(c))
         .filter(|word| !word.is_empty())
 }

@@ -16,7 +16,9 @@ pub(super) use declare::built;
 
 use super::calls::Calls;
 use super::edges::Edges;
-use super::environment::{Answers, Environment, check_variable_names};
+use super::environment::{
+    Answers, Environment, RemoteBlocks, check_variable_names, mark_planned_outputs,
+};
 use super::undecided::OpenContainers;
 use super::{Links, Specification, check, doubts, ephemeral, policy, settings};
 use crate::config::{missing_field, missing_fields};
@@ -135,6 +137,7 @@ impl Specification {
             provider_dependencies: edges.provider_dependencies(),
             provider_paths: paths_of(&found, Kind::Provider),
             output_paths: paths_of(&found, Kind::Output),
+            remote: RemoteBlocks::among(&found),
             needs: edges.needs,
             reads: edges.reads,
             view,
@@ -199,7 +202,9 @@ fn evaluate_and_discover(
             continue;
         }
 
-        let evaluated = evaluated.and_then(|()| environment.check_remote(view, found, answers));
+        mark_planned_outputs(view, &mut discovery.found);
+        let evaluated =
+            evaluated.and_then(|()| environment.check_remote(view, &discovery.found, answers));
         calls.add_parts(view, &mut discovery.found);
         return Ok((evaluated, discovery));
     }
@@ -332,7 +337,8 @@ fn counts(found: &[Found], nodes: &[Node], providers: usize) -> Counts {
 
             Kind::Policy => counts.policies += 1,
             Kind::Provider | Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv => {}
-            Kind::RemoteOutputs | Kind::UnreadOutputs | Kind::Module | Kind::OfCall => {}
+            Kind::RemoteOutputs | Kind::UnreadOutputs | Kind::PlannedOutputs => {}
+            Kind::Module | Kind::OfCall => {}
         }
     }
     counts

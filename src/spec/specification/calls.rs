@@ -29,11 +29,11 @@ use crate::modules::{Library, inside};
 use crate::terraform::flow::ConfigSecrets;
 use crate::view::{Path, View};
 use crate::{Conventions, Declarations, Undeclared};
-use crate::{Ephemeral, Position, SpecErrors};
+use crate::{Ephemeral, Position, RemoteRead, SpecErrors};
 use flow::Flow;
 use pravo_state::{Address, Data, Diagnostic, Step};
 use pravo_terraform::evaluation::Outline;
-use pravo_terraform::{Callable, Category, Evaluation, Passed};
+use pravo_terraform::{Callable, Category, Evaluation, Passed, RemoteBlock};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
@@ -186,7 +186,7 @@ impl Calls {
     pub(super) fn ephemeral(&self, part: Part, kind: Kind) -> Ephemeral {
         let call = &self.list[part.call];
         match part.role {
-            Role::Node(_) if kind == Kind::UnreadOutputs => Ephemeral::Unread,
+            Role::Node(_) if kind.is_remote() => Ephemeral::Unread,
             Role::Node(index) if kind == Kind::Ephemeral => {
                 Ephemeral::Ephemeral(call.resource_type(index))
             }
@@ -199,6 +199,27 @@ impl Calls {
                 is_ephemeral: false,
             },
         }
+    }
+
+    /// Returns the remote states in all calls.
+    pub(super) fn remote_reads(&self) -> Vec<RemoteRead> {
+        let of_call = |call: &Call| call.remote_reads(call.evaluation.remote_blocks());
+        self.list.iter().flat_map(of_call).collect()
+    }
+
+    /// Returns the remote states that a node reads in its own module.
+    pub(super) fn remote_reads_of(&self, node: Member) -> Vec<RemoteRead> {
+        let call = &self.list[node.call];
+        call.remote_reads(call.evaluation.remote_blocks_of_node(node.index))
+    }
+
+    /// Returns the paths of the inputs that a node reads.
+    pub(super) fn inputs_of(&self, node: Member, view: &mut View) -> Vec<Path> {
+        let call = &self.list[node.call];
+        let inputs = call.outline.nodes[node.index].edges.inputs.iter();
+        inputs
+            .map(|index| call.path_to(view, &[INPUTS, &call.module.inputs[*index].name]))
+            .collect()
     }
 
     /// Returns the warnings of the modules, and one for each deprecated input that is set.
@@ -306,6 +327,9 @@ impl Call {
                     Category::Managed => Kind::Resource,
                     Category::Data => Kind::Data,
                     Category::Ephemeral => Kind::Ephemeral,
+                    Category::RemoteState if self.evaluation.has_unknown_outputs(index) => {
+                        Kind::PlannedOutputs
+                    }
                     Category::RemoteState if self.evaluation.reads_states() => Kind::OfCall,
                     Category::RemoteState => Kind::UnreadOutputs,
                 };
@@ -346,6 +370,14 @@ impl Call {
             OUTPUTS.to_owned(),
             Filling::Struct(fields.collect()),
         )])
+    }
+
+    fn remote_reads(&self, blocks: Vec<RemoteBlock>) -> Vec<RemoteRead> {
+        let in_call = |block: RemoteBlock| RemoteRead {
+            block: format!("{}.{}", self.found.address, block.name),
+            ..block.into()
+        };
+        blocks.into_iter().map(in_call).collect()
     }
 
     fn note_change(&mut self) {

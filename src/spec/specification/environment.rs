@@ -1,12 +1,16 @@
 //! Values that a specification takes from outside: variables, and the outputs of other roots.
 
+mod readers;
 mod remote;
+
+pub(super) use readers::RemoteBlocks;
+pub(super) use remote::mark_planned_outputs;
 
 use super::build::text_of;
 use crate::discover::{Found, Kind};
 use crate::fill::Filling;
 use crate::view::View;
-use crate::{Position, SpecErrors};
+use crate::{Position, RemoteRead, SpecErrors};
 use pravo_state::{Address, OutputNames, Published, StateLocation, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -30,6 +34,16 @@ pub trait ExternalValues: Send + Sync {
 
     /// Notes which of those outputs the specification reads.
     fn note_outputs_read(&self, _location: &StateLocation, _names: &OutputNames) {}
+
+    /// Returns true if any outputs that were read so far are only planned.
+    fn has_planned_outputs(&self) -> bool {
+        false
+    }
+
+    /// Returns true if a read names a planned output that comes from a changing resource.
+    fn awaits_changes(&self, _read: &RemoteRead) -> bool {
+        false
+    }
 }
 
 /// The outside values that one specification may read. The default has none.
@@ -83,6 +97,11 @@ impl Environment {
         values
             .ok_or("this command reads no state")?
             .outputs(location)
+    }
+
+    /// Returns the outside values, if some of the outputs that were read are only planned.
+    pub(crate) fn with_planned_outputs(&self) -> Option<Arc<dyn ExternalValues>> {
+        self.values.clone().filter(|it| it.has_planned_outputs())
     }
 
     /// Returns true if the environment still has these values.

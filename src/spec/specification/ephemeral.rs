@@ -35,7 +35,7 @@ impl Edges {
         for waiting in &self.gaps {
             let mut things = waiting.nodes.range(first..).map(|number| valued[*number]);
             if let Some(thing) =
-                things.find(|thing| !matches!(thing.kind, Kind::UnreadOutputs | Kind::OfCall))
+                things.find(|thing| !thing.kind.is_remote() && thing.kind != Kind::OfCall)
             {
                 let what = format!(
                     "which resources exist depends on {}, {}; its value is known only while a plan \
@@ -75,7 +75,7 @@ impl Edges {
     fn find_passages(&mut self, found: &[Found], valued: &[&Found], first: usize) {
         for number in (first..valued.len()).filter(|it| valued[*it].kind == Kind::OfCall) {
             let needed = self.needs.nodes[number].iter().map(|index| first + index);
-            let unread = needed.filter(|it| valued[*it].kind == Kind::UnreadOutputs);
+            let unread = needed.filter(|it| valued[*it].kind.is_remote());
             let awaited = self.nodes[number].keys().copied().chain(unread).collect();
             self.passages.insert(
                 number,
@@ -280,7 +280,7 @@ fn describe(
             return Err(SpecErrors::at(text, thing.position.as_ref()));
         }
         Kind::SensitiveEnv => Ephemeral::Sensitive(text_of(view, v, &["name"]).unwrap_or_default()),
-        Kind::UnreadOutputs => Ephemeral::Unread,
+        Kind::UnreadOutputs | Kind::PlannedOutputs => Ephemeral::Unread,
         Kind::SecretEnv => Ephemeral::Variable(text_of(view, v, &["name"]).unwrap_or_default()),
         kind => {
             let (resource_type, _) = built(view, thing, graph, providers)?;

@@ -2,7 +2,7 @@
 
 use super::{FormerName, Reference, SensitiveInputs, Specification};
 use crate::terraform::{Command, Provisioned};
-use crate::{Declarations, Language, OutputValue, Position, SpecErrors};
+use crate::{Declarations, Language, OutputValue, Position, RemoteRead, SpecErrors};
 use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 
 impl Language for Specification {
@@ -37,6 +37,14 @@ impl Language for Specification {
         object: &Data,
     ) -> Result<(), SpecErrors> {
         Self::fill(self, address, schema, object)
+    }
+
+    fn remote_reads(&mut self) -> Vec<RemoteRead> {
+        Self::remote_reads(self)
+    }
+
+    fn remote_reads_of(&mut self, address: &Address) -> Vec<RemoteRead> {
+        Self::remote_reads_of(self, address)
     }
 
     fn forget(&mut self, address: &Address) {

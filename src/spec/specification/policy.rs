@@ -40,7 +40,7 @@ pub(super) fn declared(
             .sources(&thing.path, view)
             .into_iter()
             .filter_map(|hit| valued.get(hit.node));
-        if let Some(other) = read.find(|other| other.kind != Kind::UnreadOutputs) {
+        if let Some(other) = read.find(|other| !other.kind.is_remote()) {
             return Err(wrong(&format!(
                 "it reads {}, {}; a rule has to be known before a plan",
                 other.address,

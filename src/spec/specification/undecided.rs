@@ -144,7 +144,8 @@ impl<'a> OpenContainers<'a> {
             _ => return forever(format!("{name} is not concrete"), false, true),
         };
         let mut things = nodes.iter().map(|number| self.things[*number]);
-        let Some(ephemeral) = things.find(|thing| thing.kind.is_ephemeral()) else {
+        let is_never_recorded = |kind: Kind| kind.is_ephemeral() && kind != Kind::PlannedOutputs;
+        let Some(ephemeral) = things.find(|thing| is_never_recorded(thing.kind)) else {
             return Wait::Nodes(nodes);
         };
         // Data that is computed from a secret or a function is normal, unless something types it.

@@ -8,7 +8,7 @@ use crate::{
 };
 use pravo_state::{Address, Diagnostic, Mode, Step};
 use pravo_terraform::Category;
-use pravo_terraform::evaluation::{Edges, Node, Outline};
+use pravo_terraform::evaluation::{self, Edges, Node, Outline};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 
@@ -109,7 +109,7 @@ impl Folder {
                     .map(|block| OpenContainer {
                         undecided: Undecided::Resources,
                         path: Some(block.address.clone()),
-                        waits_for: found.addresses(&block.waits_for),
+                        waits_for: found.awaited_by(block),
                         readers: Vec::new(),
                         outputs: Vec::new(),
                         position: Some(block.position.clone()),
@@ -168,6 +168,14 @@ impl Numbered {
         self.sorted(nodes)
             .map(|node| self.outline.nodes[node].address.clone())
             .collect()
+    }
+
+    fn awaited_by(&self, block: &evaluation::Undecided) -> Vec<Address> {
+        let nodes = block.waits_for.iter().chain(&block.awaited_states);
+        let mut addresses =
+            Vec::from_iter(nodes.map(|node| self.outline.nodes[*node].address.clone()));
+        addresses.sort();
+        addresses
     }
 
     fn dependencies(&self, edges: &Edges) -> Vec<u32> {

@@ -11,7 +11,7 @@ use crate::convert::require;
 use crate::error::{Error, Errors, Result};
 use crate::limits::MAX_INSTANCES;
 use crate::module::names::Item;
-use crate::module::resource::{Category, Repeat};
+use crate::module::resource::Repeat;
 use crate::source::Span;
 use crate::value::Value;
 use pravo_state::terraform::ProviderName;
@@ -162,17 +162,21 @@ impl Evaluation {
         waits_for.sort_unstable();
         waits_for.dedup();
 
+        let mut awaited_states = edges.nodes.clone();
+        awaited_states.retain(|node| self.has_unknown_outputs(*node));
+        for block in &edges.undecided {
+            awaited_states.extend(&self.tree.undecided[*block].awaited_states);
+        }
+        awaited_states.sort_unstable();
+        awaited_states.dedup();
+
         let objects: Option<Vec<&Value>> = waits_for
             .iter()
             .map(|it| self.objects.get(&self.tree.nodes[*it].address))
             .collect();
         let (address, span) = self.place_of_keys(instance, item);
         let waits_for_caller = edges.inputs.iter().any(|it| self.input(*it).has_unknown())
-            || !self.reads_states
-                && edges
-                    .nodes
-                    .iter()
-                    .any(|it| self.resource_of(*it).category == Category::RemoteState);
+            || !self.reads_states && edges.nodes.iter().any(|it| self.is_remote_state(*it));
         if let Some(error) = failure.take_if(|_| self.is_validating()) {
             errors.add(
                 error
@@ -184,6 +188,7 @@ impl Evaluation {
         {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())
+                    && awaited_states.is_empty()
                     && (self.configuration().is_called()
                         || self.configuration().require_values().is_ok())
             };
@@ -200,6 +205,7 @@ impl Evaluation {
             address,
             position: span.start(),
             waits_for,
+            awaited_states,
             edges,
         });
         Expansion::Undecided(self.tree.undecided.len() - 1)

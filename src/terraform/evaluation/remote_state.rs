@@ -36,13 +36,7 @@ impl Evaluation {
     }
 
     fn read_remote_state(&self, node: usize) -> Result<Value> {
-        let config =
-            self.decode_node(node, &mut Evaluator::new(Some(&Frame::of_node(self, node))))?;
-        let mut written = from_data(&config.data, &self.linked_of(node).schema.kind)?;
-        for (path, marks) in config.marks() {
-            written = mark_at(&written, &path.0, marks);
-        }
-
+        let written = self.remote_arguments(node)?;
         let mut attributes = written.entries().cloned().unwrap_or_default();
         let outputs = if self.reads_states && !written.has_unknown() {
             self.remote_outputs(node, &attributes)?
@@ -53,20 +47,30 @@ impl Evaluation {
         Ok(Value::object(attributes))
     }
 
+    /// Returns true for a `terraform_remote_state` with an output that is unknown until its root is
+    /// applied.
+    pub fn has_unknown_outputs(&self, node: usize) -> bool {
+        if !self.reads_states || !self.is_remote_state(node) {
+            return false;
+        }
+
+        let object = self.remote_state(node).ok();
+        let outputs = object.as_ref().and_then(|it| it.entries()?.get("outputs"));
+        outputs.is_some_and(|it| !it.is_unknown() && it.has_unknown())
+    }
+
+    pub(super) fn remote_arguments(&self, node: usize) -> Result<Value> {
+        let config =
+            self.decode_node(node, &mut Evaluator::new(Some(&Frame::of_node(self, node))))?;
+        let mut written = from_data(&config.data, &self.linked_of(node).schema.kind)?;
+        for (path, marks) in config.marks() {
+            written = mark_at(&written, &path.0, marks);
+        }
+        Ok(written)
+    }
+
     fn remote_outputs(&self, node: usize, arguments: &Entries) -> Result<Value> {
-        let state = RemoteState {
-            read: self.linked_of(node).outputs_read.clone(),
-            backend: arguments["backend"].as_str().unwrap_or_default().to_owned(),
-            workspace: arguments["workspace"]
-                .as_str()
-                .unwrap_or("default")
-                .to_owned(),
-            settings: match to_plain(&arguments["config"])? {
-                Data::Null => pravo_state::Entries::default(),
-                Data::Map(settings) => settings,
-                _ => return Err(Error::invalid("config: want an object")),
-            },
-        };
+        let state = RemoteState::from_arguments(arguments)?;
 
         let defaults = &arguments["defaults"];
         let mut outputs = match defaults.entries() {
@@ -77,7 +81,7 @@ impl Evaluation {
         for output in self
             .program
             .installation
-            .remote_outputs(state)
+            .remote_outputs(state, &self.linked_of(node).outputs_read)
             .map_err(Error::invalid)?
         {
             // Terraform does not mark these values, so roots use them freely.
@@ -91,5 +95,35 @@ impl Evaluation {
             );
         }
         Ok(Value::object(outputs).marked(defaults.marks()))
+    }
+}
+
+impl RemoteState {
+    /// The arguments that say which state is meant.
+    pub(crate) const ARGUMENTS: [&str; 3] = ["backend", "workspace", "config"];
+
+    /// Reads the arguments of a block. It fails if one of [`Self::ARGUMENTS`] is unknown.
+    pub(crate) fn from_arguments(arguments: &Entries) -> Result<Self> {
+        let given = Self::ARGUMENTS.map(|name| arguments.get(name));
+        if given.into_iter().flatten().any(Value::has_unknown) {
+            return Err(Error::invalid("the state is not known yet"));
+        }
+
+        let [backend, workspace, config] = given;
+        Ok(Self {
+            backend: backend
+                .and_then(Value::as_str)
+                .unwrap_or_default()
+                .to_owned(),
+            workspace: workspace
+                .and_then(Value::as_str)
+                .unwrap_or("default")
+                .to_owned(),
+            settings: match config.map(to_plain).transpose()? {
+                None | Some(Data::Null) => pravo_state::Entries::default(),
+                Some(Data::Map(settings)) => settings,
+                Some(_) => return Err(Error::invalid("config: want an object")),
+            },
+        })
     }
 }

@@ -66,6 +66,8 @@ pub struct Undecided {
     pub position: Position,
     /// The nodes whose objects may decide it, sorted.
     pub waits_for: Vec<usize>,
+    /// The remote states whose planned outputs may decide it.
+    pub awaited_states: Vec<usize>,
     /// The dependencies of that argument.
     pub edges: Edges,
 }

@@ -79,7 +79,7 @@ pub fn configuration_files(names: &BTreeSet<String>, rules: Rules) -> Vec<&Strin
 }
 
 /// Returns the blocks of these files, with the override files merged in.
-pub(super) fn blocks(host: &dyn Host, paths: &[String], errors: &mut Errors) -> Vec<Block> {
+pub(crate) fn blocks(host: &dyn Host, paths: &[String], errors: &mut Errors) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut overriding = Vec::new();
     for path in paths {

@@ -5,10 +5,10 @@ use super::condition::Condition;
 use super::provider::ProviderRef;
 use super::provisioner::Provisioner;
 use crate::error::Result;
-use crate::expression::references::{Key, Reference};
+use crate::expression::references::{Key, Reference, Step};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
-use pravo_state::{AttributePath, PathStep};
+use pravo_state::{AttributePath, OutputNames, PathStep};
 use std::fmt;
 
 /// The type of the block that declares a node.
@@ -73,6 +73,26 @@ pub(crate) enum Repeat {
 }
 
 impl Resource {
+    /// Returns the outputs that a reference to this `terraform_remote_state` reads.
+    pub(crate) fn outputs_read_by(&self, reference: &Reference<'_>) -> OutputNames {
+        // The first steps are the type, the name and the key of the block.
+        let steps = reference
+            .steps
+            .iter()
+            .skip(2 + usize::from(self.repeat.has_keys()));
+        let mut names = steps
+            .map_while(|step| match step {
+                Step::Name(name) => Some(*name),
+                Step::Index(key) => key.as_str(),
+            })
+            .fuse();
+
+        let mut read = OutputNames::default();
+        if names.next().is_none_or(|attribute| attribute == "outputs") {
+            read.insert(names.next());
+        }
+        read
+    }
     pub(super) fn read(block: Block) -> Result<Self> {
         let category = match block.name.as_str() {
             "data" if block.labels[0] == "terraform_remote_state" => Category::RemoteState,

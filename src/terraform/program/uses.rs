@@ -22,8 +22,8 @@ pub(super) struct Found {
     pub(super) uses: Uses,
     /// The uses of deprecated variables and outputs, and the mistakes that may never be reached.
     pub(super) warnings: Vec<Diagnostic>,
-    /// The outputs that are read of each `terraform_remote_state`, by its module and its index.
-    pub(super) outputs_read: BTreeMap<(usize, usize), OutputNames>,
+    /// The outputs that each item names, with their `terraform_remote_state`.
+    pub(super) outputs_read: BTreeMap<Symbol, Vec<(Symbol, OutputNames)>>,
     errors: Errors,
 }
 
@@ -36,6 +36,7 @@ pub(super) fn find(program: &Program) -> Result<Found, Vec<Diagnostic>> {
                 program,
                 module,
                 uses: Vec::new(),
+                outputs_read: Vec::new(),
                 iterators: Vec::new(),
                 found: &mut found,
             };
@@ -44,7 +45,14 @@ pub(super) fn find(program: &Program) -> Result<Found, Vec<Diagnostic>> {
             }
             finder.item(item);
 
-            let uses = finder.uses;
+            let Finder {
+                uses, outputs_read, ..
+            } = finder;
+            if !outputs_read.is_empty() {
+                found
+                    .outputs_read
+                    .insert(Symbol::new(module, item), outputs_read);
+            }
             found.uses.insert(Symbol::new(module, item), uses);
         }
     }
@@ -59,6 +67,7 @@ pub(crate) fn check(program: &Program, expression: &Expression) -> Result<(), Ve
         program,
         module: ROOT,
         uses: Vec::new(),
+        outputs_read: Vec::new(),
         iterators: Vec::new(),
         found: &mut found,
     }
@@ -92,6 +101,7 @@ struct Finder<'a> {
     /// The module in which references are resolved.
     module: usize,
     uses: Vec<Use>,
+    outputs_read: Vec<(Symbol, OutputNames)>,
     /// The iterators of the `dynamic` blocks around the current expression.
     iterators: Vec<&'a str>,
     found: &'a mut Found,
@@ -341,28 +351,10 @@ impl<'a> Finder<'a> {
     /// Notes the output that a reference reads, if it is to a `terraform_remote_state`.
     fn note_remote_output(&mut self, index: usize, reference: &Reference<'_>) {
         let resource = &self.text().resources[index];
-        if resource.category != Category::RemoteState {
-            return;
-        }
-
-        // The first steps are the type, the name and the key of the block.
-        let steps = reference
-            .steps
-            .iter()
-            .skip(2 + usize::from(resource.repeat.has_keys()));
-        let mut names = steps
-            .map_while(|step| match step {
-                Step::Name(name) => Some(*name),
-                Step::Index(key) => key.as_str(),
-            })
-            .fuse();
-        if names.next().is_none_or(|attribute| attribute == "outputs") {
-            let read = self
-                .found
-                .outputs_read
-                .entry((self.module, index))
-                .or_default();
-            read.insert(names.next());
+        if resource.category == Category::RemoteState {
+            let block = Symbol::new(self.module, Item::Resource(index));
+            self.outputs_read
+                .push((block, resource.outputs_read_by(reference)));
         }
     }
 

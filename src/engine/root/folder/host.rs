@@ -12,7 +12,7 @@ impl Host for Context {
     }
 
     fn start_directory(&self) -> String {
-        self.platform.start.display().to_string()
+        self.platform.working_dir.display().to_string()
     }
 
     fn stream(&self, path: &str, limit: usize, take: &mut dyn FnMut(&[u8])) -> io::Result<()> {

@@ -7,7 +7,7 @@ use crate::platform::git::Base;
 use crate::providers::installer_for;
 use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
-use pravo_state::{Data, ProviderSchema};
+use pravo_state::{Data, OutputNames, ProviderSchema};
 use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
@@ -74,8 +74,12 @@ impl Installation for Installed {
         }
     }
 
-    fn remote_outputs(&self, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-        super::remote_state::outputs(&self.context, state)
+    fn remote_outputs(
+        &self,
+        state: RemoteState,
+        read: &OutputNames,
+    ) -> Result<Vec<RemoteOutput>, String> {
+        super::remote_state::outputs(&self.context, &state, read)
     }
 
     fn schema(

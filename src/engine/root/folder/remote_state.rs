@@ -8,7 +8,7 @@ use crate::context::{Context, Unreadable, Upstream};
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::terraform::Stamp;
-use pravo_state::{Address, Published, Type, json};
+use pravo_state::{Address, OutputNames, Published, Type, json};
 use pravo_terraform::{RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -33,15 +33,33 @@ struct Output {
     sensitive: bool,
 }
 
-pub(super) fn outputs(context: &Context, state: RemoteState) -> Result<Vec<RemoteOutput>, String> {
-    let place = Upstream::File(Place::of_remote(&state, context)?.into());
-    context.note_names(&place, &state.read);
-    let pinned = context.pinned_outputs(&place)?;
+pub(super) fn outputs(
+    context: &Context,
+    state: &RemoteState,
+    read: &OutputNames,
+) -> Result<Vec<RemoteOutput>, String> {
+    let place = Upstream::File(Place::of_remote(state, context)?.into());
+    context.note_names(&place, read);
+    let mut pinned = context.pinned_outputs(&place)?;
 
-    let decoded = pinned.values.into_iter().map(|(name, output)| {
-        decode(&name, output).ok_or_else(|| format!("the output {name} of {place} is damaged"))
-    });
-    decoded.collect()
+    let mut outputs = Vec::new();
+    for (name, output) in pinned.values {
+        let mut output = decode(&name, output)
+            .ok_or_else(|| format!("the output {name} of {place} is damaged"))?;
+        if let Some(planned) = pinned.planned.remove(&name) {
+            output.value = planned;
+        }
+        outputs.push(output);
+    }
+    Ok(outputs)
+}
+
+/// Returns the name under which a folder sees the output with this address.
+pub(crate) fn name_of(address: &str) -> String {
+    let label = Address::parse(address)
+        .ok()
+        .filter(|it| it.steps().len() == 1);
+    label.map_or_else(|| address.to_owned(), |it| it.name())
 }
 
 /// Reads the outputs in the form in which a saved plan keeps them.
@@ -51,7 +69,7 @@ pub(crate) fn published(context: &Context, place: &Tfstate) -> Result<Published,
         values: outputs
             .map(|(name, it)| (name, serde_json::json!(it)))
             .collect(),
-        sensitive: Vec::new(),
+        ..Published::default()
     })
 }
 
@@ -105,10 +123,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
     let mut outputs = BTreeMap::new();
     for (address, output) in context.read_outputs(&place.state_beside(context))?.0 {
-        let label = Address::parse(&address)
-            .ok()
-            .filter(|it| it.steps().len() == 1);
-        let name = label.map_or(address, |it| it.name());
+        let name = name_of(&address);
         let kind = earlier
             .remove(&name)
             .filter(|it| it.value == output.value)

@@ -195,7 +195,7 @@ impl Context {
         Ok(link(&self.wait(State::open_read(Arc::clone(state.objects())))?).is_none())
     }
 
-    pub(super) fn has_records(&self, state: &State) -> Result<bool, Error> {
+    pub(crate) fn has_records(&self, state: &State) -> Result<bool, Error> {
         Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
     }
 

@@ -345,7 +345,8 @@ fn begin_in(project: &Project, name: &str) -> ContextGuard {
     Context::begin(&project.with_options(|options| options.workspace = Some(name.to_owned())))
 }
 
-fn overriding(context: &Context) -> Option<String> {
+/// Returns the workspace that a flag or `TF_WORKSPACE` asks for.
+pub(crate) fn overriding(context: &Context) -> Option<String> {
     context
         .options
         .workspace

@@ -4,17 +4,21 @@ use super::{Answers, Environment};
 use crate::SpecErrors;
 use crate::discover::{Found, Kind};
 use crate::fill::{self, Filling};
-use crate::graph::{Graph, Target};
+use crate::graph::{Graph, Hit, Target};
 use crate::specification::build::vertex;
 use crate::specification::settings::state;
-use crate::view::View;
+use crate::view::{Path, View};
+use pravo_cue::eval::label::Label;
 use pravo_state::{OutputNames, Published, StateLocation, hash, json};
 use std::collections::BTreeSet;
 
 impl Environment {
-    /// Returns the digest of what a state publishes now.
+    /// Returns the digest of what a state publishes now. Planned outputs have none.
     pub(super) fn remote_digest(&self, location: &StateLocation) -> Option<String> {
-        let published = self.outputs(location).ok()?;
+        let published = self
+            .outputs(location)
+            .ok()
+            .filter(|it| it.planned.is_empty())?;
         Some(hash::sha256_hex(json::pretty(&published).as_bytes()))
     }
 
@@ -36,8 +40,9 @@ impl Environment {
             else {
                 continue;
             };
-            let values = json::from_plain(&self.published(thing, &location)?.values.into());
-            let values = values
+            let values = self
+                .published(thing, &location)?
+                .into_data()
                 .map_err(|error| refused(thing, format!("an output of {location} {error}")))?;
             view.answer(
                 &thing.path,
@@ -62,19 +67,21 @@ impl Environment {
     ) -> Result<(), SpecErrors> {
         answers.outputs_read.clear();
         let mut errors = SpecErrors::default();
-        for thing in found
-            .iter()
-            .filter(|thing| thing.kind == Kind::RemoteOutputs)
-        {
-            let location = location_of(view, thing)?;
-            let Published { values, sensitive } = self.published(thing, &location)?;
-            let path = [&thing.path[..], &[view.ev.string_label("outputs")]].concat();
-            let (hits, _) = Graph::new(&[(path.clone(), Target::Node(0))]).reads(&[], view);
-            let mut named = OutputNames::default();
-            for hit in &hits {
-                named.insert(hit.rest.first().map(|it| view.label(*it)).as_deref());
+        for thing in found {
+            let is_planned = thing.kind == Kind::PlannedOutputs && view.is_answered(&thing.path);
+            if thing.kind != Kind::RemoteOutputs && !is_planned {
+                continue;
             }
-            answers.outputs_read.push((location.clone(), named));
+
+            let location = location_of(view, thing)?;
+            let Published {
+                values, sensitive, ..
+            } = self.published(thing, &location)?;
+            let path = outputs_path(view, thing);
+            let hits = all_hits(view, thing);
+            answers
+                .outputs_read
+                .push((location.clone(), names_in(view, &hits)));
 
             let read = hits.iter().filter_map(|hit| hit.rest.first().copied());
             let declared = view
@@ -112,7 +119,41 @@ impl Environment {
     }
 }
 
-fn location_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
+/// Marks the remote outputs that have unknown values, and those whose location may wait for one.
+pub(crate) fn mark_planned_outputs(view: &View, found: &mut [Found]) {
+    let is_open =
+        |it: &Found| it.kind == Kind::RemoteOutputs && view.answer_at(&it.path).has_unknown();
+    if found
+        .iter()
+        .any(|it| is_open(it) && view.is_answered(&it.path))
+    {
+        for thing in found.iter_mut().filter(|it| is_open(it)) {
+            thing.kind = Kind::PlannedOutputs;
+        }
+    }
+}
+
+pub(super) fn outputs_path(view: &mut View, thing: &Found) -> Path {
+    [&thing.path[..], &[view.ev.string_label("outputs")]].concat()
+}
+
+/// Returns all references in the package to the `outputs` of a `#RemoteOutputs`.
+pub(super) fn all_hits(view: &mut View, thing: &Found) -> Vec<Hit<Label>> {
+    Graph::new(&[(outputs_path(view, thing), Target::Node(0))])
+        .reads(&[], view)
+        .0
+}
+
+/// Returns the outputs that some references to `outputs` name.
+pub(super) fn names_in(view: &View, hits: &[Hit<Label>]) -> OutputNames {
+    let mut names = OutputNames::default();
+    for hit in hits {
+        names.insert(hit.rest.first().map(|it| view.label(*it)).as_deref());
+    }
+    names
+}
+
+pub(super) fn location_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
     let name = format!("{}.state", thing.address);
     let inner = view.composite(vertex(view, thing)?);
     let Some(field) = inner.and_then(|inner| view.named(inner, "state")) else {

@@ -67,7 +67,6 @@ impl Place {
             backend,
             settings,
             workspace,
-            ..
         } = state;
         let required = kinds::required(backend);
         if let Some(name) = required.iter().find(|name| settings.get(name).is_none()) {

@@ -1,0 +1,93 @@
+//! Lays the planned outputs of another root over its recorded ones, for a preview.
+//!
+//! The reader first reads the state with its own credentials, so a preview gives it nothing that it
+//! could not read after the apply.
+
+use super::{Context, Unreadable, Upstream};
+use crate::root::folder::remote_state;
+use crate::roots::{Next, NextOutput};
+use pravo_spec::RemoteRead;
+use pravo_state::Published;
+use serde_json::{Value, json};
+
+impl Context {
+    /// Reads the outputs of a state, with all changes that a root of the same command plans there.
+    pub(super) fn read_with_planned(&self, upstream: &Upstream) -> Result<Published, Unreadable> {
+        let next = match &self.link {
+            Some(link) => link.next_outputs(&upstream.id(self))?,
+            None => None,
+        };
+        let Some(next) = next else {
+            return upstream.read(self);
+        };
+
+        let mut published = match upstream.read(self) {
+            Err(Unreadable::Missing(_)) if next.are_first => Published::default(),
+            other => other?,
+        };
+        for (address, output) in &next.changed {
+            match upstream {
+                Upstream::State(_) => lay_over_for_cue(&mut published, address, output),
+                Upstream::File(_) => lay_over_for_folder(&mut published, address, output),
+            }
+        }
+        Ok(published)
+    }
+
+    /// Returns the planned outputs that a read names.
+    pub(crate) fn planned_outputs_in(&self, read: &RemoteRead) -> Vec<&NextOutput> {
+        let upstream = read
+            .source
+            .as_ref()
+            .and_then(|it| Upstream::of(it, self).ok()?);
+        let next = self
+            .link
+            .as_ref()
+            .zip(upstream)
+            .and_then(|(link, it)| link.next_outputs(&it.id(self)).ok()?);
+
+        let changed = next.into_iter().flat_map(|it| it.changed.values());
+        changed
+            .filter(|output| read.names.contains(&output.origin.name))
+            .collect()
+    }
+}
+
+/// CUE gets only the name of a sensitive output.
+fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutput) {
+    let name = Published::name_of(address);
+    let is_sensitive = output.is_sensitive || published.sensitive.contains(&name);
+
+    published.sensitive.retain(|it| *it != name);
+    match &output.value {
+        Next::Removed => drop(published.values.shift_remove(&name)),
+        Next::Planned(value) if !is_sensitive => {
+            published.values.insert(name.clone(), Value::Null);
+            published.planned.insert(name, value.clone());
+        }
+        Next::Planned(_) | Next::Hidden => {
+            published.values.shift_remove(&name);
+            published.sensitive.push(name);
+        }
+    }
+}
+
+/// A folder gets the value of a sensitive output too, and hides it.
+fn lay_over_for_folder(published: &mut Published, address: &str, output: &NextOutput) {
+    let name = remote_state::name_of(address);
+    if output.value == Next::Removed {
+        published.values.shift_remove(&name);
+        return;
+    }
+
+    let entry = published
+        .values
+        .entry(&name)
+        .or_insert_with(|| json!({"value": null}));
+    if output.is_sensitive {
+        entry["sensitive"] = true.into();
+    }
+    if let Next::Planned(value) = &output.value {
+        published.planned.insert(name, value.clone());
+    }
+}

@@ -1,0 +1,87 @@
+//! Gives a state one identity, however its writer and its readers spell its location.
+
+use super::Context;
+use pravo_state::meta::Cloud;
+use pravo_state::{BucketLocation, StateLocation};
+use std::path::{Component, Path, PathBuf};
+
+/// The domains of the clouds' own endpoints, which all lead to the same buckets.
+const CLOUD_DOMAINS: [&str; 4] = [
+    ".amazonaws.com",
+    ".api.aws",
+    ".googleapis.com",
+    ".blob.core.windows.net",
+];
+
+/// The identity of a state, which need not exist. Regions and credentials are no part of it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct StateId {
+    /// The real path of its directory, or the URL of its prefix.
+    pub(crate) path: String,
+    /// The host of its store, unless that is a cloud's own.
+    endpoint: Option<String>,
+}
+
+impl Context {
+    pub(crate) fn state_id(&self, location: &StateLocation) -> StateId {
+        match location {
+            StateLocation::Local(path) => StateId {
+                path: real_path(&self.provider_dir.join(path))
+                    .display()
+                    .to_string(),
+                endpoint: None,
+            },
+            StateLocation::Bucket(bucket) => StateId {
+                path: bucket.to_string(),
+                endpoint: self.endpoint_of(bucket),
+            },
+        }
+    }
+
+    fn endpoint_of(&self, bucket: &BucketLocation) -> Option<String> {
+        let variables: &[&str] = match bucket.cloud {
+            Cloud::Aws => &["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"],
+            Cloud::Azure => &["AZURE_STORAGE_SERVICE_ENDPOINT"],
+            Cloud::Google => &[
+                "GOOGLE_BACKEND_STORAGE_CUSTOM_ENDPOINT",
+                "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
+                "STORAGE_EMULATOR_HOST",
+            ],
+        };
+        let from_variable = || {
+            variables
+                .iter()
+                .find_map(|name| self.platform.variable(name))
+        };
+        let url = bucket
+            .endpoint
+            .clone()
+            .or_else(from_variable)?
+            .to_lowercase();
+
+        let host = url
+            .rsplit("://")
+            .next()?
+            .trim_end_matches('/')
+            .trim_end_matches("/storage/v1");
+        (!CLOUD_DOMAINS.iter().any(|domain| host.contains(domain))).then(|| host.to_owned())
+    }
+}
+
+/// Resolves the links and the dots in an absolute path whose end may not exist yet.
+fn real_path(path: &Path) -> PathBuf {
+    if let Ok(real) = path.canonicalize() {
+        return real;
+    }
+
+    let mut real = PathBuf::new();
+    for part in path.components() {
+        if part == Component::ParentDir {
+            real.pop();
+        } else {
+            real.push(part);
+            real = real.canonicalize().unwrap_or(real);
+        }
+    }
+    real
+}

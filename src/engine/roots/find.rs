@@ -1,0 +1,276 @@
+//! Finds the roots below a directory, and gives each the inputs that it declares.
+//!
+//! A root is a folder or a package that holds a state. So is one that names a state, unless another
+//! calls or imports it.
+
+use super::{PassedOver, RootsOptions, relative};
+use crate::context::Context;
+use crate::error::Error;
+use crate::project::Project;
+use pravo_spec::Sketch;
+use pravo_spec::terraform::{has_configuration_file, has_cue_file};
+use pravo_store::META;
+use pravo_terraform::Assignment;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, io};
+
+/// The maximum number of directories that are searched.
+const MAX_DIRECTORIES: usize = 200_000;
+
+/// The paths by which a directory holds a state.
+const STATES: [&str; 3] = [
+    "pravo.state/meta.json",
+    "terraform.tfstate",
+    "terraform.tfstate.d",
+];
+
+/// A folder or a package.
+pub(super) struct Candidate {
+    /// Its project, which still has all inputs of the command.
+    project: Project,
+    pub(super) sketch: Sketch,
+}
+
+#[derive(Default)]
+pub(super) struct Found {
+    /// The roots, sorted by directory.
+    pub(super) roots: Vec<Candidate>,
+    pub(super) passed_over: Vec<PassedOver>,
+}
+
+type Candidates = BTreeMap<PathBuf, Candidate>;
+
+/// Finds the roots at and below `top`. They get the environment and the options of `caller`.
+pub(super) fn below(caller: &Project, top: &Path) -> Result<Found, Error> {
+    let mut candidates = Candidates::new();
+    let mut passed_over = BTreeMap::new();
+
+    let mut open = vec![top.to_owned()];
+    let mut count = 0;
+    while let Some(directory) = open.pop() {
+        count += 1;
+        if count > MAX_DIRECTORIES {
+            return Err(Error::failed(format!(
+                "{} has more than {MAX_DIRECTORIES} directories; start further down",
+                top.display()
+            )));
+        }
+
+        let listed = add_subdirectories(&directory, &mut open)
+            .map_err(|error| format!("it can't be read: {error}"));
+        match listed.and_then(|()| Candidate::read(caller, &directory)) {
+            Ok(candidate) => candidates.extend(candidate.map(|it| (directory, it))),
+            Err(reason) => drop(passed_over.insert(directory, reason)),
+        }
+    }
+
+    let roots = sort_out(candidates, &mut passed_over);
+    let passed_over = passed_over
+        .into_iter()
+        .map(|(directory, reason)| PassedOver {
+            dir: relative(&directory, top),
+            reason,
+        });
+    Ok(Found {
+        roots,
+        passed_over: passed_over.collect(),
+    })
+}
+
+/// Adds the directories that may hold roots. A link does not count as one.
+fn add_subdirectories(directory: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let name = entry.file_name();
+        let name = name.to_string_lossy();
+
+        let is_state = name == "terraform.tfstate.d"
+            || (name == "pravo.state" || name.ends_with(".pravo"))
+                && entry.path().join(META).exists();
+        if entry.file_type()?.is_dir() && !name.starts_with('.') && name != "cue.mod" && !is_state {
+            found.push(entry.path());
+        }
+    }
+    Ok(())
+}
+
+fn holds_state(directory: &Path) -> bool {
+    STATES.iter().any(|path| directory.join(path).exists())
+}
+
+/// Returns the roots. Notes each other candidate that no root uses, with the reason.
+fn sort_out(candidates: Candidates, passed_over: &mut BTreeMap<PathBuf, String>) -> Vec<Candidate> {
+    let called = BTreeSet::from_iter(candidates.values().flat_map(|it| it.sketch.uses.clone()));
+    let (roots, mut others): (Candidates, Candidates) =
+        candidates.into_iter().partition(|(directory, it)| {
+            holds_state(directory) || it.sketch.names_state && !called.contains(directory)
+        });
+
+    let mut used = Vec::from_iter(roots.values().flat_map(|it| it.sketch.uses.clone()));
+    while let Some(directory) = used.pop() {
+        used.extend(
+            others
+                .remove(&directory)
+                .into_iter()
+                .flat_map(|it| it.sketch.uses),
+        );
+    }
+
+    for (directory, candidate) in others {
+        let reason = if candidate.sketch.names_state {
+            "another directory calls or imports it"
+        } else {
+            "it names no state"
+        };
+        passed_over.insert(directory, reason.to_owned());
+    }
+    roots.into_values().collect()
+}
+
+impl Candidate {
+    /// Returns `None` for a directory without a configuration. An error says why it is passed over.
+    fn read(caller: &Project, directory: &Path) -> Result<Option<Self>, String> {
+        if directory.join("terragrunt.hcl").exists() {
+            return Err("it belongs to Terragrunt".to_owned());
+        }
+
+        let is_cue = has_cue_file(directory);
+        if !is_cue && !has_configuration_file(directory) {
+            return Ok(None);
+        }
+
+        let project = Project {
+            root: directory.to_owned(),
+            provider_dir: directory.to_owned(),
+            platform: Arc::new(caller.platform.for_root(directory)),
+            ..caller.with_options(|it| it.is_terraform = Some(!is_cue))
+        };
+        let context = Context::begin(&project);
+        let mut sketch = context
+            .kind
+            .sketch(&context)
+            .map_err(|error| error.to_string())?;
+
+        let real_paths = sketch.uses.iter().filter_map(|it| it.canonicalize().ok());
+        sketch.uses = real_paths.filter(|it| it != directory).collect();
+        Ok(Some(Self { project, sketch }))
+    }
+
+    /// Returns its project with only the inputs that it declares.
+    pub(super) fn with_own_inputs(&self) -> Project {
+        self.project.with_options(|options| {
+            options.tags.retain(|tag| self.sketch.takes_tag(tag));
+            options.variables.retain(|given| self.takes(given));
+            options.workspace.take_if(|_| !self.project.is_terraform());
+        })
+    }
+
+    fn takes(&self, given: &Assignment) -> bool {
+        match given {
+            Assignment::Value(name, _) => self.sketch.takes_variable(name),
+            Assignment::File(_) => self.project.is_terraform(),
+        }
+    }
+}
+
+impl Found {
+    /// Keeps the directories that `-only` and `-except` select.
+    pub(super) fn select(&mut self, top: &Path, options: &RootsOptions) -> Result<(), Error> {
+        let only = self.resolve("-only", &options.only, top)?;
+        let except = self.resolve("-except", &options.except, top)?;
+        let is_selected = |directory: &Path| {
+            let is_in = |all: &[PathBuf]| all.iter().any(|it| directory.starts_with(it));
+            (only.is_empty() || is_in(&only)) && !is_in(&except)
+        };
+
+        self.roots.retain(|it| is_selected(&it.project.root));
+        self.passed_over
+            .retain(|it| is_selected(&top.join(&it.dir)));
+        if self.roots.is_empty() {
+            return Err(self.no_root(format!("no root is selected at or below {}", top.display())));
+        }
+        Ok(())
+    }
+
+    /// Returns the real paths of the directories in a flag. Each has to select something.
+    fn resolve(&self, flag: &str, named: &[PathBuf], top: &Path) -> Result<Vec<PathBuf>, Error> {
+        let resolve = |name: &PathBuf| {
+            let subject = format!("{flag} {}", name.display());
+            let real = top.join(name).canonicalize().map_err(|error| {
+                format!("{subject}: {error}; with -all, the flag takes the directories of roots")
+            })?;
+
+            let has_root = self
+                .roots
+                .iter()
+                .any(|it| it.project.root.starts_with(&real));
+            let has_other = self
+                .passed_over
+                .iter()
+                .any(|it| top.join(&it.dir).starts_with(&real));
+            if has_root || has_other && flag == "-except" {
+                return Ok(real);
+            }
+            Err(self.no_root(format!(
+                "{subject} names none of the roots in {}",
+                top.display()
+            )))
+        };
+        named.iter().map(resolve).collect()
+    }
+
+    fn no_root(&self, summary: String) -> Error {
+        let mut detail = String::new();
+        for PassedOver { dir, reason } in &self.passed_over {
+            detail += &format!("  {dir} is passed over: {reason}\n");
+        }
+        detail += "  A root holds a state, or names one with a backend block or $settings.state.";
+        Error::detailed(summary, detail)
+    }
+
+    /// Fails if an input would reach no root, or can't be shared by several.
+    pub(super) fn check_inputs(&self, caller: &Project) -> Result<(), Error> {
+        let options = &caller.options;
+        let unused = |flag: &str, name: &str| {
+            Err(Error::failed(format!(
+                "no selected root takes {flag} {name}; correct it, or leave it out"
+            )))
+        };
+
+        for tag in &options.tags {
+            if !self.roots.iter().any(|it| it.sketch.takes_tag(tag)) {
+                return unused("-t", tag);
+            }
+        }
+        for given in &options.variables {
+            match given {
+                _ if self.roots.iter().any(|it| it.takes(given)) => {}
+                Assignment::Value(name, _) => return unused("-var", name),
+                Assignment::File(path) => return unused("-var-file", path),
+            }
+        }
+
+        let folders = self
+            .roots
+            .iter()
+            .filter(|it| it.project.is_terraform())
+            .count();
+        if let Some(name) = options.workspace.as_ref().filter(|_| folders == 0) {
+            return unused("-workspace", name);
+        }
+        if options.state_file.is_some() {
+            return Err(Error::failed("-state does not go with -all"));
+        }
+
+        let data = caller.platform.variable("TF_DATA_DIR");
+        if folders > 1 && data.is_some_and(|it| Path::new(&it).is_absolute()) {
+            return Err(Error::failed(
+                "TF_DATA_DIR is absolute, so all folders would share one backend and one set of \
+                 modules; make it relative",
+            ));
+        }
+        Ok(())
+    }
+}

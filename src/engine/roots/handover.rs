@@ -1,0 +1,139 @@
+//! Keeps one root from destroying an object that another imports.
+//!
+//! Within a state the planner sees both records. Across states only the previews together do.
+
+use crate::error::Error;
+use crate::plan::Planned;
+use pravo_actors::codes;
+use pravo_plan::decide::same;
+use pravo_plan::{Action, Change, Plan};
+use pravo_state::{Block, Data, Diagnostic, Mode, Name, Record, Syntax};
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+/// The objects that one root destroys, and those that it has from an import.
+#[derive(Default)]
+pub(super) struct Objects {
+    syntax: Syntax,
+    destroyed: Vec<Object>,
+    /// The imports that no apply has confirmed yet.
+    new_imports: Vec<Object>,
+    /// The records of earlier imports, by [`same::key`].
+    earlier_imports: HashMap<String, Vec<Record>>,
+}
+
+/// The present object of a change.
+struct Object {
+    address: String,
+    /// The name of its provider, without a namespace.
+    provider: Option<String>,
+    type_name: Name,
+    schema: Arc<Block>,
+    values: Arc<Data>,
+    record: Option<Record>,
+    is_deleted: bool,
+}
+
+impl Objects {
+    pub(super) fn of(planned: &Planned) -> Result<Self, Error> {
+        let plan = planned.as_document().plan();
+        let run = &planned.run;
+        let records = planned
+            .context
+            .wait(run.baseline.records(run.locker.state()))?;
+
+        let mut objects = Self {
+            syntax: plan.header.syntax,
+            ..Self::default()
+        };
+        let mut given_up = BTreeSet::new();
+        for change in plan.changes.iter().filter(|it| it.mode == Mode::Managed) {
+            let record = records.get(change.moved_from().unwrap_or(&change.address));
+            let object = || Object::of(plan, change, record.map(|it| &it.value));
+            if change.destroys_object() {
+                objects.destroyed.extend(object());
+            }
+            if matches!(change.action, Action::Delete | Action::Forget) {
+                given_up.insert(&change.address);
+            } else if change.planned_import().is_some() {
+                objects.new_imports.extend(object());
+            }
+        }
+
+        for record in records.values().filter(|it| same::is_imported(it)) {
+            if !record.is_from_tfstate() && !given_up.contains(&record.addr) {
+                objects
+                    .earlier_imports
+                    .entry(same::key(record))
+                    .or_default()
+                    .push(record.value.clone());
+            }
+        }
+        Ok(objects)
+    }
+
+    /// Returns an error for each object that this root destroys, and the root in `dir` imports.
+    pub(super) fn conflicts_with(&self, other: &Self, dir: &str) -> Vec<Diagnostic> {
+        let conflict = |doomed: &Object| {
+            let importer = other.importer_of(doomed)?;
+            let error = Diagnostic::error(format!(
+                "{}: would be destroyed, but {dir} imports its object as {importer}",
+                doomed.address
+            ));
+            Some(error.with_code(codes::PROTECTED).with_help(
+                "have this root forget the object: with a removed block that says destroy = false, or \
+                 with \"pravo state rm\"",
+            ))
+        };
+        self.destroyed.iter().filter_map(conflict).collect()
+    }
+
+    fn importer_of(&self, doomed: &Object) -> Option<String> {
+        if let Some(new) = self.new_imports.iter().find(|it| doomed.may_be(it)) {
+            return Some(new.address.clone());
+        }
+
+        let record = doomed.record.as_ref()?;
+        let twin = self
+            .earlier_imports
+            .get(&same::key(record))?
+            .iter()
+            .find(|it| {
+                it.origin.type_name == record.origin.type_name
+                    && same::has_same_provider_name(record, it)
+                    && same::is_held_twice(&doomed.schema, record, it)
+            })?;
+        Some(
+            self.syntax
+                .address(&twin.addr, twin.mode, &twin.origin.type_name),
+        )
+    }
+}
+
+impl Object {
+    fn of(plan: &Plan, change: &Change, record: Option<&Record>) -> Option<Self> {
+        let provider = plan.providers.iter().find(|it| it.key == *change.provider);
+        Some(Self {
+            address: plan.address_of(change),
+            provider: provider.and_then(|it| it.source.rsplit('/').next().map(str::to_owned)),
+            type_name: change.type_name.clone(),
+            schema: Arc::clone(&change.schema),
+            values: change.before.clone()?,
+            record: record.cloned(),
+            is_deleted: change.action == Action::Delete,
+        })
+    }
+
+    fn may_be(&self, imported: &Self) -> bool {
+        if self.provider != imported.provider {
+            return false;
+        }
+        if self.type_name == imported.type_name {
+            return same::may_be_one_object(&self.schema, &self.values, &imported.values);
+        }
+
+        // An object may be imported as the type that succeeds its own.
+        let id = same::distinctive_id(&self.values);
+        self.is_deleted && id.is_some() && id == same::distinctive_id(&imported.values)
+    }
+}

@@ -1,0 +1,119 @@
+//! Hands the planned outputs of one root to those that read it. They stay in memory.
+//!
+//! The location of a state may be known only while its reader runs. So every read passes the
+//! reader's [`Link`], which refuses it until the writer is done. The reader then starts again.
+
+use super::survey::Writers;
+use crate::context::StateId;
+use pravo_plan::ChangedOutput;
+use pravo_state::Data;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+/// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
+#[derive(Default)]
+pub(crate) struct NextOutputs {
+    /// True if the root has never recorded any outputs, so that a reader finds none.
+    pub(crate) are_first: bool,
+    /// The changes, by the addresses of the outputs.
+    pub(crate) changed: BTreeMap<String, NextOutput>,
+}
+
+pub(crate) struct NextOutput {
+    pub(crate) value: Next,
+    /// True if the recorded or the planned value is sensitive.
+    pub(crate) is_sensitive: bool,
+    pub(crate) origin: ChangedOutput,
+}
+
+#[derive(PartialEq)]
+pub(crate) enum Next {
+    /// The output gets this value, which may be unknown.
+    Planned(Data),
+    /// The output keeps its value, which seems to repeat a secret.
+    Hidden,
+    Removed,
+}
+
+/// The outputs of all roots in one pass over them.
+pub(super) struct Exchange {
+    writers: Writers,
+    /// The outputs of each root, once it is done.
+    done: Vec<OnceLock<NextOutputs>>,
+}
+
+/// The connection of one attempt at a root to the other roots.
+pub(crate) struct Link {
+    exchange: Arc<Exchange>,
+    own: usize,
+    /// The roots that were asked for before they were done.
+    awaited: Mutex<BTreeSet<usize>>,
+    has_given_changes: AtomicBool,
+}
+
+impl Exchange {
+    /// Creates the exchange of `count` roots. In a destroy, no reader waits for a writer.
+    pub(super) fn new(writers: &Writers, count: usize, is_destroy: bool) -> Arc<Self> {
+        Arc::new(Self {
+            writers: if is_destroy {
+                Writers::new()
+            } else {
+                writers.clone()
+            },
+            done: (0..count).map(|_| OnceLock::new()).collect(),
+        })
+    }
+
+    pub(super) fn link(self: &Arc<Self>, own: usize) -> Arc<Link> {
+        Arc::new(Link {
+            exchange: Arc::clone(self),
+            own,
+            awaited: Mutex::default(),
+            has_given_changes: AtomicBool::new(false),
+        })
+    }
+}
+
+impl Link {
+    /// Returns the changes to the outputs of a state, if another of the roots writes it.
+    ///
+    /// # Errors
+    /// Fails if that root is not done yet.
+    pub(crate) fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String> {
+        let writer = self.exchange.writers.get(state);
+        let Some(writer) = writer.filter(|it| **it != self.own) else {
+            return Ok(None);
+        };
+
+        let Some(next) = self.exchange.done[*writer].get() else {
+            self.awaited
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .insert(*writer);
+            return Err(format!(
+                "the root that writes {} has not finished",
+                state.path
+            ));
+        };
+        self.has_given_changes
+            .fetch_or(!next.changed.is_empty(), Ordering::Relaxed);
+        Ok(Some(next))
+    }
+
+    /// Returns true if the root has been given any planned output.
+    pub(crate) fn has_given_changes(&self) -> bool {
+        self.has_given_changes.load(Ordering::Relaxed)
+    }
+
+    /// Returns the roots after which this one has to start again, if there are any.
+    pub(super) fn awaited(&self) -> Option<BTreeSet<usize>> {
+        let awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);
+        (!awaited.is_empty()).then(|| awaited.clone())
+    }
+
+    /// Lets other roots read this one.
+    pub(super) fn hand_on(&self, outputs: NextOutputs) {
+        self.exchange.done[self.own].get_or_init(|| outputs);
+    }
+}

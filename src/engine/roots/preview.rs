@@ -1,0 +1,240 @@
+//! Makes the previews of all roots, and adds what only all of them together show.
+//!
+//! Read next: `preview/one.rs` makes the preview of one root.
+
+mod one;
+
+use super::Roots;
+use super::handover::Objects;
+use super::link::Exchange;
+use super::readers::{self, AtRisk};
+use super::report::{Report, RootReport, Status};
+use super::schedule::{self, Edges};
+use super::survey::{Reads, Writers, Written};
+use crate::error::Error;
+use crate::plan::PlanOptions;
+use crate::platform::git::checkout_of;
+use one::Previewer;
+use pravo_plan::saved::Selection;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// The previews of all selected roots. They hold no lock and no process.
+pub struct Previews<'a> {
+    pub(super) roots: &'a Roots,
+    pub(super) options: PlanOptions,
+    pub(super) writers: Writers,
+    /// For each root, those that are applied before it.
+    pub(super) edges: Edges,
+    pub(super) all: Vec<Preview>,
+}
+
+/// The result of previewing one root.
+pub(super) struct Preview {
+    pub(super) report: RootReport,
+    pub(super) reads: Reads,
+    objects: Objects,
+}
+
+impl Roots {
+    /// Previews each root, and writes to no state. A root that fails blocks only its readers.
+    ///
+    /// Unless the purpose is [`Purpose::Show`](crate::Purpose), a root that needs approvals counts
+    /// as refused.
+    ///
+    /// # Errors
+    /// Fails if two roots write one state, or if some read each other in a circle. The errors of
+    /// single roots are in [`Previews::report`].
+    pub fn plan(&self, options: &PlanOptions) -> Result<Previews<'_>, Error> {
+        check(options)?;
+        let (written, surveyed) = self.survey();
+        let writers = self.writers(&written)?;
+
+        let mut edges = Edges::from_iter(
+            (0..)
+                .zip(&surveyed)
+                .map(|(own, it)| it.roots(&writers, own)),
+        );
+        self.refuse_circles(&edges)?;
+        if options.destroy {
+            // These previews use the recorded outputs, so none waits for another.
+            edges.fill(BTreeSet::new());
+        }
+
+        let exchange = Exchange::new(&writers, self.members.len(), options.destroy);
+        let results = schedule::run(
+            &mut edges,
+            self.options.parallel,
+            &options.cancel,
+            |index| {
+                let previewer = Previewer {
+                    roots: self,
+                    index,
+                    options,
+                    written: &written[index],
+                    link: exchange.link(index),
+                };
+                previewer.run(self.blocked(index, &surveyed[index]))
+            },
+        );
+        if options.cancel.is_cancelled() {
+            return Err(Error::failed("cancelled; nothing was changed"));
+        }
+
+        let or_blocked = |(index, result): (usize, Option<Preview>)| {
+            result.unwrap_or_else(|| self.blocked(index, &surveyed[index]))
+        };
+        let mut previews = Previews {
+            roots: self,
+            options: options.clone(),
+            writers,
+            edges,
+            all: results.into_iter().enumerate().map(or_blocked).collect(),
+        };
+        previews.complete_edges()?;
+        previews.list_outside_states(&written);
+        previews.refuse_destroyed_imports();
+        previews.warn_of_readers(&written);
+        Ok(previews)
+    }
+
+    /// Returns the preview of a root that has not been planned.
+    fn blocked(&self, index: usize, reads: &Reads) -> Preview {
+        Preview {
+            report: RootReport::blocked(self.members[index].root.clone()),
+            reads: reads.clone(),
+            objects: Objects::default(),
+        }
+    }
+}
+
+fn check(options: &PlanOptions) -> Result<(), Error> {
+    let names_resources =
+        !options.replace.is_empty() || !matches!(options.selection, Selection::All);
+    if names_resources || options.base.is_some() || options.sequence.is_some() {
+        return Err(Error::failed(
+            "-replace, -base, -sequence and a selection of resources are for one root",
+        ));
+    }
+    options.check()
+}
+
+impl Previews<'_> {
+    /// Returns the previews, in the order in which they would be applied.
+    pub fn report(&self) -> Report {
+        self.report_of(|index| self.all[index].report.clone())
+    }
+
+    pub(super) fn report_of(&self, of_root: impl FnMut(usize) -> RootReport) -> Report {
+        Report {
+            roots: schedule::order(&self.edges)
+                .into_iter()
+                .map(of_root)
+                .collect(),
+            passed_over: self.roots.passed_over.clone(),
+            error: None,
+        }
+    }
+
+    /// Adds the edges that only the previews have found, and turns all around for a destroy.
+    fn complete_edges(&mut self) -> Result<(), Error> {
+        for (index, preview) in self.all.iter_mut().enumerate() {
+            self.edges[index].extend(preview.reads.roots(&self.writers, index));
+            preview.report.reads = self.edges[index]
+                .iter()
+                .map(|it| self.roots.dir(*it).to_owned())
+                .collect();
+        }
+
+        self.roots.refuse_circles(&self.edges)?;
+        if self.options.destroy {
+            self.edges = schedule::reversed(&self.edges);
+        }
+        Ok(())
+    }
+
+    /// Lists the states that no selected root writes, and warns of those that one nearly does.
+    fn list_outside_states(&mut self, written: &[Written]) {
+        for (index, Preview { report, reads, .. }) in self.all.iter_mut().enumerate() {
+            for (id, read) in reads
+                .states
+                .iter()
+                .filter(|(id, _)| !self.writers.contains_key(id))
+            {
+                report.outside.push(read.shown.clone());
+
+                let mut others = written
+                    .iter()
+                    .enumerate()
+                    .filter(|(other, _)| *other != index);
+                if let Some((other, near)) = others.find(|(_, it)| it.is_near(id))
+                    && let Some(settings) = &near.settings
+                {
+                    let warning = format!(
+                        "{} reads {}, but {} writes {}; so the changes there do not reach it",
+                        report.root.dir,
+                        read.shown,
+                        self.roots.dir(other),
+                        settings.state.full_name()
+                    );
+                    self.roots.members[index].warn(report, warning);
+                }
+            }
+        }
+    }
+
+    fn refuse_destroyed_imports(&mut self) {
+        for index in 0..self.all.len() {
+            if let Err(error) = self.check_destroyed(index, &self.all[index].objects) {
+                let report = &mut self.all[index].report;
+                report.status = Status::Failed;
+                report.error = Some(error);
+            }
+        }
+    }
+
+    /// Fails if a root destroys an object that another imports.
+    pub(super) fn check_destroyed(&self, index: usize, own: &Objects) -> Result<(), Error> {
+        let others = self
+            .all
+            .iter()
+            .enumerate()
+            .filter(|(other, _)| *other != index);
+        let conflicts =
+            others.flat_map(|(_, it)| own.conflicts_with(&it.objects, &it.report.root.dir));
+        Error::failed_if_any(conflicts.collect())
+    }
+
+    fn warn_of_readers(&mut self, written: &[Written]) {
+        let at_risk = |it: &Preview| AtRisk::of(it.report.plan.as_ref()?.plan());
+        let at_risk = Vec::from_iter(self.all.iter().map(at_risk));
+        if at_risk.iter().all(Option::is_none) {
+            return;
+        }
+
+        let Roots { top, members, .. } = self.roots;
+        let checkout = checkout_of(&top.root).unwrap_or(&top.root);
+        let is_unselected = |root: &Path| members.iter().all(|it| it.project.root != root);
+        let mut readers = readers::search(top, checkout, &top.root, is_unselected);
+
+        // A destroy takes the selected readers first, so they come to no harm.
+        if let Ok(readers) = &mut readers
+            && !self.options.destroy
+        {
+            for (preview, own) in self.all.iter().zip(written) {
+                let mut reads = preview.reads.clone();
+                reads.states.remove(&own.id);
+                readers.insert(preview.report.root.dir.clone(), reads);
+            }
+        }
+
+        for (index, at_risk) in at_risk.iter().enumerate() {
+            for warning in at_risk
+                .iter()
+                .flat_map(|it| it.warnings(&written[index].id, &readers))
+            {
+                members[index].warn(&mut self.all[index].report, warning);
+            }
+        }
+    }
+}

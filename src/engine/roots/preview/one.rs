@@ -1,0 +1,176 @@
+//! Makes the preview of one root, and hands its outputs on.
+
+use super::Preview;
+use crate::context::Context;
+use crate::error::Error;
+use crate::plan::{PlanOptions, Planned, Purpose};
+use crate::project::Project;
+use crate::root::Access;
+use crate::root::folder::workspace;
+use crate::roots::handover::Objects;
+use crate::roots::link::NextOutputs;
+use crate::roots::reasons::Origins;
+use crate::roots::schedule::Ending;
+use crate::roots::survey::{Reads, Written};
+use crate::roots::{Link, RootEvent, Roots, Status};
+use pravo_plan::some_of;
+use pravo_state::Diagnostic;
+use std::sync::Arc;
+
+/// One attempt at the preview of a root.
+pub(super) struct Previewer<'a> {
+    pub(super) roots: &'a Roots,
+    pub(super) index: usize,
+    pub(super) options: &'a PlanOptions,
+    pub(super) written: &'a Written,
+    pub(super) link: Arc<Link>,
+}
+
+impl Previewer<'_> {
+    /// Fills in a preview that has only the results of the survey.
+    pub(super) fn run(&self, mut preview: Preview) -> Ending<Preview> {
+        self.roots.emit(self.index, RootEvent::Planning);
+        let outputs = self.plan(&mut preview);
+        if let Some(awaited) = self.link.awaited() {
+            return Ending::Again(awaited);
+        }
+
+        let ending = match outputs {
+            Ok(outputs) => {
+                self.link.hand_on(outputs);
+                Ending::Done
+            }
+            Err(error) => {
+                preview.report.fail(error);
+                Ending::Blocking
+            }
+        };
+        self.roots
+            .emit(self.index, RootEvent::Planned(&preview.report));
+        ending(preview)
+    }
+
+    fn plan(&self, preview: &mut Preview) -> Result<NextOutputs, Error> {
+        let member = &self.roots.members[self.index];
+        let project = member.linked(&self.link);
+        require_workspace(&project)?;
+        if self.options.destroy && self.has_empty_state(&project)? {
+            preview.report.status = Status::Unchanged;
+            return Ok(NextOutputs::default());
+        }
+
+        let mut planned = project.plan(&PlanOptions {
+            read_only: true,
+            purpose: Purpose::Show,
+            ..self.roots.plan_options(self.index, self.options)
+        })?;
+        self.complete_reads(&planned, &mut preview.reads)?;
+        preview.objects = Objects::of(&planned)?;
+        let origins = Origins::of(&planned)?;
+        let refusal = self.refusal(&mut planned)?;
+
+        // All previews stay in memory, so each keeps only what is shown.
+        let mut document = planned.into_document();
+        document.saved.inputs = Default::default();
+        document.saved.plan.planned_states.clear();
+        origins.add_reasons(&mut document.saved.plan);
+        let outputs = origins.next_outputs(&member.root.dir, document.plan());
+
+        let report = &mut preview.report;
+        let has_work = document.has_work() || document.left_for_next_apply().is_some();
+        report.status = if has_work {
+            Status::Changes
+        } else {
+            Status::Unchanged
+        };
+        report.plan = Some(Arc::new(document));
+        if let Some(refusal) = refusal {
+            report.fail(refusal);
+        }
+        if let Some(problem) = unknown_states(&preview.reads) {
+            member.warn(
+                report,
+                format!("{problem}, so this root may read more roots than are listed"),
+            );
+        }
+        Ok(outputs)
+    }
+
+    /// Returns the reason why the policies do not let the plan pass, if they have one.
+    fn refusal(&self, planned: &mut Planned) -> Result<Option<Error>, Error> {
+        let plan = planned.as_document();
+        let is_applied = self.options.purpose.can_be_applied() && plan.has_work();
+        let verdict = if is_applied {
+            planned.check_apply()
+        } else {
+            planned.check().map(drop)
+        };
+        match verdict {
+            Err(refusal @ (Error::Refused(_) | Error::MissingApprovals(_))) => Ok(Some(refusal)),
+            other => other.map(|()| None),
+        }
+    }
+
+    fn has_empty_state(&self, project: &Project) -> Result<bool, Error> {
+        let Some(settings) = &self.written.settings else {
+            return Ok(false);
+        };
+
+        let context = Context::begin(project);
+        let state = context.open_root(settings, Access::Plan, None)?.state;
+        Ok(!context.has_records(&state)?
+            && context
+                .wait(state.outputs())?
+                .is_none_or(|it| it.0.is_empty()))
+    }
+
+    /// Adds the states whose locations only the plan has found.
+    ///
+    /// # Errors
+    /// A destroy fails if any stays unknown, because the order of the roots then is too.
+    fn complete_reads(&self, planned: &Planned, reads: &mut Reads) -> Result<(), Error> {
+        let context = &planned.context;
+        if !reads.are_all_known() {
+            if self.options.destroy {
+                // The plan of a destroy may have done with a part of a broken root.
+                context.cached_config()?;
+            }
+            let blocks = planned
+                .run
+                .call(|session| session.inspect(|root, _| root.remote_reads()))?;
+            *reads = Reads::default();
+            reads.add_blocks(context, blocks);
+        }
+        for (upstream, names) in context.states_read() {
+            reads.add(context, &upstream, &names);
+        }
+
+        match unknown_states(reads).filter(|_| self.options.destroy) {
+            Some(problem) => {
+                let error =
+                    Diagnostic::error(format!("{problem}, so the roots can't be put in order"));
+                Err(Error::Failed(vec![error.with_help(
+                    "destroy this root first, with \"pravo destroy\"",
+                )]))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+fn unknown_states(reads: &Reads) -> Option<String> {
+    let blocks = Vec::from_iter(reads.unknown.keys().map(String::as_str));
+    (!blocks.is_empty()).then(|| format!("the state of {} is not known yet", some_of(&blocks)))
+}
+
+/// Fails if a folder lacks the workspace that is asked for, because it would plan to create all.
+fn require_workspace(project: &Project) -> Result<(), Error> {
+    let asked = workspace::overriding(&Context::begin(project));
+    match asked.filter(|_| project.is_terraform()) {
+        Some(name) if !project.workspaces().exists(&name)? => Err(Error::failed(format!(
+            "there is no workspace {name}; make it with \"pravo workspace new {name}\", or leave \
+             this root out with -except"
+        ))),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,182 @@
+//! Finds the state that each root writes and those that it reads, without opening any.
+
+use super::schedule::{self, Edges};
+use super::{Member, Roots};
+use crate::context::{Context, StateId, Upstream};
+use crate::error::Error;
+use pravo_spec::{RemoteRead, Settings};
+use pravo_state::{Diagnostic, OutputNames, StateLocation};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Stands for any workspace in the path of a state. No workspace can have this name.
+const ANY_WORKSPACE: &str = "*";
+
+/// The states of other roots that one root reads.
+#[derive(Clone, Default)]
+pub(super) struct Reads {
+    pub(super) states: BTreeMap<StateId, Read>,
+    /// The blocks whose states are not known, with the outputs that are read from them.
+    pub(super) unknown: BTreeMap<String, OutputNames>,
+    /// The error that may hide further reads.
+    pub(super) error: Option<Error>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Read {
+    /// The state as the reader names it.
+    pub(super) shown: String,
+    pub(super) names: OutputNames,
+}
+
+/// The state that one root writes.
+pub(super) struct Written {
+    pub(super) id: StateId,
+    /// Its settings. If they do not load, `id` is only a guess.
+    pub(super) settings: Option<Settings>,
+    /// The paths that a reader may have meant this root by. One may hold [`ANY_WORKSPACE`].
+    similar: Vec<String>,
+}
+
+/// The root that writes each state.
+pub(super) type Writers = BTreeMap<StateId, usize>;
+
+impl Reads {
+    /// Finds them without a plan.
+    pub(super) fn of(member: &Member) -> Self {
+        let mut reads = Self::default();
+        if member.may_read_states {
+            let context = Context::begin(&member.project);
+            let (found, error) = context.kind.remote_reads(&context);
+            reads.add_blocks(&context, found);
+            reads.error = error;
+        }
+        reads
+    }
+
+    pub(super) fn add_blocks(&mut self, context: &Context, blocks: Vec<RemoteRead>) {
+        for read in blocks {
+            match read.source.map(|it| Upstream::of(&it, context)) {
+                Some(Ok(Some(upstream))) => self.add(context, &upstream, &read.names),
+                Some(Ok(None)) => {}
+                Some(Err(_)) | None => drop(self.unknown.insert(read.block, read.names)),
+            }
+        }
+    }
+
+    pub(super) fn add(&mut self, context: &Context, upstream: &Upstream, names: &OutputNames) {
+        let read = self.states.entry(upstream.id(context)).or_default();
+        read.shown = upstream.to_string();
+        read.names.merge(names);
+    }
+
+    pub(super) fn are_all_known(&self) -> bool {
+        self.unknown.is_empty() && self.error.is_none()
+    }
+
+    /// Returns the other roots that the root `own` reads.
+    pub(super) fn roots(&self, writers: &Writers, own: usize) -> BTreeSet<usize> {
+        let all = self.states.keys().filter_map(|id| writers.get(id).copied());
+        all.filter(|writer| *writer != own).collect()
+    }
+}
+
+impl Written {
+    fn of(member: &Member) -> Self {
+        let context = Context::begin(&member.project);
+        let settings = context.kind.early_settings(&context).ok();
+        let id = match &settings {
+            Some(settings) => context.state_id(&settings.state),
+            None => context.state_id(&context.kind.likely_state(&context)),
+        };
+
+        let mut locations = vec![Settings::default().state];
+        if let Some(backend) = settings.as_ref().and_then(|it| it.backend.as_ref()) {
+            let places = ["default", ANY_WORKSPACE].map(|name| backend.place.in_workspace(name));
+            for file in places.into_iter().filter_map(|it| it.tfstate) {
+                locations.push(file.usual_state());
+                locations.extend(file.sheltered_state().map(StateLocation::Local));
+            }
+        }
+
+        let similar = locations.iter().map(|it| context.state_id(it).path);
+        Self {
+            similar: similar.chain([id.path.clone()]).collect(),
+            id,
+            settings,
+        }
+    }
+
+    /// Returns true if a state differs from this one only in its workspace or its endpoint, or lies
+    /// where this root would keep it by default.
+    pub(super) fn is_near(&self, other: &StateId) -> bool {
+        self.similar
+            .iter()
+            .any(|path| match path.split_once(ANY_WORKSPACE) {
+                Some((before, after)) => {
+                    let name = other
+                        .path
+                        .strip_prefix(before)
+                        .and_then(|it| it.strip_suffix(after));
+                    name.is_some_and(|it| !it.contains('/'))
+                }
+                None => *path == other.path,
+            })
+    }
+}
+
+impl Roots {
+    pub(super) fn survey(&self) -> (Vec<Written>, Vec<Reads>) {
+        let survey = |member: &Member| (Written::of(member), Reads::of(member));
+        schedule::each(&self.members, self.options.parallel, survey)
+            .into_iter()
+            .unzip()
+    }
+
+    /// Returns the writer of each state, and fails if one has several.
+    pub(super) fn writers(&self, written: &[Written]) -> Result<Writers, Error> {
+        let mut writers = Writers::new();
+        let mut errors = Vec::new();
+        for (index, own) in written.iter().enumerate() {
+            if own.settings.is_some()
+                && let Some(other) = writers.insert(own.id.clone(), index)
+            {
+                let error = Diagnostic::error(format!(
+                    "{} and {} both write the state {}",
+                    self.dir(other),
+                    self.dir(index),
+                    own.id.path
+                ));
+                errors.push(
+                    error.with_help("give each root its own state, or leave one out with -except"),
+                );
+            }
+        }
+
+        for (index, guessed) in written.iter().enumerate() {
+            writers.entry(guessed.id.clone()).or_insert(index);
+        }
+        Error::failed_if_any(errors).map(|()| writers)
+    }
+
+    /// Fails if some roots read each other in a circle.
+    pub(super) fn refuse_circles(&self, edges: &Edges) -> Result<(), Error> {
+        let lists = Vec::from_iter(edges.iter().map(|it| it.iter().copied().collect()));
+        let describe = |circle: Vec<usize>| {
+            let steps = circle.iter().flat_map(|reader| {
+                let writers = edges[*reader].iter().filter(|it| circle.contains(it));
+                writers.map(|writer| format!("{} reads {}", self.dir(*reader), self.dir(*writer)))
+            });
+            Diagnostic::error(format!(
+                "roots read each other in a circle: {}",
+                Vec::from_iter(steps).join(", ")
+            ))
+            .with_help("leave one of them out with -except; the others then read its state")
+        };
+        Error::failed_if_any(
+            pravo_spec::cycles(&lists)
+                .into_iter()
+                .map(describe)
+                .collect(),
+        )
+    }
+}

@@ -1,0 +1,137 @@
+//! Finds out what a directory is to the roots around it. Nothing has to be installed for that, and
+//! the directory may have mistakes.
+
+use crate::generate::module_of_import;
+use crate::settings::{Part, without_comments, words};
+use crate::terraform::SETTINGS_FILE;
+use crate::{LoadOptions, SpecErrors, Specification, modules};
+use pravo_load::{Disk, decode};
+use pravo_terraform::{Host, Inputs, MAX_BYTES};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The facts about a folder or a package that decide if it is a root, and which inputs it gets.
+#[derive(Default)]
+pub struct Sketch {
+    /// True if its text says where its state is.
+    pub names_state: bool,
+    /// False if its text shows that it reads no other root.
+    pub may_read_states: bool,
+    /// The directories of the modules and packages that it uses. They may include its own.
+    pub uses: BTreeSet<PathBuf>,
+    /// The names of its variables, or `None` if mistakes may hide some.
+    variables: Option<BTreeSet<String>>,
+    /// The tags that take a value.
+    tags: BTreeSet<String>,
+    /// The tags that stand alone: short forms, and the conditions of `@if`.
+    bare_tags: BTreeSet<String>,
+}
+
+impl Sketch {
+    /// Reads a Terraform folder.
+    ///
+    /// # Errors
+    /// Fails if the directory can't be read.
+    pub fn of_folder(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, SpecErrors> {
+        let root = PathBuf::from(host.root());
+        let settings = code(&host.read(SETTINGS_FILE, MAX_BYTES).unwrap_or_default());
+        let folder = pravo_terraform::Sketch::read(host, inputs)?;
+
+        let mut sketch = Self {
+            names_state: folder.names_state || may_set_state(&settings),
+            may_read_states: true,
+            uses: folder
+                .local_modules
+                .iter()
+                .map(|it| root.join(it))
+                .collect(),
+            variables: folder.variables,
+            ..Self::default()
+        };
+        sketch.add_tags(&settings);
+        Ok(sketch)
+    }
+
+    /// Reads a package in CUE.
+    pub fn of_package(options: &LoadOptions) -> Self {
+        let mut sketch = Self {
+            variables: Some(BTreeSet::new()),
+            ..Self::default()
+        };
+
+        let mut all_code = String::new();
+        let cache = options.modules.as_deref();
+        let imports = pravo_load::survey(&Disk::default(), &options.root, cache, &mut |file| {
+            let text = code(file.bytes);
+            if !file.is_imported {
+                sketch.add_tags(&text);
+            }
+            sketch.uses.insert(file.directory.to_owned());
+            all_code += &text;
+        });
+
+        let calls_modules = imports.iter().any(|path| module_of_import(path).is_some());
+        if calls_modules {
+            let sources = modules::sources(options).unwrap_or_default();
+            sketch.uses.extend(
+                sources
+                    .iter()
+                    .map(|it| options.root.join(&it.module.source)),
+            );
+        }
+
+        sketch.may_read_states = calls_modules
+            || all_code.contains("#RemoteOutputs")
+            || all_code.contains("remote_outputs");
+        sketch.names_state = may_set_state(&all_code)
+            && Specification::load_part(options, Part::Settings)
+                .map_or(true, |mut it| it.sets_state());
+        sketch
+    }
+
+    /// Returns true if `-var` may set a variable of this name.
+    pub fn takes_variable(&self, name: &str) -> bool {
+        self.variables.as_ref().is_none_or(|all| all.contains(name))
+    }
+
+    /// Returns true if it declares a tag, which is given as for `-t`.
+    pub fn takes_tag(&self, tag: &str) -> bool {
+        match tag.split_once('=') {
+            Some((name, _)) => self.tags.contains(name),
+            None => self.bare_tags.contains(tag),
+        }
+    }
+
+    fn add_tags(&mut self, text: &str) {
+        let arguments_of = |attribute| {
+            text.split(attribute)
+                .skip(1)
+                .filter_map(|it| it.lines().next())
+        };
+
+        for line in arguments_of("@tag(") {
+            let arguments = line.split(')').next().unwrap_or_default();
+            let mut arguments = arguments.split(',').map(|it| it.replace([' ', '"'], ""));
+            self.tags.extend(arguments.next());
+
+            for argument in arguments {
+                let forms = argument.strip_prefix("short=").into_iter();
+                self.bare_tags
+                    .extend(forms.flat_map(|it| it.split('|')).map(str::to_owned));
+            }
+        }
+        for condition in arguments_of("@if(") {
+            self.bare_tags.extend(words(condition).map(str::to_owned));
+        }
+    }
+}
+
+/// Returns the text of a CUE file without its comments.
+fn code(bytes: &[u8]) -> String {
+    without_comments(&decode(bytes).text)
+}
+
+fn may_set_state(text: &str) -> bool {
+    text.contains("$settings") && words(text).any(|word| word == "state")
+}
