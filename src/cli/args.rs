@@ -16,7 +16,8 @@ use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use folder::{Metadata, Providers, Refresh, Workspace};
 pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
-    Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Policy, Show, Stored, View, Why,
+    AllRoots, Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Planning, Policy, Show,
+    Stored, View, Why,
 };
 use pravo_engine::{Address, Category};
 pub(crate) use refusal::EarlyExit;
@@ -360,6 +361,9 @@ pub(crate) struct Init {
     /// Choose the newest versions that $version allows, whatever pravo.lock.hcl holds
     #[arg(long)]
     pub(crate) upgrade: bool,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
 }
 
 /// Arguments of `validate`.

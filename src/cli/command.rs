@@ -1,6 +1,7 @@
 //! The commands, one file each.
 
 mod adopt;
+mod all;
 mod apply;
 mod backup;
 mod console;
@@ -60,6 +61,12 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
 
 fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
     match command {
+        Command::Init(arguments) if arguments.roots.all => all::init(context, &arguments),
+        Command::Plan(arguments) if arguments.roots.all => all::plan(context, &arguments),
+        Command::Why(arguments) if arguments.roots.all => all::why(context, &arguments),
+        Command::Apply(arguments) if arguments.roots.all => all::apply(context, &arguments),
+        Command::Destroy(arguments) if arguments.roots.all => all::destroy(context, &arguments),
+
         Command::Init(arguments) => init::run(context, &arguments),
         Command::Adopt(arguments) => adopt::run(context, arguments),
         Command::Validate(arguments) => validate::run(context, &arguments),

@@ -126,7 +126,7 @@ impl Context {
 
 fn listener(interrupts: Arc<Interrupts>, reporter: Arc<dyn Reporter>) -> Listener {
     Arc::new(move |event: &Event| {
-        interrupts.follow(event);
+        interrupts.follow("", event);
         reporter.event(event);
     })
 }

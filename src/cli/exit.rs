@@ -54,9 +54,10 @@ impl Code {
         }
     }
 
-    /// Returns the code that an error of the engine names by its number.
+    /// Returns the code that the engine names by its number.
     pub(crate) fn of(number: u8) -> Self {
         let mut known = [
+            Self::Done,
             Self::Stale,
             Self::Locked,
             Self::Refused,

@@ -10,7 +10,7 @@ use crossbeam_channel::{Sender, bounded, select};
 use pravo_engine::{Address, CancelToken, Diagnostic, Event};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::{Duration, Instant};
@@ -63,9 +63,11 @@ pub(crate) struct Interrupts {
     reporter: Arc<dyn Reporter>,
     cancel: CancelToken,
     watching: Once,
-    /// The nodes whose calls are running, or `None` outside of a run.
-    running: Mutex<Option<BTreeSet<Address>>>,
+    running: Mutex<Running>,
 }
+
+/// The nodes whose calls are running, for each root that has a run. A single root has no name.
+type Running = BTreeMap<String, BTreeSet<Address>>;
 
 impl Interrupts {
     pub(crate) fn new(ui: Ui, reporter: Arc<dyn Reporter>, cancel: CancelToken) -> Arc<Self> {
@@ -79,12 +81,12 @@ impl Interrupts {
         })
     }
 
-    /// Keeps track of the run and its calls.
-    pub(crate) fn follow(self: &Arc<Self>, event: &Event) {
+    /// Keeps track of the run of a root, and of its calls.
+    pub(crate) fn follow(self: &Arc<Self>, root: &str, event: &Event) {
         let mut running = self.running();
-        match (event, &mut *running) {
-            (Event::RunStarted, running) => {
-                *running = Some(BTreeSet::new());
+        match (event, running.get_mut(root)) {
+            (Event::RunStarted, _) => {
+                running.insert(root.to_owned(), BTreeSet::new());
                 self.watching.call_once(|| {
                     if let Err(error) = Arc::clone(self).watch() {
                         let text = "so Ctrl-C will not wait for running operations";
@@ -95,7 +97,7 @@ impl Interrupts {
                     }
                 });
             }
-            (Event::RunEnded, running) => *running = None,
+            (Event::RunEnded, _) => drop(running.remove(root)),
             (Event::Started { addr, .. }, Some(calls)) => {
                 calls.insert(addr.clone());
             }
@@ -129,11 +131,15 @@ impl Interrupts {
                 }
                 // A terminal that closes is no request to hurry.
                 requests += u32::from(signal != SIGHUP);
-                match &*self.running() {
-                    Some(_) if !stopping => self.cancel.cancel(),
-                    Some(_) if requests < 2 => {}
-                    Some(calls) => leave(self.ui, &*self.reporter, calls),
-                    None => std::process::exit(i32::from(Code::Error as u8)),
+                let running = self.running();
+                if running.is_empty() {
+                    std::process::exit(i32::from(Code::Error as u8));
+                }
+                if requests >= 2 {
+                    leave(self.ui, &*self.reporter, &running);
+                }
+                if !stopping {
+                    self.cancel.cancel();
                 }
                 stopping = true;
             }
@@ -141,14 +147,22 @@ impl Interrupts {
         Ok(())
     }
 
-    fn running(&self) -> MutexGuard<'_, Option<BTreeSet<Address>>> {
+    fn running(&self) -> MutexGuard<'_, Running> {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Ends the process without waiting for the calls that run.
-fn leave(ui: Ui, reporter: &dyn Reporter, running: &BTreeSet<Address>) {
-    let names: Vec<&str> = running.iter().map(Address::as_str).collect();
+fn leave(ui: Ui, reporter: &dyn Reporter, running: &Running) {
+    let mut names = Vec::new();
+    for (root, calls) in running {
+        let colon = if root.is_empty() { "" } else { ":" };
+        names.extend(
+            calls
+                .iter()
+                .map(|address| format!("{root}{colon}{address}")),
+        );
+    }
     if !names.is_empty() {
         ui.note(&format!(
             "Left without waiting: the result of {} is not known; the next plan reads them.",

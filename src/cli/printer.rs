@@ -112,20 +112,10 @@ impl Terminal {
                 self.ui.quote_warning(&diagnostic.summary)
             }
             Event::Diagnosed { diagnostic, .. } => self.ui.report(diagnostic),
-            Event::StateIsEmpty { places } if !self.ui.quiet => {
-                let places = places.join(" or ");
-                self.ui
-                    .note(&format!("No resources are recorded in {places}."));
-            }
             Event::StopRequested { running } => {
                 // A second signal ends the process, which would leave the view standing.
                 self.live = None;
                 self.ui.note(&progress::stopping(*running));
-            }
-            Event::Busy { doing, elapsed } => {
-                let seconds = elapsed.as_secs();
-                self.ui
-                    .note(&format!("Still {doing}... [{seconds}s elapsed]"));
             }
             Event::PlanMade => {
                 self.end_progress();
@@ -146,6 +136,9 @@ impl Terminal {
             _ => self.downloads.show(event),
         }
 
+        if let Some(line) = progress::remark(event).filter(|_| !self.ui.quiet) {
+            self.ui.note(&line);
+        }
         if let Some(text) = steps::text(event) {
             self.ui.say(&text);
         }

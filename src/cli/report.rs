@@ -6,6 +6,7 @@ mod applied;
 mod events;
 mod export;
 mod json;
+mod many_roots;
 mod opentofu;
 mod outputs;
 mod stream;
@@ -16,6 +17,7 @@ use crate::args::{Command, Global};
 use crate::exit::{Code, Failure};
 use crate::ui::Ui;
 use json::Json;
+pub(crate) use many_roots::ManyRoots;
 use opentofu::OpenTofu;
 pub(crate) use outputs::TypedOutputs;
 use pravo_engine::{

@@ -63,6 +63,17 @@ pub(crate) struct Part {
     except: Vec<Addresses>,
 }
 
+/// The flags that run a command in many roots.
+#[derive(Debug, Args)]
+pub(crate) struct AllRoots {
+    /// Take all roots at and below the directory; --only and --except then name directories
+    #[arg(long)]
+    pub(crate) all: bool,
+    /// With --all: run at most this many roots at once [default: 4]
+    #[arg(long, value_name = "N", requires = "all")]
+    pub(crate) parallel_roots: Option<std::num::NonZeroUsize>,
+}
+
 /// The flags that select the output format of a plan.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct Formatting {
@@ -98,6 +109,9 @@ pub(crate) struct Plan {
     /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
     /// Save the plan in this file, for "pravo apply FILE"
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
@@ -181,7 +195,7 @@ pub(crate) enum Policy {
 /// Arguments of `why`.
 #[derive(Debug, Args)]
 pub(crate) struct Why {
-    /// Resources, data sources or the fields that hold them; all without any
+    /// Resources or the fields that hold them, as DIR:ADDRESS with --all; all without any
     #[arg(value_name = "ADDRESS", value_parser = Address::parse)]
     pub(crate) addresses: Vec<Address>,
     /// The flags for refreshing and locking.
@@ -190,6 +204,9 @@ pub(crate) struct Why {
     /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
 }
 
 /// Arguments of `show`.
@@ -251,6 +268,9 @@ pub(crate) struct Apply {
     /// The flags that select what is planned.
     #[command(flatten)]
     pub(crate) scope: Scope,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
 }
 
 /// Arguments of `destroy`.
@@ -262,6 +282,9 @@ pub(crate) struct Destroy {
     /// The flags that select a part.
     #[command(flatten)]
     pub(crate) part: Part,
+    /// The flags for many roots.
+    #[command(flatten)]
+    pub(crate) roots: AllRoots,
 }
 
 /// The flags of both `apply` and `destroy`.

@@ -2,10 +2,11 @@
 //!
 //! [`translate`] rewrites it into pravo's own before the grammar sees it, and takes out the flags
 //! that only such a folder has. So the value of a `-var` never reaches a lock, the log or a
-//! message. A root in CUE is not affected.
+//! message. A root in CUE is not affected, unless `-all` may bring folders in.
 //!
 //! Read next: `table.rs` lists OpenTofu's flags.
 
+mod all;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -66,6 +67,8 @@ pub(crate) struct FolderFlags {
     pub(crate) takes_no_lock: bool,
     /// True if a saved plan has to be that of a destroy.
     pub(crate) expects_destroy: bool,
+    /// The roots that a command with `-all` names.
+    pub(crate) roots: all::RootNames,
 
     pub(crate) backend: Option<Vec<Assignment>>,
     pub(crate) backend_change: BackendChange,
@@ -74,10 +77,11 @@ pub(crate) struct FolderFlags {
     pub(crate) keeps_modules: bool,
 }
 
-/// Returns the voice of a command line. A root in CUE has only pravo's own.
+/// Returns the voice of a command line. `-all` and a root in CUE have only pravo's own.
 pub(super) fn voice(grammar: &Command, arguments: &[String], wanted: Voice) -> Voice {
-    let root = root_of(&split(grammar, arguments));
-    match system::plain_project(root) {
+    let words = split(grammar, arguments);
+    match system::plain_project(root_of(&words)) {
+        _ if all::is_given(&words) => Voice::Pravo,
         Some(project) if project.is_cue() => Voice::Pravo,
         _ => wanted,
     }
@@ -100,7 +104,7 @@ pub(super) fn translate(
     let has_opentofu_flags = match command.as_str() {
         "adopt" | "cue" => false,
         "fmt" => true,
-        _ if voice == Voice::OpenTofu => true,
+        _ if voice == Voice::OpenTofu || all::is_given(&words) => true,
         _ => system::plain_project(&root).is_some_and(|it| it.is_terraform()),
     };
     if !has_opentofu_flags {
@@ -109,13 +113,18 @@ pub(super) fn translate(
 
     let mut words = split(grammar, &words::with_environment(arguments, &command)?);
     words::keep_last_switches(&mut words, &command);
+    let mut flags = FolderFlags::default();
+    if all::is_given(&words) {
+        words = flags.roots.take(words, &command)?;
+    }
+
     let mut translator = Translator {
         command: &command,
         root: &root,
         voice,
         has_saved_plan: command == "apply"
             && words.iter().any(|it| matches!(it, Word::Argument(_))),
-        flags: FolderFlags::default(),
+        flags,
     };
 
     let mut line = Vec::new();

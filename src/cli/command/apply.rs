@@ -97,11 +97,12 @@ fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
     }
 }
 
-fn plan_and_apply(
+/// Completes the options of a plan that is to be applied. Fails if nobody can approve it.
+pub(super) fn prepare(
     context: &Context,
     arguments: &args::Applying,
     mut options: PlanOptions,
-) -> Result<Code, Failure> {
+) -> Result<PlanOptions, Failure> {
     refuse_mock_outputs(context)?;
 
     // OpenTofu takes the answer from a pipe too.
@@ -124,7 +125,15 @@ fn plan_and_apply(
     options.unattended = arguments.auto_approve;
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
+    Ok(options)
+}
 
+fn plan_and_apply(
+    context: &Context,
+    arguments: &args::Applying,
+    options: PlanOptions,
+) -> Result<Code, Failure> {
+    let options = prepare(context, arguments, options)?;
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
         Ok(Some(applied)) => succeeded(context, &applied),

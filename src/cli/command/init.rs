@@ -9,6 +9,18 @@ use serde_json::json;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> {
+    let report = context
+        .project
+        .init_with_report(&options(context, arguments))?;
+    context.reporter.outcome(
+        Outcome::Initialised(&report),
+        &text(&report),
+        &json!(report),
+    );
+    Ok(Code::Done)
+}
+
+pub(super) fn options(context: &Context, arguments: &Init) -> InitOptions {
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade;
     options.test_directory.clone_from(&arguments.test_directory);
@@ -18,14 +30,7 @@ pub(super) fn run(context: &Context, arguments: &Init) -> Result<Code, Failure> 
     options.plugin_dirs = flags.plugin_dirs.clone();
     options.is_lock_file_readonly = flags.is_lock_file_readonly;
     options.keeps_modules = flags.keeps_modules;
-
-    let report = context.project.init_with_report(&options)?;
-    context.reporter.outcome(
-        Outcome::Initialised(&report),
-        &text(&report),
-        &json!(report),
-    );
-    Ok(Code::Done)
+    options
 }
 
 /// Runs `get`.

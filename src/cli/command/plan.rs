@@ -85,7 +85,7 @@ fn scoping_tip(took: Duration, read: usize, scoped: usize) -> Option<String> {
     })
 }
 
-fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOptions {
+pub(super) fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOptions {
     let mut options = arguments
         .scope
         .options(&context.project, &arguments.planning);

@@ -4,6 +4,7 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::{Address, Explanation};
+use serde_json::{Value, json};
 use std::collections::HashMap;
 
 /// Runs the command.
@@ -14,18 +15,68 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
 
     let all = context.project.why(&options)?;
-    let chosen = choose(&all, &arguments.addresses)?;
-    let spellings = all
-        .iter()
-        .map(|it| (&it.address, it.spelling.as_str()))
-        .collect();
-
-    let lines = String::from_iter(chosen.iter().map(|it| text(it, &spellings)));
-    context.report(&lines, &chosen.into_iter().map(document).collect());
+    let mut answers = Answers::default();
+    answers.add(None, &all, &arguments.addresses)?;
+    answers.report(context);
     Ok(Code::Done)
 }
 
-fn choose<'a>(all: &'a [Explanation], asked: &[Address]) -> Result<Vec<&'a Explanation>, String> {
+/// The answers so far, in both forms.
+#[derive(Default)]
+pub(super) struct Answers {
+    text: String,
+    documents: Vec<Value>,
+}
+
+impl Answers {
+    /// Adds the resources of a root that are asked for. One of many roots has a `dir`.
+    pub(super) fn add(
+        &mut self,
+        dir: Option<&str>,
+        all: &[Explanation],
+        asked: &[Address],
+    ) -> Result<(), String> {
+        let prefix = dir.map(|dir| format!("{dir}:")).unwrap_or_default();
+        let spellings: HashMap<_, _> = all
+            .iter()
+            .map(|it| (&it.address, it.spelling.as_str()))
+            .collect();
+
+        let chosen = choose(all, asked).map_err(|path| {
+            let flag = dir.map_or("", |_| " -all");
+            format!("the plan has no resource {prefix}{path}; \"pravo why{flag}\" lists all")
+        })?;
+        for answer in chosen {
+            let spelt = answer
+                .reaches
+                .iter()
+                .map(|it| spellings.get(it).copied().unwrap_or(it.as_str()));
+            self.text += &text(answer, &prefix, &reached(answer, &prefix, spelt));
+
+            let mut document = json!({
+                "addr": answer.address,
+                "action": answer.action.as_str(),
+                "reasons": answer.reasons,
+                "reaches": reached(answer, &prefix, answer.reaches.iter().map(Address::as_str)),
+            });
+            if let Some(dir) = dir {
+                document["root"] = dir.into();
+            }
+            self.documents.push(document);
+        }
+        Ok(())
+    }
+
+    pub(super) fn report(self, context: &Context) {
+        context.report(&self.text, &self.documents.into());
+    }
+}
+
+/// Returns the answers at these paths, or the first path that has none.
+fn choose<'a>(
+    all: &'a [Explanation],
+    asked: &'a [Address],
+) -> Result<Vec<&'a Explanation>, &'a Address> {
     if asked.is_empty() {
         return Ok(all.iter().collect());
     }
@@ -37,36 +88,30 @@ fn choose<'a>(all: &'a [Explanation], asked: &[Address]) -> Result<Vec<&'a Expla
                 .filter(|answer| answer.address.is_in(path.as_str())),
         );
         if chosen.len() == before {
-            return Err(format!(
-                "the plan has no resource {path}; \"pravo why\" lists all"
-            ));
+            return Err(path);
         }
     }
     Ok(chosen)
 }
 
-fn text(answer: &Explanation, spellings: &HashMap<&Address, &str>) -> String {
-    let mut text = format!("{}: {}\n", answer.spelling, answer.action.as_str());
+/// Returns the resources that a change reaches: those of its `own` root, and then the others.
+fn reached<'a>(
+    answer: &Explanation,
+    prefix: &str,
+    own: impl Iterator<Item = &'a str>,
+) -> Vec<String> {
+    own.map(|name| format!("{prefix}{name}"))
+        .chain(answer.reaches_in_other_roots.clone())
+        .collect()
+}
+
+fn text(answer: &Explanation, prefix: &str, reached: &[String]) -> String {
+    let mut text = format!("{prefix}{}: {}\n", answer.spelling, answer.action.as_str());
     for reason in &answer.reasons {
         text += &format!("  - {reason}\n");
     }
-    if !answer.reaches.is_empty() {
-        let reached = Vec::from_iter(
-            answer
-                .reaches
-                .iter()
-                .map(|it| spellings.get(it).copied().unwrap_or(it.as_str())),
-        );
+    if !reached.is_empty() {
         text += &format!("  reaches: {}\n", reached.join(", "));
     }
     text
-}
-
-fn document(answer: &Explanation) -> serde_json::Value {
-    serde_json::json!({
-        "addr": answer.address,
-        "action": answer.action.as_str(),
-        "reasons": answer.reasons,
-        "reaches": answer.reaches,
-    })
 }

@@ -2,6 +2,7 @@
 //! them, a suggested command would reach another state.
 
 use crate::args::Global;
+use pravo_engine::roots::Root;
 use pravo_engine::{Assignment, Diagnostic};
 use pravo_render::text::{SUGGESTION, shell_word};
 use std::sync::{Mutex, PoisonError};
@@ -28,6 +29,17 @@ struct Flags {
 }
 
 impl Flags {
+    fn add_to(&self, diagnostic: &Diagnostic) -> Diagnostic {
+        let mut diagnostic = diagnostic.clone();
+        diagnostic.map_texts(&|text| with_flags(text, self));
+        diagnostic.map_commands(&|command| {
+            if command.starts_with("-C ") {
+                return command.to_owned();
+            }
+            format!("{}{}{command}", self.root, self.tags)
+        });
+        diagnostic
+    }
     fn of(global: &Global) -> Self {
         let mut flags = Self::default();
         let root = global.root.display().to_string();
@@ -85,11 +97,25 @@ pub(crate) fn runnable(message: &str) -> String {
 
 /// Adds the flags to the commands in all parts of a diagnostic.
 pub(crate) fn with_runnable_commands(diagnostic: &Diagnostic) -> Diagnostic {
-    let flags = FLAGS.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut diagnostic = diagnostic.clone();
-    diagnostic.map_texts(&|text| with_flags(text, &flags));
-    diagnostic.map_commands(&|command| format!("{}{}{command}", flags.root, flags.tags));
-    diagnostic
+    FLAGS
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .add_to(diagnostic)
+}
+
+/// Like [`with_runnable_commands`], with the flags that reach one of many roots.
+pub(crate) fn runnable_in(global: &Global, root: &Root, diagnostic: &Diagnostic) -> Diagnostic {
+    let mut own = global.clone();
+    own.tags.clone_from(&root.tags);
+    own.folder.variables.clone_from(&root.variables);
+    own.folder.workspace.take_if(|_| root.workspace.is_none());
+
+    let directory = pravo_load::path::clean(&global.root.join(&root.dir).to_string_lossy());
+    let flags = Flags {
+        root: format!("-C {} ", shell_word(&directory)),
+        ..Flags::of(&own)
+    };
+    flags.add_to(diagnostic)
 }
 
 fn with_flags(message: &str, flags: &Flags) -> String {

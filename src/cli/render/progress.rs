@@ -108,6 +108,20 @@ pub(crate) fn line(event: &Event, spelling: &Spelling) -> Option<String> {
     }
 }
 
+/// Returns the line for an event that is about a whole root, and not about one call.
+pub(crate) fn remark(event: &Event) -> Option<String> {
+    match event {
+        Event::StateIsEmpty { places } => Some(format!(
+            "No resources are recorded in {}.",
+            places.join(" or ")
+        )),
+        Event::Busy { doing, elapsed } => {
+            Some(format!("Still {doing}... [{}s elapsed]", elapsed.as_secs()))
+        }
+        _ => None,
+    }
+}
+
 /// Returns the message for the first Ctrl-C.
 pub(crate) fn stopping(running: usize) -> String {
     let running = match running {

@@ -1,6 +1,7 @@
 //! The events of `apply --json`: one object a line, none with a sensitive value.
 
 use crate::exit::{self, Code};
+use pravo_engine::roots::RootReport;
 use pravo_engine::{Applied, Diagnostic, Event, Operation, Outline};
 use serde_json::{Map, Value, json};
 
@@ -68,6 +69,11 @@ pub(super) fn of_applied(applied: &Applied) -> [Value; 2] {
         summary,
         json!({"type": "outputs", "outputs": outputs.collect::<Map<_, _>>()}),
     ]
+}
+
+/// Builds the event for the outcome of one of many roots. `operation` is `plan` or `apply`.
+pub(super) fn root_status(operation: &str, report: &RootReport) -> Value {
+    json!({"type": "root_status", "operation": operation, "status": report.status.as_str(), "reads": report.reads})
 }
 
 /// Builds the event for an apply whose work a newer job has taken over.

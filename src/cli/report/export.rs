@@ -2,7 +2,7 @@
 
 use crate::args::{Format, Formatting};
 use crate::ui::Ui;
-use pravo_engine::{PlanDocument, Project};
+use pravo_engine::{Markdown, PlanDocument, Project};
 use pravo_render::text::counted;
 use serde_json::Value;
 
@@ -14,7 +14,9 @@ pub(super) fn print(ui: Ui, project: &Project, formatting: Formatting, plan: Pla
     let json = |document: Value| format!("{document:#}\n");
 
     let text = match formatting.format {
-        Some(Format::Markdown) => markdown(ui, formatting, &plan),
+        Some(Format::Markdown) => markdown(ui, formatting, |limit| {
+            plan.to_markdown(ui.text_options(), limit)
+        }),
         Some(Format::Html) => pravo_view::export(project, plan),
         Some(Format::TerraformJson) if formatting.redact => json(plan.to_terraform_json(project)),
         Some(Format::TerraformJson) => json(plan.to_terraform_json_with_secrets(project)),
@@ -23,11 +25,16 @@ pub(super) fn print(ui: Ui, project: &Project, formatting: Formatting, plan: Pla
     ui.result(&text);
 }
 
-fn markdown(ui: Ui, formatting: Formatting, plan: &PlanDocument) -> String {
+/// Renders Markdown within `-max-bytes`, and warns if that hides a destroy.
+pub(super) fn markdown(
+    ui: Ui,
+    formatting: Formatting,
+    render: impl FnOnce(usize) -> Markdown,
+) -> String {
     let limit = formatting
         .max_bytes
         .map_or(MAX_BYTES, |bytes| bytes as usize);
-    let markdown = plan.to_markdown(ui.text_options(), limit);
+    let markdown = render(limit);
 
     if markdown.unnamed_destroys > 0 {
         let count = counted(markdown.unnamed_destroys, "destroyed resource");

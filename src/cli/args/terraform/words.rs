@@ -54,7 +54,9 @@ pub(super) fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
 
 /// Returns true if a flag that pravo's grammar may lack needs a value.
 pub(super) fn takes_value(command: &str, name: &str) -> bool {
-    name == "workspace" || table::find(command, name).is_some_and(|it| it.form == Form::Value)
+    name == "workspace"
+        || command == "init" && matches!(name, "only" | "except")
+        || table::find(command, name).is_some_and(|it| it.form == Form::Value)
 }
 
 /// Keeps only the last of each switch, so that `-flag=false` turns off an earlier `-flag`.

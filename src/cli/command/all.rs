@@ -1,0 +1,257 @@
+//! `init`, `plan`, `why`, `apply` and `destroy` with `-all`.
+//!
+//! The library finds the roots, orders them and compares each plan with its preview. This file adds
+//! the person, who approves all previews with one `yes`.
+//!
+//! Read next: `src/engine/roots.rs`.
+
+use super::why::Answers;
+use crate::args::{self, AllRoots, Planning};
+use crate::context::Context;
+use crate::exit::{self, Code, Failure};
+use crate::report::ManyRoots;
+use pravo_engine::roots::{Root, RootEvent, Roots, RootsOptions, Status};
+use pravo_engine::{
+    Address, Diagnostic, PlanDocument, PlanOptions, Purpose, parse_terraform_address,
+};
+use pravo_render::text::{counted, one_line, with_version};
+use serde_json::json;
+use std::sync::Arc;
+
+/// Finds the roots, and connects their events to the screen.
+fn open(
+    context: &Context,
+    flags: &AllRoots,
+    planning: Option<&Planning>,
+    screen: &Arc<ManyRoots>,
+) -> Result<Roots, Failure> {
+    let names = &context.global.folder.roots;
+    let mut options = RootsOptions::default();
+    options.only.clone_from(&names.only);
+    options.except.clone_from(&names.except);
+    options.parallel = flags.parallel_roots.map_or(options.parallel, usize::from);
+    options.uses_default_refresh = planning.is_none_or(|it| it.refresh.is_none());
+
+    let interrupts = Arc::clone(&context.interrupts);
+    let listening = Arc::clone(screen);
+    options.listener = Some(Arc::new(move |root, event| {
+        if let RootEvent::Project(event) = event {
+            interrupts.follow(&root.dir, event);
+        }
+        listening.event(root, event);
+    }));
+
+    let roots = context.project.roots(&options)?;
+    screen.begin(&roots);
+    Ok(roots)
+}
+
+/// Runs `init -all`. The roots take turns, since they share downloads and may share a `cue.mod`.
+pub(super) fn init(context: &Context, arguments: &args::Init) -> Result<Code, Failure> {
+    let screen = ManyRoots::new(context, false);
+    let roots = open(context, &arguments.roots, None, &screen)?;
+    let options = super::init::options(context, arguments);
+
+    let mut documents = Vec::new();
+    let mut codes = Vec::new();
+    for (root, project) in roots.projects() {
+        match project.init_with_report(&options) {
+            Ok(report) => {
+                let providers = report
+                    .providers
+                    .iter()
+                    .map(|it| format!(", {}", with_version(&it.source, &it.version)));
+                screen.count_done(
+                    root,
+                    &format!("initialised{}", String::from_iter(providers)),
+                );
+                documents.push(json!({"dir": root.dir, "status": "initialised", "init": report}));
+            }
+            Err(error) => {
+                screen.count_done(root, "failed");
+                screen.diagnostics(root, error.diagnostics());
+                documents.push(json!({"dir": root.dir, "status": "failed", "diagnostics": exit::entries(error.diagnostics())}));
+                codes.push(Code::of(error.exit_code()));
+            }
+        }
+    }
+
+    let done = documents.len() - codes.len();
+    let text = format!(
+        "\nInitialised {done} of {}.\n",
+        counted(documents.len(), "root")
+    );
+    context.report(&text, &json!({"format": 1, "roots": documents}));
+
+    codes.dedup();
+    Ok(match codes[..] {
+        [] => Code::Done,
+        [shared] => shared,
+        _ => Code::Error,
+    })
+}
+
+/// Runs `plan -all`.
+pub(super) fn plan(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
+    let screen = ManyRoots::new(context, false);
+    let roots = open(
+        context,
+        &arguments.roots,
+        Some(&arguments.planning),
+        &screen,
+    )?;
+    let mut options = super::plan::plan_options(context, arguments);
+    options.rewrite_warning = None;
+
+    let report = roots.plan(&options)?.report();
+    screen.previews(&report);
+    screen.document(&report, arguments.formatting);
+    Ok(match Code::of(report.exit_code()) {
+        Code::Done if arguments.detailed_exitcode && report.has_work() => Code::Changes,
+        code => code,
+    })
+}
+
+/// Runs `why -all`.
+pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Failure> {
+    let screen = ManyRoots::new(context, false);
+    let roots = open(
+        context,
+        &arguments.roots,
+        Some(&arguments.planning),
+        &screen,
+    )?;
+    let asked = context.global.folder.roots.asked.iter();
+    let mut asked: Vec<_> = asked
+        .map(|text| question(&roots, text))
+        .collect::<Result<_, _>>()?;
+    if asked.is_empty() {
+        asked.push((None, None));
+    }
+
+    let mut options = arguments
+        .scope
+        .options(&context.project, &arguments.planning);
+    options.purpose = Purpose::Show;
+    options.include_skipped = true;
+    options.cancel = context.cancel.clone();
+    let mut report = roots.plan(&options)?.report();
+
+    let mut answers = Answers::default();
+    let explained = report.explain();
+    for (dir, address) in &asked {
+        for (root, all) in explained
+            .iter()
+            .filter(|(root, _)| dir.is_none_or(|it| it == root.dir))
+        {
+            answers.add(Some(&root.dir), all, address.as_slice())?;
+        }
+    }
+    answers.report(context);
+
+    // A refused plan has its reasons too, so only a root without a plan is a failure here.
+    report.roots.retain(|it| it.plan.is_none());
+    for root in &report.roots {
+        screen.diagnostics(&root.root, root.diagnostics());
+        if root.status == Status::Blocked {
+            screen.diagnostics(
+                &root.root,
+                &[Diagnostic::warning(
+                    "it has no plan, since a root that it reads has none",
+                )],
+            );
+        }
+    }
+    Ok(Code::of(report.exit_code()))
+}
+
+/// Reads an argument of `why`: `DIR:ADDRESS`, or `DIR` for all its resources.
+fn question<'a>(
+    roots: &'a Roots,
+    text: &str,
+) -> Result<(Option<&'a str>, Option<Address>), String> {
+    let (dir, address) = text.split_once(':').unwrap_or((text, ""));
+    let dir = pravo_load::path::clean(dir);
+    let Some((root, project)) = roots.projects().find(|(root, _)| root.dir == dir) else {
+        return Err(format!(
+            "{text} names no selected root; want DIRECTORY:ADDRESS"
+        ));
+    };
+
+    let address = match parse_terraform_address(address).filter(|_| project.is_terraform()) {
+        _ if address.is_empty() => None,
+        Some(address) => Some(address),
+        None => Some(Address::parse(address).map_err(|problem| format!("{text}: {problem}"))?),
+    };
+    Ok((Some(&root.dir), address))
+}
+
+/// Runs `apply -all`.
+pub(super) fn apply(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
+    let mut options = arguments
+        .scope
+        .options(&context.project, &arguments.doing.planning);
+    options.allow_older = arguments.allow_older;
+    preview_and_apply(context, &arguments.roots, &arguments.doing, options)
+}
+
+/// Runs `destroy -all`.
+pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
+    let options = arguments.doing.planning.options(&context.project, true);
+    preview_and_apply(context, &arguments.roots, &arguments.doing, options)
+}
+
+fn preview_and_apply(
+    context: &Context,
+    flags: &AllRoots,
+    doing: &args::Applying,
+    options: PlanOptions,
+) -> Result<Code, Failure> {
+    let options = super::apply::prepare(context, doing, options)?;
+    let screen = ManyRoots::new(context, context.global.json);
+    let roots = open(context, flags, Some(&doing.planning), &screen)?;
+
+    let previews = roots.plan(&options)?;
+    let report = previews.report();
+    screen.previews(&report);
+    if report.exit_code() != 0 {
+        return Err(Failure {
+            code: Code::of(report.exit_code()),
+            ..Failure::new(
+                "nothing was changed, because not every root can go ahead; mend those, or leave them out with -except",
+            )
+        });
+    }
+
+    let is_confirmed = |place: &str| doing.auto_approve || confirm(context, place);
+    if report.has_work() && !is_confirmed("all these roots") {
+        context.ui.result("Apply cancelled; nothing was changed.\n");
+        return Ok(Code::Error);
+    }
+
+    context.ui.say("\n");
+    let applied = previews.apply(|root: &Root, plan: &PlanDocument| {
+        screen.new_plan(root, plan, || is_confirmed(&one_line(&root.dir)))
+    })?;
+    screen.applied(&applied);
+    if let Some(error) = &applied.error {
+        context.reporter.failure(&error.clone().into());
+    }
+    Ok(Code::of(applied.exit_code()))
+}
+
+/// Asks the person. An interrupt here stops the other roots too.
+fn confirm(context: &Context, place: &str) -> bool {
+    if context.cancel.is_cancelled() {
+        return false;
+    }
+
+    let question = format!(
+        "\nDo you want pravo to perform these actions in {place}? Only \"yes\" is accepted: "
+    );
+    let answer = context.interrupts.question.ask(context.ui, &question);
+    if answer.is_none() {
+        context.cancel.cancel();
+    }
+    answer.as_deref() == Some("yes")
+}
