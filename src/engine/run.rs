@@ -11,6 +11,7 @@
 
 mod branch;
 mod checkout;
+mod late_states;
 pub(crate) mod policies;
 mod wording;
 
@@ -206,6 +207,7 @@ impl Run {
                 wording.error(&mut error);
                 return Err(error.into());
             }
+            late_states::ask_for(context, &plan, &loaded.records, &installed);
             context.check_outputs(&location, true)?;
             options.deciding_values = Some(plan.deciding_values.clone());
             plan_with_moved_records = has_moved_records.then_some(plan);

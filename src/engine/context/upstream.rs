@@ -149,7 +149,7 @@ impl Context {
             return Ok(());
         }
 
-        // A location that comes from a resource is known only after the check of the saved plan.
+        // The apply may be the first to know a location, after the check of the saved plan.
         let Some(own) = self.reads().checked_for.clone() else {
             return Ok(());
         };
@@ -168,6 +168,15 @@ impl Context {
             .entry(upstream.key())
             .or_default()
             .merge(names);
+    }
+
+    /// Returns true if the saved plan has outputs of a state that the root has not asked for yet.
+    pub(crate) fn has_unasked_states(&self) -> bool {
+        let reads = self.reads();
+        reads
+            .outputs
+            .keys()
+            .any(|key| !reads.asked.contains_key(key))
     }
 
     /// Returns the states that the root has asked for so far, with the outputs that it names.

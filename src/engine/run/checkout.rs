@@ -1,6 +1,6 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
-use super::load;
+use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
 use crate::providers::{installer, sources};
@@ -34,9 +34,16 @@ impl Checkout {
         })
     }
 
-    /// Returns the place of its state.
-    pub(crate) fn location(&self) -> &pravo_state::StateLocation {
-        &self.specification.settings().state
+    /// Describes each output of another root that a saved plan has read, and that differs now.
+    pub(crate) fn changed_outputs(
+        &self,
+        as_planned: &Context,
+        plan: &Plan,
+        records: &Records,
+    ) -> Vec<String> {
+        late_states::ask_for(as_planned, plan, records, &self.installed);
+        let changes = as_planned.changed_outputs(&self.specification.settings().state);
+        changes.unwrap_or_else(|problem| vec![problem])
     }
 
     /// Compares a saved plan with the checkout and the state, as its apply would.

@@ -165,13 +165,11 @@ impl StoredPlan<'_> {
         if !matches!(review.status, PlanStatus::Applied(_)) {
             let as_planned = context.as_planned(&document.saved);
             let reviewer = Reviewer::new(&as_planned, store, baseline, document.is_destroy())?;
-            let warnings = reviewer.complete(&mut review, &document.saved.rest().plan);
+            let plan = &document.saved.rest().plan;
+            let warnings = reviewer.complete(&mut review, plan);
             if let Some(checkout) = &reviewer.checkout {
-                let changes = as_planned.changed_outputs(checkout.location());
-                review
-                    .differences
-                    .get_or_insert_default()
-                    .extend(changes.unwrap_or_else(|problem| vec![problem]));
+                let changes = checkout.changed_outputs(&as_planned, plan, reviewer.records);
+                review.differences.get_or_insert_default().extend(changes);
             }
 
             document.saved.notices.extend(warnings);

@@ -177,3 +177,25 @@ fn an_earlier_sealed_state_takes_a_new_key_and_a_list_of_its_policies() {
         "was removed",
     );
 }
+
+#[test]
+fn plans_that_read_another_root_apply_only_while_its_outputs_hold() {
+    let earlier = Earlier::unpack("a821c96-readers");
+    earlier.ok("init -all");
+    earlier.ok("apply -auto-approve -var id=two");
+    for reader in ["folder", "package"] {
+        let stale = earlier.run(&format!("-C {reader} apply next.plan"));
+        has(&text(&stale.stderr), "the output id of");
+        assert_eq!(stale.status.code(), Some(3));
+    }
+
+    // These plans hold all outputs, and only the one that they read counts.
+    earlier.ok("apply -auto-approve -var unread=two");
+    for reader in ["folder", "package"] {
+        earlier.ok(&format!("-C {reader} apply next.plan"));
+        assert_eq!(
+            earlier.ok(&format!("-C {reader} output -raw id")).trim(),
+            "one"
+        );
+    }
+}
