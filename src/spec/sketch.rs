@@ -60,19 +60,26 @@ impl Sketch {
             ..Self::default()
         };
 
-        let mut all_code = String::new();
+        let mut own_code = String::new();
         let cache = options.modules.as_deref();
         let imports = pravo_load::survey(&Disk::default(), &options.root, cache, &mut |file| {
             let text = code(file.bytes);
-            if !file.is_imported {
+            if file.is_imported {
+                sketch.uses.insert(file.directory.to_owned());
+            } else {
                 sketch.add_tags(&text);
             }
-            sketch.uses.insert(file.directory.to_owned());
-            all_code += &text;
+
+            // A directory above may be a root of its own, from which `init` separates this one.
+            if file.is_imported || file.directory == options.root {
+                own_code += &text;
+            }
+            sketch.may_read_states |=
+                text.contains("#RemoteOutputs") || text.contains("remote_outputs");
         });
 
-        let calls_modules = imports.iter().any(|path| module_of_import(path).is_some());
-        if calls_modules {
+        if imports.iter().any(|path| module_of_import(path).is_some()) {
+            sketch.may_read_states = true;
             let sources = modules::sources(options).unwrap_or_default();
             sketch.uses.extend(
                 sources
@@ -81,10 +88,7 @@ impl Sketch {
             );
         }
 
-        sketch.may_read_states = calls_modules
-            || all_code.contains("#RemoteOutputs")
-            || all_code.contains("remote_outputs");
-        sketch.names_state = may_set_state(&all_code)
+        sketch.names_state = may_set_state(&own_code)
             && Specification::load_part(options, Part::Settings)
                 .map_or(true, |mut it| it.sets_state());
         sketch

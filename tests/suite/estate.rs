@@ -83,8 +83,12 @@ impl Estate {
     }
 
     pub(crate) fn declare(&self, resources: &str) {
+        self.declare_in(".", resources);
+    }
+
+    pub(crate) fn declare_in(&self, dir: &str, resources: &str) {
         self.world
-            .write("main.cue", format!("{HEAD}\n{resources}\n"));
+            .write(&format!("{dir}/main.cue"), format!("{HEAD}\n{resources}\n"));
     }
 
     /// Lets another person run the commands from now on.

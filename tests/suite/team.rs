@@ -24,6 +24,7 @@ mod races;
 mod remote;
 mod review;
 mod rollback;
+mod roots;
 mod sealed;
 mod site;
 mod stored;

@@ -126,7 +126,7 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
         .map(|text| question(&roots, text))
         .collect::<Result<_, _>>()?;
     if asked.is_empty() {
-        asked.push((None, None));
+        asked.extend(roots.projects().map(|(root, _)| (root.dir.as_str(), None)));
     }
 
     let mut options = arguments
@@ -140,11 +140,8 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     let mut answers = Answers::default();
     let explained = report.explain();
     for (dir, address) in &asked {
-        for (root, all) in explained
-            .iter()
-            .filter(|(root, _)| dir.is_none_or(|it| it == root.dir))
-        {
-            answers.add(Some(&root.dir), all, address.as_slice())?;
+        if let Some((_, all)) = explained.iter().find(|(root, _)| root.dir == *dir) {
+            answers.add(Some(dir), all, address.as_slice())?;
         }
     }
     answers.report(context);
@@ -166,10 +163,7 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
 }
 
 /// Reads an argument of `why`: `DIR:ADDRESS`, or `DIR` for all its resources.
-fn question<'a>(
-    roots: &'a Roots,
-    text: &str,
-) -> Result<(Option<&'a str>, Option<Address>), String> {
+fn question<'a>(roots: &'a Roots, text: &str) -> Result<(&'a str, Option<Address>), String> {
     let (dir, address) = text.split_once(':').unwrap_or((text, ""));
     let dir = pravo_load::path::clean(dir);
     let Some((root, project)) = roots.projects().find(|(root, _)| root.dir == dir) else {
@@ -183,7 +177,7 @@ fn question<'a>(
         Some(address) => Some(address),
         None => Some(Address::parse(address).map_err(|problem| format!("{text}: {problem}"))?),
     };
-    Ok((Some(&root.dir), address))
+    Ok((&root.dir, address))
 }
 
 /// Runs `apply -all`.
@@ -229,7 +223,9 @@ fn preview_and_apply(
         return Ok(Code::Error);
     }
 
-    context.ui.say("\n");
+    if report.has_work() {
+        context.ui.progress("");
+    }
     let applied = previews.apply(|root: &Root, plan: &PlanDocument| {
         screen.new_plan(root, plan, || is_confirmed(&one_line(&root.dir)))
     })?;

@@ -43,8 +43,8 @@ impl Answers {
             .collect();
 
         let chosen = choose(all, asked).map_err(|path| {
-            let flag = dir.map_or("", |_| " -all");
-            format!("the plan has no resource {prefix}{path}; \"pravo why{flag}\" lists all")
+            let command = dir.map_or("\"pravo why\"", |_| "\"pravo why -all\"");
+            format!("the plan has no resource {prefix}{path}; {command} lists all")
         })?;
         for answer in chosen {
             let spelt = answer

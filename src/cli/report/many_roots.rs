@@ -11,7 +11,7 @@ use pravo_engine::{Diagnostic, Event, PlanDocument, Position};
 use pravo_render::Spelling;
 use pravo_render::text::one_line;
 use serde_json::Value;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -29,6 +29,8 @@ struct Progress {
     total: usize,
     spellings: HashMap<String, Spelling>,
     downloads: download::Progress,
+    /// The warnings so far. A root is planned again for its apply, and would repeat them.
+    reported: HashSet<String>,
 }
 
 impl ManyRoots {
@@ -41,6 +43,7 @@ impl ManyRoots {
                 done: 0,
                 total: 0,
                 spellings: HashMap::new(),
+                reported: HashSet::new(),
                 downloads: download::Progress::new(context.ui),
             }),
         })
@@ -187,7 +190,11 @@ impl ManyRoots {
         let spelling = progress.spellings.entry(root.dir.clone()).or_default();
         let text = match event {
             Event::Diagnosed { diagnostic, .. } => {
-                return self.diagnostics(root, std::slice::from_ref(diagnostic));
+                let text = format!("{}: {}{}", root.dir, diagnostic.summary, diagnostic.detail);
+                if progress.reported.insert(text) {
+                    self.diagnostics(root, std::slice::from_ref(diagnostic));
+                }
+                return;
             }
             Event::FolderLoaded { types } => {
                 *spelling = Spelling::of_folder(types.clone());

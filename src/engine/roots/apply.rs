@@ -45,13 +45,20 @@ impl Previews<'_> {
             approve: &approve,
         };
 
-        let mut edges = self.edges.clone();
+        let mut awaited = self.awaited(&self.edges);
         let cancel = &self.options.cancel;
-        let mut results = schedule::run(&mut edges, self.roots.options.parallel, cancel, |index| {
-            applier.run(index)
-        });
+        let mut results =
+            schedule::run(&mut awaited, self.roots.options.parallel, cancel, |index| {
+                applier.run(index)
+            });
 
-        let mut report = self.report_of(|index| {
+        // An apply may have found further edges, and a destroy can't.
+        let edges = if self.options.destroy {
+            &self.edges
+        } else {
+            &awaited
+        };
+        let mut report = self.report_of(edges, |index| {
             results[index]
                 .take()
                 .unwrap_or_else(|| applier.report(index, Status::Blocked))
@@ -61,7 +68,7 @@ impl Previews<'_> {
                 "interrupted; the states record what was done",
             ))
         } else {
-            self.roots.refuse_circles(&edges).err()
+            self.roots.refuse_circles(edges).err()
         };
         Ok(report)
     }
@@ -129,9 +136,11 @@ impl Applier<'_> {
             report.fail(error);
             Ending::Blocking
         } else if let Some(held) = held {
-            Context::begin(&project).warn(&format!(
-                "any roots that read this one wait for its next apply, which has {held}"
-            ));
+            if self.has_readers(index) {
+                let warning =
+                    format!("its readers wait for the next run, because it has left {held}");
+                Context::begin(&project).warn(&warning);
+            }
             Ending::Blocking
         } else {
             link.hand_on(NextOutputs::default());
@@ -156,10 +165,15 @@ impl Applier<'_> {
                     .any(|name| read.names.contains(name))
             })
         });
-        let has_unwritten_outputs =
-            !plan.output_facts.are_recorded || !plan.marked_outputs.is_empty();
+        // A reader fails on a state that no apply has written, even if it has no outputs.
+        let has_unwritten_outputs = !plan.marked_outputs.is_empty()
+            || !plan.output_facts.are_recorded && self.has_readers(index);
         let has_work = preview.report.status == Status::Changes || self.previews.options.destroy;
         has_work || has_changed_input || has_unwritten_outputs
+    }
+
+    fn has_readers(&self, index: usize) -> bool {
+        self.previews.edges.iter().any(|read| read.contains(&index))
     }
 
     /// Returns true if the new plan of a root is to be applied.
@@ -233,9 +247,8 @@ impl Progress {
     /// Names what keeps the recorded outputs from being final, if anything does.
     fn held_back(&self) -> Option<String> {
         if !self.held_outputs.is_empty() {
-            return Some(some_of(&Vec::from_iter(
-                self.held_outputs.iter().map(String::as_str),
-            )));
+            let names = Vec::from_iter(self.held_outputs.iter().map(String::as_str));
+            return Some(format!("these outputs: {}", some_of(&names)));
         }
 
         // The plan could not say which outputs depend on work that it did not foresee.

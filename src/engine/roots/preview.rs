@@ -24,7 +24,7 @@ pub struct Previews<'a> {
     pub(super) roots: &'a Roots,
     pub(super) options: PlanOptions,
     pub(super) writers: Writers,
-    /// For each root, those that are applied before it.
+    /// For each root, those that it reads.
     pub(super) edges: Edges,
     pub(super) all: Vec<Preview>,
 }
@@ -122,35 +122,45 @@ fn check(options: &PlanOptions) -> Result<(), Error> {
 impl Previews<'_> {
     /// Returns the previews, in the order in which they would be applied.
     pub fn report(&self) -> Report {
-        self.report_of(|index| self.all[index].report.clone())
+        self.report_of(&self.edges, |index| self.all[index].report.clone())
     }
 
-    pub(super) fn report_of(&self, of_root: impl FnMut(usize) -> RootReport) -> Report {
-        Report {
-            roots: schedule::order(&self.edges)
-                .into_iter()
-                .map(of_root)
+    /// Puts the reports of the roots into the order of these edges, and adds what each reads.
+    pub(super) fn report_of(
+        &self,
+        edges: &Edges,
+        mut of_root: impl FnMut(usize) -> RootReport,
+    ) -> Report {
+        let order = schedule::order(&self.awaited(edges));
+        let roots = order.into_iter().map(|index| RootReport {
+            reads: edges[index]
+                .iter()
+                .map(|it| self.roots.dir(*it).to_owned())
                 .collect(),
+            ..of_root(index)
+        });
+        Report {
+            roots: roots.collect(),
             passed_over: self.roots.passed_over.clone(),
             error: None,
         }
     }
 
-    /// Adds the edges that only the previews have found, and turns all around for a destroy.
-    fn complete_edges(&mut self) -> Result<(), Error> {
-        for (index, preview) in self.all.iter_mut().enumerate() {
-            self.edges[index].extend(preview.reads.roots(&self.writers, index));
-            preview.report.reads = self.edges[index]
-                .iter()
-                .map(|it| self.roots.dir(*it).to_owned())
-                .collect();
-        }
-
-        self.roots.refuse_circles(&self.edges)?;
+    /// Returns the roots that each one is applied after. A destroy turns all edges around.
+    pub(super) fn awaited(&self, edges: &Edges) -> Edges {
         if self.options.destroy {
-            self.edges = schedule::reversed(&self.edges);
+            schedule::reversed(edges)
+        } else {
+            edges.clone()
         }
-        Ok(())
+    }
+
+    /// Adds the edges that only the previews have found.
+    fn complete_edges(&mut self) -> Result<(), Error> {
+        for (index, preview) in self.all.iter().enumerate() {
+            self.edges[index].extend(preview.reads.roots(&self.writers, index));
+        }
+        self.roots.refuse_circles(&self.edges)
     }
 
     /// Lists the states that no selected root writes, and warns of those that one nearly does.
@@ -170,11 +180,11 @@ impl Previews<'_> {
                 if let Some((other, near)) = others.find(|(_, it)| it.is_near(id))
                     && let Some(settings) = &near.settings
                 {
+                    let reader = &report.root.dir;
+                    let writer = self.roots.dir(other);
                     let warning = format!(
-                        "{} reads {}, but {} writes {}; so the changes there do not reach it",
-                        report.root.dir,
+                        "no change in {writer} reaches {reader}: {reader} reads {}, and {writer} writes {}",
                         read.shown,
-                        self.roots.dir(other),
                         settings.state.full_name()
                     );
                     self.roots.members[index].warn(report, warning);

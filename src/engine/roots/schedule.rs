@@ -82,7 +82,7 @@ pub(super) fn each<I: Sync, T: Send>(
     results.into_iter().flatten().collect()
 }
 
-/// Returns the roots in the order in which they would run one at a time. There must be no circle.
+/// Returns the roots in the order in which they would run one at a time. Those of a circle go last.
 pub(super) fn order(edges: &Edges) -> Vec<usize> {
     let mut queue = Queue::new(edges.len());
     let mut order = Vec::new();
@@ -90,6 +90,7 @@ pub(super) fn order(edges: &Edges) -> Vec<usize> {
         queue.done.insert(index);
         order.push(index);
     }
+    order.extend(queue.waiting);
     order
 }
 
