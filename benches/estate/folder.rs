@@ -10,6 +10,27 @@ use std::path::Path;
 /// The number of times that the optional part of a module is repeated.
 const OPTIONS: usize = 20;
 
+pub(crate) const NETWORK: Module = Module {
+    name: "network",
+    text: include_str!("folder/network.tf"),
+};
+
+pub(crate) const FIREWALL: Module = Module {
+    name: "firewall",
+    text: include_str!("folder/firewall.tf"),
+};
+
+pub(crate) const ROLE: Module = Module {
+    name: "role",
+    text: include_str!("folder/role.tf"),
+};
+
+#[derive(Clone, Copy)]
+pub(crate) struct Module {
+    pub(crate) name: &'static str,
+    text: &'static str,
+}
+
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Estate {
     pub(crate) teams: usize,
@@ -38,29 +59,36 @@ impl Estate {
         );
         fs::write(directory.join("main.tf"), root)?;
 
-        let settings = if self.is_scoped {
-            "$settings: refresh: \"always\"\n"
-        } else {
-            ""
-        };
-        fs::write(directory.join("_pravo.cue"), settings)?;
-
-        for (name, text) in [
-            ("network", include_str!("folder/network.tf")),
-            ("firewall", include_str!("folder/firewall.tf")),
-            ("role", include_str!("folder/role.tf")),
-        ] {
-            let (fixed, optional) = text
-                .split_once("# Repeated for each option.")
-                .unwrap_or((text, ""));
-            let options = (0..OPTIONS).map(|number| optional.replace("_N", &format!("_{number}")));
-
-            fs::create_dir_all(directory.join(name))?;
-            fs::write(
-                directory.join(name).join("main.tf"),
-                fixed.to_owned() + &String::from_iter(options),
-            )?;
+        write_settings(directory, self.is_scoped)?;
+        for module in [NETWORK, FIREWALL, ROLE] {
+            module.write(directory)?;
         }
         Ok(())
     }
+}
+
+impl Module {
+    /// Writes the module into a directory of its name, below a root.
+    pub(crate) fn write(self, root: &Path) -> std::io::Result<()> {
+        let (fixed, optional) = self
+            .text
+            .split_once("# Repeated for each option.")
+            .unwrap_or((self.text, ""));
+        let options = (0..OPTIONS).map(|number| optional.replace("_N", &format!("_{number}")));
+
+        fs::create_dir_all(root.join(self.name))?;
+        fs::write(
+            root.join(self.name).join("main.tf"),
+            fixed.to_owned() + &String::from_iter(options),
+        )
+    }
+}
+
+pub(crate) fn write_settings(root: &Path, is_scoped: bool) -> std::io::Result<()> {
+    let settings = if is_scoped {
+        "$settings: refresh: \"always\"\n"
+    } else {
+        ""
+    };
+    fs::write(root.join("_pravo.cue"), settings)
 }

@@ -5,6 +5,8 @@
 //! `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's first plan is
 //! measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to that row.
 //!
+//! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
+//!
 //! It needs Linux, because it reads the CPU time and the memory of each process from `/proc`.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
@@ -14,6 +16,7 @@
 )]
 
 mod folder;
+mod roots;
 mod tool;
 mod usage;
 
@@ -27,6 +30,10 @@ const APPLY: &str = "apply -auto-approve -parallelism=60";
 
 fn main() -> Result<()> {
     let words = Vec::from_iter(std::env::args().skip(1));
+    if words.iter().any(|it| it == "roots") {
+        return roots::run();
+    }
+
     let teams = words.iter().find_map(|it| it.parse().ok()).unwrap_or(22);
     let plain = Estate {
         teams,

@@ -4,6 +4,7 @@ use crate::Result;
 use crate::folder::Estate;
 use crate::usage::Usage;
 use pravo_test_bucket::{BUCKET, Server};
+use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::net::{TcpListener, TcpStream};
@@ -26,8 +27,8 @@ pub(crate) struct Cloud {
 
 pub(crate) struct Tool<'a> {
     program: String,
-    directory: TempDir,
-    bucket: Server,
+    pub(crate) directory: TempDir,
+    pub(crate) bucket: Server,
     cloud: &'a Cloud,
 }
 
@@ -79,6 +80,20 @@ impl Drop for Cloud {
 
 impl<'a> Tool<'a> {
     pub(crate) fn new(program: &str, cloud: &'a Cloud, estate: Estate) -> Result<Self> {
+        let tool = Self::empty(program, cloud)?;
+        let backend = json!({"terraform": {"backend": {"s3": tool.backend("estate.tfstate")}}});
+        fs::write(
+            tool.directory.path().join("backend.tf.json"),
+            backend.to_string(),
+        )?;
+
+        tool.write(estate)?;
+        tool.run("init")?;
+        Ok(tool)
+    }
+
+    /// Returns a tool whose directory has no configuration yet.
+    pub(crate) fn empty(program: &str, cloud: &'a Cloud) -> Result<Self> {
         let mirror =
             std::env::var("PRAVO_BENCH_MIRROR").map_err(|_| "PRAVO_BENCH_MIRROR is not set")?;
         let tool = Self {
@@ -92,15 +107,23 @@ impl<'a> Tool<'a> {
         let installation =
             format!("provider_installation {{\n filesystem_mirror {{ path = {mirror:?} }}\n}}\n");
         fs::write(tool.directory.path().join("cli.tfrc"), installation)?;
-        let backend = include_str!("folder/backend.tf").replace("BUCKET", BUCKET);
-        fs::write(
-            tool.directory.path().join("backend.tf"),
-            backend.replace("ENDPOINT", &tool.bucket.endpoint()),
-        )?;
-
-        tool.write(estate)?;
-        tool.run("init")?;
         Ok(tool)
+    }
+
+    /// Returns the settings of the backend `s3` for a key in its bucket.
+    pub(crate) fn backend(&self, key: &str) -> Value {
+        json!({
+            "bucket": BUCKET,
+            "key": key,
+            "region": "us-east-1",
+            "endpoints": {"s3": self.bucket.endpoint()},
+            "use_path_style": true,
+            "use_lockfile": true,
+            "skip_credentials_validation": true,
+            "skip_metadata_api_check": true,
+            "skip_requesting_account_id": true,
+            "skip_s3_checksum": true,
+        })
     }
 
     pub(crate) fn write(&self, estate: Estate) -> Result<()> {
@@ -131,9 +154,9 @@ impl<'a> Tool<'a> {
 
     pub(crate) fn plan(&self, estate: Estate) -> Result<Cost> {
         self.write(estate)?;
-        let mut runs = vec![self.timed_plan()?];
+        let mut runs = vec![self.timed("plan -no-color")?];
         while runs[0].usage.seconds < SHORT && runs.len() < 5 {
-            runs.push(self.timed_plan()?);
+            runs.push(self.timed("plan -no-color")?);
         }
 
         runs.sort_by(|a, b| a.usage.cpu_seconds().total_cmp(&b.usage.cpu_seconds()));
@@ -143,19 +166,22 @@ impl<'a> Tool<'a> {
         })
     }
 
-    fn timed_plan(&self) -> Result<Cost> {
+    /// Measures a command that makes one plan with changes.
+    pub(crate) fn timed(&self, words: &str) -> Result<Cost> {
         let printed = self.directory.path().join("printed");
         let earlier_requests = self.cloud.requests()?;
         self.bucket.store().clear_counts();
-        let usage = Usage::of(
-            self.command("plan -no-color")
-                .stdout(File::create(&printed)?),
-        )?;
+        let usage = Usage::of(self.command(words).stdout(File::create(&printed)?))?;
 
         let printed = fs::read_to_string(printed)?;
-        let summary = printed.lines().find(|line| line.starts_with("Plan:"));
+        let summaries = printed
+            .lines()
+            .filter_map(|line| Some(&line[line.find("Plan:")?..]));
+        let [summary] = Vec::from_iter(summaries)[..] else {
+            return Err(format!("want one plan with changes:\n{printed}").into());
+        };
         Ok(Cost {
-            summary: summary.ok_or("the plan has no changes")?.to_owned(),
+            summary: summary.to_owned(),
             usage,
             provider_calls: 0,
             cloud_requests: self.cloud.requests()? - earlier_requests,
@@ -197,8 +223,8 @@ impl<'a> Tool<'a> {
             .stdin(Stdio::null());
         command.env_clear().env("HOME", self.directory.path());
         command.envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+        command.env("TF_CLI_CONFIG_FILE", self.directory.path().join("cli.tfrc"));
         command.envs([
-            ("TF_CLI_CONFIG_FILE", "cli.tfrc"),
             ("CHECKPOINT_DISABLE", "1"),
             ("AWS_ACCESS_KEY_ID", "pravo-test"),
             ("AWS_SECRET_ACCESS_KEY", "pravo-test-secret"),
