@@ -50,6 +50,19 @@ pub(crate) struct Describe(pub(crate) Vec<usize>);
 #[rtype(result = "()")]
 pub(crate) struct BeginApply;
 
+/// Returns true if the root has been given outputs that another root only plans.
+#[derive(Message)]
+#[rtype(result = "bool")]
+pub(crate) struct HasPlannedOutputs;
+
+impl Handler<HasPlannedOutputs> for Evaluator {
+    type Result = bool;
+
+    fn handle(&mut self, _: HasPlannedOutputs, _: &mut Self::Context) -> bool {
+        self.state().has_planned_outputs()
+    }
+}
+
 impl Handler<CheckConditions> for Evaluator {
     type Result = AtomicResponse<Self, Result<Vec<Diagnostic>, SpecErrors>>;
 

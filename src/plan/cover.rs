@@ -5,7 +5,7 @@
 
 use crate::decide::same;
 use crate::{Action, Change, OutputChange, Plan};
-use pravo_state::{Address, Data};
+use pravo_state::{Address, Data, Mode};
 use std::collections::HashMap;
 
 /// The part of a plan that its preview has not shown.
@@ -31,10 +31,7 @@ pub fn compare(preview: &Plan, plan: &Plan) -> Unshown {
             losses.push(plan.address_of(change));
         }
 
-        let is_work = change.needs_consent()
-            || change.moved_from().is_some()
-            || change.planned_import().is_some();
-        is_covered &= !is_work || shown.is_some_and(|it| covers_change(it, change));
+        is_covered &= !is_work(change) || shown.is_some_and(|it| covers_change(it, change));
     }
     is_covered &= plan.drift.iter().all(|it| {
         shown
@@ -51,13 +48,23 @@ pub fn compare(preview: &Plan, plan: &Plan) -> Unshown {
     }
 }
 
+/// Returns true if a preview has a change, a move, an import or something that waits. Unlike other
+/// plans, it has not written its moves and imports.
+pub fn has_work(preview: &Plan) -> bool {
+    preview.has_work() || !preview.summary.left.is_empty() || preview.changes.iter().any(is_work)
+}
+
+fn is_work(change: &Change) -> bool {
+    change.needs_consent() || change.moved_from().is_some() || change.planned_import().is_some()
+}
+
 fn entries(plan: &Plan) -> impl Iterator<Item = &Change> {
     plan.changes.iter().chain(&plan.drift)
 }
 
 /// Returns true if a change gives up its present object, or a deposed one.
 fn loses_object(change: &Change) -> bool {
-    gives_up_present(change) || !change.extras.deposed.is_empty()
+    change.mode == Mode::Managed && (gives_up_present(change) || !change.extras.deposed.is_empty())
 }
 
 fn gives_up_present(change: &Change) -> bool {

@@ -307,6 +307,10 @@ impl Specified for CachedConfig {
         )?)))
     }
 
+    fn has_planned_outputs(&self) -> bool {
+        self.options.environment.with_planned_outputs().is_some()
+    }
+
     fn awaits_other_root(&mut self, address: &Address) -> Result<bool, SpecErrors> {
         let Some(outside) = self.options.environment.with_planned_outputs() else {
             return Ok(false);
@@ -368,7 +372,7 @@ impl Specified for CachedConfig {
             // Keys are never saved, so each command has to evaluate them.
             return Ok(());
         }
-        if self.options.environment.with_planned_outputs().is_some() {
+        if self.has_planned_outputs() {
             // They are only shown, so they must not shape a later plan.
             return Ok(());
         }

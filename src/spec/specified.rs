@@ -64,6 +64,11 @@ pub trait Specified: Send + 'static {
         Ok(None)
     }
 
+    /// Returns true if the root has been given outputs that another root only plans.
+    fn has_planned_outputs(&self) -> bool {
+        false
+    }
+
     /// Returns true if a node reads an output behind which another root has changes to apply.
     ///
     /// # Errors

@@ -66,6 +66,11 @@ impl EvalState {
         Ok(provider)
     }
 
+    /// Returns true if a configuration may wait for the apply of another root.
+    pub(crate) fn has_planned_outputs(&self) -> bool {
+        self.spec.has_planned_outputs()
+    }
+
     /// Returns true if the provider of a resource is known to be configured as its record says.
     pub(crate) fn has_recorded_provider_config(&mut self, address: &Address) -> bool {
         let graph = Arc::clone(&self.graph);

@@ -4,6 +4,7 @@
 //! as a namespace goes with its cluster. So it is never counted as unchanged.
 
 use crate::evaluator::Configure;
+use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
@@ -26,13 +27,14 @@ pub(super) async fn find(
         .graph
         .reachable(findings.entries.indexes().filter(is_pending));
 
+    let may_await_root = context.evaluator.ask(HasPlannedOutputs).await?;
     let mut unknown = BTreeSet::new();
     for (key, instance) in &graph.instances {
         let mut inputs = instance
             .dependencies
             .iter()
             .filter_map(|it| graph.index(it));
-        if inputs.any(|index| is_reached[index])
+        if (may_await_root || inputs.any(|index| is_reached[index]))
             && let Ok(provider) = context.evaluator.ask(Configure(key.clone())).await?
             && !provider.is_usable()
         {

@@ -10,11 +10,11 @@ use crate::args::{self, AllRoots, Planning};
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
 use crate::report::ManyRoots;
-use pravo_engine::roots::{Root, RootEvent, Roots, RootsOptions, Status};
+use pravo_engine::roots::{Report, Root, RootEvent, Roots, RootsOptions, Status};
 use pravo_engine::{
     Address, Diagnostic, PlanDocument, PlanOptions, Purpose, parse_terraform_address,
 };
-use pravo_render::text::{counted, one_line, with_version};
+use pravo_render::text::{counted, with_version};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -123,7 +123,7 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     )?;
     let asked = context.global.folder.roots.asked.iter();
     let mut asked: Vec<_> = asked
-        .map(|text| question(&roots, text))
+        .map(|text| root_and_address(&roots, text))
         .collect::<Result<_, _>>()?;
     if asked.is_empty() {
         asked.extend(roots.projects().map(|(root, _)| (root.dir.as_str(), None)));
@@ -163,7 +163,10 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
 }
 
 /// Reads an argument of `why`: `DIR:ADDRESS`, or `DIR` for all its resources.
-fn question<'a>(roots: &'a Roots, text: &str) -> Result<(&'a str, Option<Address>), String> {
+fn root_and_address<'a>(
+    roots: &'a Roots,
+    text: &str,
+) -> Result<(&'a str, Option<Address>), String> {
     let (dir, address) = text.split_once(':').unwrap_or((text, ""));
     let dir = pravo_load::path::clean(dir);
     let Some((root, project)) = roots.projects().find(|(root, _)| root.dir == dir) else {
@@ -217,8 +220,8 @@ fn preview_and_apply(
         });
     }
 
-    let is_confirmed = |place: &str| doing.auto_approve || confirm(context, place);
-    if report.has_work() && !is_confirmed("all these roots") {
+    let is_confirmed = |question: String| doing.auto_approve || confirm(context, &question);
+    if report.has_work() && !is_confirmed(first_question(&report, options.destroy)) {
         context.ui.result("Apply cancelled; nothing was changed.\n");
         return Ok(Code::Error);
     }
@@ -227,7 +230,7 @@ fn preview_and_apply(
         context.ui.progress("");
     }
     let applied = previews.apply(|root: &Root, plan: &PlanDocument| {
-        screen.new_plan(root, plan, || is_confirmed(&one_line(&root.dir)))
+        screen.new_plan(root, plan, || is_confirmed(context.reporter.question(plan)))
     })?;
     screen.applied(&applied);
     if let Some(error) = &applied.error {
@@ -236,16 +239,30 @@ fn preview_and_apply(
     Ok(Code::of(applied.exit_code()))
 }
 
+fn first_question(report: &Report, is_destroy: bool) -> String {
+    let with_work = report
+        .roots
+        .iter()
+        .filter(|it| it.status == Status::Changes);
+    let roots = counted(with_work.count(), "root");
+    if !is_destroy {
+        return format!(
+            "\nDo you want pravo to perform these actions in {roots}? Only \"yes\" is accepted: "
+        );
+    }
+
+    let plans = report.roots.iter().flat_map(|it| &it.plan);
+    let resources = counted(plans.map(|it| it.summary().destroy).sum(), "resource");
+    format!("\nThis destroys {resources} in {roots}. Type \"yes\" to go on: ")
+}
+
 /// Asks the person. An interrupt here stops the other roots too.
-fn confirm(context: &Context, place: &str) -> bool {
+fn confirm(context: &Context, question: &str) -> bool {
     if context.cancel.is_cancelled() {
         return false;
     }
 
-    let question = format!(
-        "\nDo you want pravo to perform these actions in {place}? Only \"yes\" is accepted: "
-    );
-    let answer = context.interrupts.question.ask(context.ui, &question);
+    let answer = context.interrupts.question.ask(context.ui, question);
     if answer.is_none() {
         context.cancel.cancel();
     }

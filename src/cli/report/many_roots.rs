@@ -9,7 +9,7 @@ use crate::ui::Ui;
 use pravo_engine::roots::{Report, Root, RootEvent, RootReport, Roots};
 use pravo_engine::{Diagnostic, Event, PlanDocument, Position};
 use pravo_render::Spelling;
-use pravo_render::text::one_line;
+use pravo_render::text::{misnamed_warning, one_line};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -51,6 +51,11 @@ impl ManyRoots {
 
     pub(crate) fn begin(&self, roots: &Roots) {
         self.progress().total = roots.projects().len();
+        for (root, project) in roots.projects().filter(|(root, _)| root.dir != ".") {
+            for name in project.misnamed_files().unwrap_or_default() {
+                self.diagnostics(root, &[Diagnostic::warning(misnamed_warning(&name))]);
+            }
+        }
         for it in roots.passed_over() {
             self.ui.note(&one_line(&format!(
                 "{} is passed over: {}.",

@@ -5,7 +5,7 @@
 
 use super::handover::Objects;
 use super::link::{Exchange, NextOutputs};
-use super::preview::Previews;
+use super::preview::{Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
 use super::schedule::{self, Ending};
 use super::{Root, RootEvent};
@@ -166,10 +166,8 @@ impl Applier<'_> {
             })
         });
         // A reader fails on a state that no apply has written, even if it has no outputs.
-        let has_unwritten_outputs = !plan.marked_outputs.is_empty()
-            || !plan.output_facts.are_recorded && self.has_readers(index);
-        let has_work = preview.report.status == Status::Changes || self.previews.options.destroy;
-        has_work || has_changed_input || has_unwritten_outputs
+        let lacks_state = !plan.output_facts.are_recorded && self.has_readers(index);
+        needs_apply(plan) || has_changed_input || lacks_state
     }
 
     fn has_readers(&self, index: usize) -> bool {

@@ -16,6 +16,7 @@ use crate::plan::PlanOptions;
 use crate::platform::git::checkout_of;
 use one::Previewer;
 use pravo_plan::saved::Selection;
+use pravo_plan::{Plan, cover};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -106,6 +107,11 @@ impl Roots {
             objects: Objects::default(),
         }
     }
+}
+
+/// Returns true if a preview has work, or has to bring records or the marks of outputs up to date.
+pub(super) fn needs_apply(preview: &Plan) -> bool {
+    cover::has_work(preview) || !preview.writes_nothing() || !preview.marked_outputs.is_empty()
 }
 
 fn check(options: &PlanOptions) -> Result<(), Error> {

@@ -65,7 +65,10 @@ pub(super) fn search(
     for candidate in find::below(&caller, top)?.roots {
         let mut member = Member::new(top, candidate, None);
         let root = member.project.root.clone();
-        let is_missing = |given: &Assignment| matches!(given, Assignment::File(path) if !root.join(path).exists());
+        let is_missing = |given: &Assignment| match given {
+            Assignment::File(path) => !root.join(path).exists(),
+            _ => false,
+        };
         member.project = member
             .project
             .with_options(|it| it.variables.retain(|given| !is_missing(given)));

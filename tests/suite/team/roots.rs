@@ -315,6 +315,49 @@ fn a_planned_secret_is_hidden_two_roots_away_and_kept_from_cue() {
 }
 
 #[test]
+fn a_root_whose_provider_reads_an_unknown_output_is_not_unchanged() {
+    let estate = empty();
+    package(&estate, "net", LOCAL, &network("one"));
+    let cluster = r#"$inner: test.#Provider & {endpoint: net.outputs.id, token: "t"}
+        pod: $inner.#Resource.test_thing & {name: "pod"}"#;
+    package(
+        &estate,
+        "package",
+        LOCAL,
+        &(remote_outputs("net") + cluster),
+    );
+    folder(
+        &estate,
+        "folder",
+        &(remote_state("net") + r#"resource "test_thing" "pod" { name = "pod" }"#),
+    );
+    let text = estate
+        .world
+        .read("folder/main.tf")
+        .replace("\"here\"", "data.terraform_remote_state.net.outputs.id");
+    estate.world.write("folder/main.tf", text);
+    estate.ends(0, APPLY);
+
+    package(
+        &estate,
+        "net",
+        LOCAL,
+        &(network("one") + "other: #Output & {value: 1}"),
+    );
+    assert_eq!(
+        statuses(&estate),
+        ["net changes", "folder unchanged", "package unchanged"]
+    );
+    package(&estate, "net", LOCAL, &network("two"));
+    assert_eq!(
+        statuses(&estate),
+        ["net changes", "folder changes", "package changes"]
+    );
+    estate.ends(0, APPLY);
+    estate.ends(0, "plan -all -detailed-exitcode");
+}
+
+#[test]
 fn after_a_kill_in_any_root_the_same_command_goes_on() {
     let names = ["one", "db-made-one", "app-made-db-made-one"];
     for (done, name) in names.into_iter().enumerate() {

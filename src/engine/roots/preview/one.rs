@@ -1,6 +1,6 @@
 //! Makes the preview of one root, and hands its outputs on.
 
-use super::Preview;
+use super::{Preview, needs_apply};
 use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Planned, Purpose};
@@ -13,7 +13,7 @@ use crate::roots::reasons::Origins;
 use crate::roots::schedule::Ending;
 use crate::roots::survey::{Reads, Written};
 use crate::roots::{Link, RootEvent, Roots, Status};
-use pravo_plan::some_of;
+use pravo_plan::{cover, some_of};
 use pravo_state::Diagnostic;
 use std::sync::Arc;
 
@@ -77,8 +77,7 @@ impl Previewer<'_> {
         let outputs = origins.next_outputs(&member.root.dir, document.plan());
 
         let report = &mut preview.report;
-        let has_work = document.has_work() || document.left_for_next_apply().is_some();
-        report.status = if has_work {
+        report.status = if cover::has_work(document.plan()) {
             Status::Changes
         } else {
             Status::Unchanged
@@ -98,8 +97,8 @@ impl Previewer<'_> {
 
     /// Returns the reason why the policies do not let the plan pass, if they have one.
     fn refusal(&self, planned: &mut Planned) -> Result<Option<Error>, Error> {
-        let plan = planned.as_document();
-        let is_applied = self.options.purpose.can_be_applied() && plan.has_work();
+        let plan = planned.as_document().plan();
+        let is_applied = self.options.purpose.can_be_applied() && needs_apply(plan);
         let verdict = if is_applied {
             planned.check_apply()
         } else {
