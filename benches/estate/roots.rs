@@ -71,7 +71,7 @@ fn create(roots: &[Root], pravo: &Tool<'_>, peer: &Tool<'_>) -> Result<()> {
     pravo.run("apply -all -auto-approve")?;
 
     // This settles the harmless drift of new objects, as it is in an estate of any age.
-    pravo.run("apply -all -auto-approve ")?;
+    pravo.run("apply -all -auto-approve")?;
 
     for root in roots {
         let dir = root.dir();
@@ -150,7 +150,12 @@ impl Root {
 
         let mut call = match self.module.name {
             "network" => {
-                json!({"range": format!("10.{team}.0.0/16"), "ranges_0": ranges(0), "ranges_1": ranges(3), "public_0": true})
+                json!({
+                    "range": format!("10.{team}.0.0/16"),
+                    "ranges_0": ranges(0),
+                    "ranges_1": ranges(3),
+                    "public_0": true,
+                })
             }
             "firewall" => json!({"vpc_id": vpc_id, "ports_0": [80, 443, 8080], "ports_1": [port]}),
             _ => json!({"vpc_id": vpc_id, "purpose": "as it was"}),

@@ -70,7 +70,11 @@ pub(super) fn init(context: &Context, arguments: &args::Init) -> Result<Code, Fa
             Err(error) => {
                 screen.count_done(root, "failed");
                 screen.diagnostics(root, error.diagnostics());
-                documents.push(json!({"dir": root.dir, "status": "failed", "diagnostics": exit::entries(error.diagnostics())}));
+                documents.push(json!({
+                    "dir": root.dir,
+                    "status": "failed",
+                    "diagnostics": exit::entries(error.diagnostics()),
+                }));
                 codes.push(Code::of(error.exit_code()));
             }
         }
@@ -215,7 +219,8 @@ fn preview_and_apply(
         return Err(Failure {
             code: Code::of(report.exit_code()),
             ..Failure::new(
-                "nothing was changed, because not every root can go ahead; mend those, or leave them out with -except",
+                "nothing was changed, because not every root can go ahead; mend those, or leave \
+                 them out with -except",
             )
         });
     }

@@ -73,7 +73,12 @@ pub(super) fn of_applied(applied: &Applied) -> [Value; 2] {
 
 /// Builds the event for the outcome of one of many roots. `operation` is `plan` or `apply`.
 pub(super) fn root_status(operation: &str, report: &RootReport) -> Value {
-    json!({"type": "root_status", "operation": operation, "status": report.status.as_str(), "reads": report.reads})
+    json!({
+        "type": "root_status",
+        "operation": operation,
+        "status": report.status.as_str(),
+        "reads": report.reads,
+    })
 }
 
 /// Builds the event for an apply whose work a newer job has taken over.

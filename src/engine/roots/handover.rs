@@ -81,8 +81,8 @@ impl Objects {
                 doomed.address
             ));
             Some(error.with_code(codes::PROTECTED).with_help(
-                "have this root forget the object: with a removed block that says destroy = false, or \
-                 with \"pravo state rm\"",
+                "have this root forget the object: with a removed block that says destroy = false, \
+                 or with \"pravo state rm\"",
             ))
         };
         self.destroyed.iter().filter_map(conflict).collect()

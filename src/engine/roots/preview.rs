@@ -189,7 +189,8 @@ impl Previews<'_> {
                     let reader = &report.root.dir;
                     let writer = self.roots.dir(other);
                     let warning = format!(
-                        "no change in {writer} reaches {reader}: {reader} reads {}, and {writer} writes {}",
+                        "no change in {writer} reaches {reader}: {reader} reads {}, and {writer} \
+                         writes {}",
                         read.shown,
                         settings.state.full_name()
                     );

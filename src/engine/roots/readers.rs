@@ -114,7 +114,8 @@ impl AtRisk {
         }
         if let Some(list) = readers_of(&self.changed, own, readers) {
             warnings.push(format!(
-                "the plan destroys objects before the roots that read its changed outputs let go of them: {list}"
+                "the plan destroys objects before the roots that read its changed outputs let go \
+                 of them: {list}"
             ));
         }
 

@@ -117,7 +117,13 @@ output "id" { value = test_thing.vpc.id }
 output "name" { value = var.name }
 "#,
     );
-    let backend = json!({"bucket": BUCKET, "key": "net", "region": "us-east-1", "use_path_style": true, "endpoints": {"s3": server.endpoint()}});
+    let backend = json!({
+        "bucket": BUCKET,
+        "key": "net",
+        "region": "us-east-1",
+        "use_path_style": true,
+        "endpoints": {"s3": server.endpoint()},
+    });
     estate.world.write(
         "net/backend.tf.json",
         json!({"terraform": {"backend": {"s3": backend}}}).to_string(),
@@ -280,7 +286,8 @@ fn a_planned_secret_is_hidden_two_roots_away_and_kept_from_cue() {
     for (dir, before) in [("db", "vault"), ("app", "db")] {
         let value = format!("\"{dir}:${{data.terraform_remote_state.{before}.outputs.key}}\"");
         let blocks = format!(
-            "resource \"test_thing\" \"it\" {{\nname = \"{dir}\"\nnote = {value}\n}}\noutput \"key\" {{ value = {value} }}\n"
+            "resource \"test_thing\" \"it\" {{\nname = \"{dir}\"\nnote = {value}\n}}\n\
+             output \"key\" {{ value = {value} }}\n"
         );
         folder(&estate, dir, &(remote_state(before) + &blocks));
     }

@@ -36,7 +36,12 @@ pub(crate) struct RootNames {
 
 /// Returns true if a command line is for many roots.
 pub(super) fn is_given(words: &[Word]) -> bool {
-    let is_flag = |word: &Word| matches!(word, Word::Flag(flag, value) if flag.trim_start_matches('-') == "all" && is_on(value.as_deref()) == Some(true));
+    let is_flag = |word: &Word| match word {
+        Word::Flag(flag, value) => {
+            flag.trim_start_matches('-') == "all" && is_on(value.as_deref()) == Some(true)
+        }
+        _ => false,
+    };
     COMMANDS.contains(&command_of(words).as_str()) && words.iter().any(is_flag)
 }
 
