@@ -130,7 +130,7 @@ fn sort_out(candidates: Candidates, passed_over: &mut BTreeMap<PathBuf, String>)
 }
 
 impl Candidate {
-    /// Returns `None` for a directory without a configuration. An error says why it is passed over.
+    /// Returns `None` for a directory with no sign of a root. An error says why it is passed over.
     fn read(caller: &Project, directory: &Path) -> Result<Option<Self>, String> {
         if directory.join("terragrunt.hcl").exists() {
             return Err("it belongs to Terragrunt".to_owned());
@@ -138,6 +138,9 @@ impl Candidate {
 
         let is_cue = has_cue_file(directory);
         if !is_cue && !has_configuration_file(directory) {
+            if holds_state(directory) {
+                return Err("it holds a state, but no configuration".to_owned());
+            }
             return Ok(None);
         }
 
