@@ -10,6 +10,19 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
+/// Declares and configures the provider of the tests in a Terraform folder.
+pub(crate) const PROVIDER_BLOCKS: &str = r#"
+terraform {
+  required_providers {
+    test = { source = "acme/test" }
+  }
+}
+provider "test" {
+  endpoint = "here"
+  token    = "t"
+}
+"#;
+
 const HEAD: &str = "package main\n\nimport \"pravo.dev/providers/acme/test\"\n\
                     import \"pravo.dev/pravo\"\n#Output: pravo.#Output\n\n\
                     $test: test.#Provider & {endpoint: \"here\", token: \"t\"}\n";

@@ -1,29 +1,17 @@
 //! The rules in which a Terraform folder differs from CUE, against the provider of the tests.
 
 use super::{edit, fresh, standing};
-use crate::estate::Estate;
+use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::world::has;
 use serde_json::json;
 
 const APPLY: &str = "apply -auto-approve -parallelism=1";
 
-const PROVIDER: &str = r#"
-terraform {
-  required_providers {
-    test = { source = "acme/test" }
-  }
-}
-provider "test" {
-  endpoint = "here"
-  token    = "t"
-}
-"#;
-
 /// Returns an initialised folder that has only its provider.
 pub(super) fn empty_folder() -> Estate {
     let estate = fresh("");
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
-    estate.world.write("provider.tf", PROVIDER);
+    estate.world.write("provider.tf", PROVIDER_BLOCKS);
     estate.ends(0, "init");
     estate
 }
@@ -179,7 +167,7 @@ fn a_redacted_plan_has_no_sensitive_key() {
 fn a_plugin_that_starts_during_the_load_is_used_and_ended() {
     let estate = Estate::installed("");
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
-    estate.world.write("provider.tf", PROVIDER);
+    estate.world.write("provider.tf", PROVIDER_BLOCKS);
     write(&estate, r#"data "test_lookup" "a" { name = "a" }"#);
     estate.ends(0, "init");
 

@@ -4,7 +4,7 @@ mod asking;
 mod random;
 
 use super::{CAREFUL, READERS, SEAL, TEAM, readers, shell, state_at};
-use crate::estate::Estate;
+use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::plans::{fresh, spelt_out, wait_until};
 use crate::world::has;
 use pravo_test_bucket::{BUCKET, Fault, Server};
@@ -14,18 +14,6 @@ use serde_json::{Value, json};
 const APPLY: &str = "apply -all -auto-approve";
 
 const LOCAL: &str = "{path: \"pravo.state\"}";
-
-const PROVIDER: &str = r#"
-terraform {
-  required_providers {
-    test = { source = "acme/test" }
-  }
-}
-provider "test" {
-  endpoint = "here"
-  token    = "t"
-}
-"#;
 
 /// Returns a directory without any root, in which the provider of the tests is installed.
 fn empty() -> Estate {
@@ -50,9 +38,10 @@ fn package(estate: &Estate, dir: &str, state: &str, short: &str) {
 
 /// Writes a Terraform folder with a local state.
 fn folder(estate: &Estate, dir: &str, text: &str) {
-    estate
-        .world
-        .write(&format!("{dir}/main.tf"), format!("{PROVIDER}{text}"));
+    estate.world.write(
+        &format!("{dir}/main.tf"),
+        format!("{PROVIDER_BLOCKS}{text}"),
+    );
     estate.world.write(
         &format!("{dir}/backend.tf.json"),
         json!({"terraform": {"backend": {"local": {}}}}).to_string(),
