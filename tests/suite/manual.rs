@@ -132,6 +132,11 @@ fn the_guides_on_testing_and_editors_can_be_followed() {
 }
 
 #[test]
+fn the_guide_on_many_roots_can_be_followed() {
+    check("docs/guides/roots.md");
+}
+
+#[test]
 fn the_first_example_passes_its_tests() {
     let world = World::new("example");
     world.write("web.cue", include_str!("../../docs/examples/web/web.cue"));
