@@ -58,6 +58,7 @@ impl Upstream {
             }
         })
     }
+
     /// Returns its name in a saved plan.
     fn key(&self) -> String {
         match self {
