@@ -32,6 +32,7 @@ impl ProviderNow {
             asleep: false,
         })
     }
+
     pub(crate) fn is_known(&self) -> bool {
         self.config.is_wholly_known()
     }

@@ -40,6 +40,7 @@ impl Flags {
         });
         diagnostic
     }
+
     fn of(global: &Global) -> Self {
         let mut flags = Self::default();
         let root = global.root.display().to_string();

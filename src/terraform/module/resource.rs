@@ -93,6 +93,7 @@ impl Resource {
         }
         read
     }
+
     pub(super) fn read(block: Block) -> Result<Self> {
         let category = match block.name.as_str() {
             "data" if block.labels[0] == "terraform_remote_state" => Category::RemoteState,
