@@ -216,18 +216,7 @@ impl Default for RootsOptions {
     }
 }
 
-/// Returns the way from `base` to a directory. Both are real paths.
+/// Returns the path of a directory relative to `base`. Both are real paths.
 fn relative(directory: &Path, base: &Path) -> String {
-    let shared = directory
-        .iter()
-        .zip(base)
-        .take_while(|(a, b)| a == b)
-        .count();
-    let mut way = PathBuf::from_iter(base.iter().skip(shared).map(|_| ".."));
-    way.extend(directory.iter().skip(shared));
-
-    if way.as_os_str().is_empty() {
-        way.push(".");
-    }
-    way.display().to_string()
+    pravo_spec::path::relative(&base.to_string_lossy(), &directory.to_string_lossy())
 }
