@@ -87,6 +87,7 @@ impl Error {
             other => matches!(other, Self::NotReader { .. }),
         }
     }
+
     /// Returns true if one object is unusable, as opposed to a failure of the whole backend.
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::Broken { .. } | Self::Outdated { .. })

@@ -76,15 +76,7 @@ impl Context {
             return Ok(wait(self.new_bucket(bucket, None)?.get(&place.path))?.map(|it| it.bytes));
         }
 
-        match std::fs::read(self.provider_dir.join(&place.path)) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(Error::Io {
-                what: format!("read {}", place.path),
-                source,
-            }
-            .into()),
-        }
+        Ok(self.read_optional(&place.path)?)
     }
 
     /// Reads `meta.json` of another root's state, if there is such a state.

@@ -289,11 +289,14 @@ impl Context {
     }
 
     /// Reads a file of the root that need not exist.
-    fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
+    pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
         match std::fs::read(self.provider_dir.join(path)) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(Error::failed(format!("cannot read {path}: {error}"))),
+            Err(source) => Err(pravo_store::Error::Io {
+                what: format!("read {path}"),
+                source,
+            }),
         }
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn read_beside(
     path: &str,
 ) -> Result<Option<Vec<u8>>, Error> {
     let Some(bucket) = &place.bucket else {
-        return context.read_optional(path);
+        return Ok(context.read_optional(path)?);
     };
     let bucket = context.new_bucket(bucket, None)?;
     Ok(context.wait(bucket.get(path))?.map(|object| object.bytes))
