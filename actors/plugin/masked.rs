@@ -134,10 +134,7 @@ impl Plugin for Masked {
     ) -> Answer<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let answer = self.plugin.validate(mode, type_name, config).await;
-            let schema = match mode {
-                Mode::Managed => self.resource(type_name),
-                Mode::Data => self.schema.data_sources.get(type_name),
-            };
+            let schema = self.schema.types(mode).get(type_name);
             self.mask(schema, &[config], answer, |warnings_of| warnings_of)
                 .await
         })

@@ -62,11 +62,7 @@ struct Mocked {
 
 impl Mocked {
     fn schema(&self, mode: Mode, type_name: &str) -> Result<&Schema, CallError> {
-        let types = match mode {
-            Mode::Managed => &self.schema.resources,
-            Mode::Data => &self.schema.data_sources,
-        };
-        find(types, type_name)
+        find(self.schema.types(mode), type_name)
     }
 
     /// Returns the filler for a type. Without a mode, only an override gives it values.

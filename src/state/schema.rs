@@ -7,6 +7,7 @@ pub use sensitive::sensitive;
 
 pub use locate::Misplaced;
 
+use crate::Mode;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -134,6 +135,16 @@ pub struct ProviderSchema {
     /// any call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unasked: Option<Unasked>,
+}
+
+impl ProviderSchema {
+    /// Returns the schemas of either the managed resources or the data sources, by type.
+    pub fn types(&self, mode: Mode) -> &BTreeMap<String, Schema> {
+        match mode {
+            Mode::Managed => &self.resources,
+            Mode::Data => &self.data_sources,
+        }
+    }
 }
 
 /// The facts that are needed to call a plugin without asking for its schema first.

@@ -8,7 +8,7 @@ use crate::error::Error;
 use pravo_actors::Installed;
 use pravo_plan::Plan;
 use pravo_spec::{Specified, fill_nodes};
-use pravo_state::{Address, Data, Mode, Schema};
+use pravo_state::{Address, Data, Schema};
 use pravo_store::Records;
 use std::collections::{BTreeMap, HashMap};
 
@@ -43,10 +43,7 @@ pub(super) fn ask_for(
 
         let record = records.get(address)?;
         let schemas = &installed.get(&*record.origin.provider)?.schema;
-        let schema = match record.mode {
-            Mode::Managed => schemas.resources.get(&*record.origin.type_name)?,
-            Mode::Data => schemas.data_sources.get(&*record.origin.type_name)?,
-        };
+        let schema = schemas.types(record.mode).get(&*record.origin.type_name)?;
         Some((schema.clone(), crate::eval::recorded(record, None, schema)?))
     };
 
