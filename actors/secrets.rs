@@ -108,7 +108,7 @@ impl Secrets {
     }
 
     /// Masks the secrets in a text. If two overlap, the longer one wins.
-    pub fn mask(&self, text: &str) -> String {
+    pub(crate) fn mask(&self, text: &str) -> String {
         let mut masked = String::with_capacity(text.len());
         let mut from = 0;
         while let Some((at, length)) = self.next(text, from) {

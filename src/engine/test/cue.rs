@@ -185,14 +185,10 @@ impl Script for CueTest {
         let name = self.test.name.clone();
         let (failures, errors) = run.session().inspect(move |root, secrets| {
             let root = root.as_cue().expect("only a root in CUE has values");
-            let (mut failures, mut errors) = match root.check_values(&name, step) {
-                Ok(failures) => (failures, Vec::new()),
-                Err(errors) => (Vec::new(), errors.0),
-            };
-            for diagnostic in failures.iter_mut().chain(&mut errors) {
-                diagnostic.map_texts(&|text| secrets.mask(text));
+            match root.check_values(&name, step) {
+                Ok(failures) => (secrets.mask_errors(failures.into()).0, Vec::new()),
+                Err(errors) => (Vec::new(), secrets.mask_errors(errors).0),
             }
-            (failures, errors)
         })?;
         verdict.failures.extend(failures);
         verdict.errors = errors;

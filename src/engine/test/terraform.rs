@@ -148,9 +148,8 @@ impl Script for File {
         *verdict = run.session().inspect(move |root, secrets| {
             let folder = root.as_terraform().expect("a test file runs a folder");
             let mut verdict = folder.evaluation().judge(errors);
-            for diagnostic in verdict.failures.iter_mut().chain(&mut verdict.errors) {
-                diagnostic.map_texts(&|text| secrets.mask(text));
-            }
+            verdict.failures = secrets.mask_errors(verdict.failures.into()).0;
+            verdict.errors = secrets.mask_errors(verdict.errors.into()).0;
             verdict
         })?;
         Ok(())
