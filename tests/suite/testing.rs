@@ -1,6 +1,6 @@
 //! `pravo test` against the provider of the tests: what reaches it, and what a kill leaves.
 
-use crate::estate::Estate;
+use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::plans::wait_until;
 use crate::world::{has, text};
 use pravo_test_bucket::{BUCKET, Server};
@@ -9,15 +9,6 @@ use serde_json::json;
 use std::collections::BTreeSet;
 
 const ROOT: &str = r#"
-terraform {
-  required_providers {
-    test = { source = "acme/test" }
-  }
-}
-provider "test" {
-  endpoint = "here"
-  token    = "t"
-}
 variable "note" { default = "first" }
 resource "test_thing" "a" {
   name = "a"
@@ -37,7 +28,9 @@ const OVERRIDE_B: &str = "override_resource { target = test_thing.b }";
 fn folder(tests: &str) -> Estate {
     let estate = Estate::installed("");
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
-    estate.world.write("main.tf", ROOT);
+    estate
+        .world
+        .write("main.tf", [PROVIDER_BLOCKS, ROOT].concat());
     estate
         .world
         .write("main.tftest.hcl", tests.replace(';', "\n"));

@@ -1,7 +1,7 @@
 //! A plain Terraform folder that a team shares.
 
 use super::{APPLY, CAREFUL, assert_unlocked, seal, store, together};
-use crate::estate::Estate;
+use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::plans::fresh;
 use crate::viewer::Viewer;
 use crate::world::has;
@@ -9,15 +9,6 @@ use pravo_test_bucket::{BUCKET, Fault, Server};
 use serde_json::json;
 
 const THINGS: &str = r#"
-terraform {
-  required_providers {
-    test = { source = "acme/test" }
-  }
-}
-provider "test" {
-  endpoint = "here"
-  token    = "t"
-}
 variable "size" { default = 2 }
 variable "note" { default = "first" }
 variable "token" {
@@ -41,7 +32,9 @@ const KEY: &str = "shop/state";
 pub(super) fn folder() -> Estate {
     let estate = fresh("");
     std::fs::remove_file(estate.world.dir.join("main.cue")).unwrap();
-    estate.world.write("main.tf", THINGS);
+    estate
+        .world
+        .write("main.tf", [PROVIDER_BLOCKS, THINGS].concat());
     estate.ends(0, "init");
     estate
 }
