@@ -7,7 +7,7 @@
 //!
 //! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
 //!
-//! It needs Linux, because it reads the CPU time and the memory of each process from `/proc`.
+//! This benchmark runs only on Linux, because it reads CPU time and memory usage from `/proc`.
 
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(

@@ -52,7 +52,7 @@ pub enum Status {
     Changes,
     /// Its apply has succeeded.
     Applied,
-    /// There is nothing to do.
+    /// The plan of the root has no changes.
     Unchanged,
     /// A policy refuses its plan, or approvals are missing.
     Refused,
