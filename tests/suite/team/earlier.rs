@@ -18,7 +18,7 @@ const ARCHIVES: [&str; 5] = [
 ];
 
 /// The archives of Terraform folders. Their plans each replace a resource by giving a variable.
-const FOLDERS: [&str; 2] = ["3e36180-folder", "3e36180-named"];
+const FOLDERS: [&str; 3] = ["3e36180-folder", "3e36180-named", "6c8348e-folder"];
 
 /// The files of one archive, with those below `bucket/` on a server.
 struct Earlier {
@@ -198,4 +198,24 @@ fn plans_that_read_another_root_apply_only_while_its_outputs_hold() {
             "one"
         );
     }
+}
+
+#[test]
+fn an_earlier_mark_orders_jobs() {
+    let earlier = Earlier::unpack("6c8348e-folder");
+    let job = |number: u32| format!("apply -auto-approve -var release=2 -sequence {number}");
+    has(&earlier.ok(&job(6)), "superseded by job 7 of commit");
+    has(&earlier.ok(&job(8)), "1 added, 0 changed, 1 destroyed");
+    has(&earlier.ok(&job(7)), "superseded by job 8");
+}
+
+#[test]
+fn the_objects_of_an_earlier_test_are_cleaned_up() {
+    let earlier = Earlier::unpack("6c8348e-test");
+
+    // An archive ends each file with a newline, which this object did not have.
+    earlier.world.write("made.txt", "made by a test");
+    earlier.ok("test -cleanup");
+    assert!(!earlier.world.dir.join("made.txt").exists());
+    assert_eq!(earlier.world.holding(".pravo/tests", "made"), [""; 0]);
 }
