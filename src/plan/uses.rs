@@ -3,8 +3,46 @@
 //! This one relation orders deletes, holds what waiting records need, closes a selection, and says
 //! which records a delete puts in doubt. A data source has no object, so a use goes on through it.
 
+use crate::order::Graph;
 use pravo_state::{Address, Groups, Mode, Record, Step};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The uses among some nodes and records, through all that lie in between and through groups.
+/// Whatever guards a delete against the work of others asks this.
+pub struct Uses(Graph);
+
+impl Uses {
+    /// Joins lists of dependencies. An address may have several, such as a declared and a recorded
+    /// one, and these may form cycles.
+    pub fn new<'a, D>(lists: impl IntoIterator<Item = (&'a Address, D)>) -> Self
+    where
+        D: IntoIterator<Item = &'a Address>,
+    {
+        let mut edges = BTreeMap::<&Address, Vec<&Address>>::new();
+        for (address, dependencies) in lists {
+            edges.entry(address).or_default().extend(dependencies);
+        }
+        let edges = edges.into_iter();
+        Self(Graph::new(edges.map(|(node, used)| (node.clone(), used))))
+    }
+
+    /// Returns these addresses, and all that use one of them.
+    pub fn users_of<'a>(&self, used: impl IntoIterator<Item = &'a Address>) -> BTreeSet<&Address> {
+        let indexes = used.into_iter().filter_map(|it| self.0.index(it));
+        self.addresses(&self.0.reachable(indexes))
+    }
+
+    /// Returns these addresses, and all that one of them uses.
+    pub fn used_by<'a>(&self, users: impl IntoIterator<Item = &'a Address>) -> BTreeSet<&Address> {
+        let indexes = users.into_iter().filter_map(|it| self.0.index(it));
+        self.addresses(&self.0.needed(indexes))
+    }
+
+    fn addresses(&self, mask: &[bool]) -> BTreeSet<&Address> {
+        let indexes = (0..mask.len()).filter(|index| mask[*index]);
+        indexes.map(|index| self.0.address(index)).collect()
+    }
+}
 
 /// Returns these nodes, and all that the data sources among them read. `data_source` returns the
 /// dependencies of a node if it is one.

@@ -92,6 +92,11 @@ pub trait Language: Send {
         self.fill(address, schema, object)
     }
 
+    /// Returns the source of each precondition and postcondition of a node.
+    fn condition_texts(&self, _address: &Address) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Sets the parts of a node's object that are sensitive although its schema does not say so.
     fn mark(&mut self, _address: &Address, _paths: Vec<AttributePath>) {}
 

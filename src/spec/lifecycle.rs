@@ -73,7 +73,11 @@ impl Lifecycle {
     /// Returns the effective settings: those that are written, and else the recorded ones. So
     /// deleting a line does not remove a protection; the opposite has to be written.
     pub fn recorded_lifecycle(&self, record: Option<&Record>) -> RecordedLifecycle {
-        let kept = record.map(Record::recorded_lifecycle).unwrap_or_default();
+        self.over(record.map(Record::recorded_lifecycle).unwrap_or_default())
+    }
+
+    /// Like [`Lifecycle::recorded_lifecycle`], given the recorded settings.
+    pub fn over(&self, kept: RecordedLifecycle) -> RecordedLifecycle {
         RecordedLifecycle {
             prevent_destroy: self.prevent_destroy.unwrap_or(kept.prevent_destroy),
             forget: self.destroy.map_or(kept.forget, |destroy| !destroy),

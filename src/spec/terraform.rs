@@ -262,6 +262,11 @@ impl Language for Folder {
         Ok(self.evaluation.check_postconditions(self.node(address)?)?)
     }
 
+    fn condition_texts(&self, address: &Address) -> Vec<String> {
+        let node = self.evaluation.find_node(address);
+        node.map_or_else(Vec::new, |it| self.evaluation.condition_texts(it))
+    }
+
     fn mark(&mut self, address: &Address, paths: Vec<AttributePath>) {
         self.evaluation.suspect(address, &paths);
     }

@@ -55,6 +55,8 @@ pub use host::{
     Requirement,
 };
 pub use limits::MAX_BYTES;
-pub use module::files::{configuration_files, is_configuration_file, is_override};
+pub use module::files::{
+    configuration_files, has_only_settings, is_configuration_file, is_override,
+};
 pub use module::resource::Category;
 pub use moves::{Fate, Moves, parse_address};

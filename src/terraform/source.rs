@@ -86,6 +86,13 @@ impl Span {
         Arc::ptr_eq(&self.source.0, &other.source.0) && self.range.contains(&other.range.start)
     }
 
+    pub(crate) fn text(&self) -> &str {
+        self.source
+            .text()
+            .get(self.range.clone())
+            .unwrap_or_default()
+    }
+
     pub(crate) fn source(&self) -> &Source {
         &self.source
     }

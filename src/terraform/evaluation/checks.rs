@@ -61,6 +61,12 @@ impl Evaluation {
         !resource.postconditions.is_empty() && resource.check.is_none()
     }
 
+    /// Returns the source of each precondition and postcondition of a node.
+    pub fn condition_texts(&self, node: usize) -> Vec<String> {
+        let conditions = self.resource_of(node).conditions();
+        conditions.into_iter().map(Condition::text).collect()
+    }
+
     /// Checks the postconditions of a node against the object that is filled in.
     ///
     /// # Errors

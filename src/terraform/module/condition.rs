@@ -35,6 +35,11 @@ impl Condition {
         Ok(all)
     }
 
+    /// Returns the source of the condition itself.
+    pub(crate) fn text(&self) -> String {
+        self.condition.span().text().to_owned()
+    }
+
     pub(crate) fn expressions(&self) -> [&Expression; 2] {
         [&self.condition, &self.message]
     }

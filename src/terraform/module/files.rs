@@ -35,6 +35,18 @@ pub fn is_configuration_file(name: &str) -> bool {
     !name.starts_with('.') && split(name).is_some()
 }
 
+/// Returns true for a file in Terraform's language that has only `terraform` and `provider` blocks.
+pub fn has_only_settings(name: &str, text: &str) -> bool {
+    let is_setting = |kind: &str| matches!(kind, "terraform" | "provider" | "//");
+    match split(name) {
+        Some((_, ".tf" | ".tofu")) => pravo_hcl::parse(text)
+            .is_ok_and(|body| body.blocks().all(|block| is_setting(&block.name))),
+        Some(_) => serde_json::from_str::<serde_json::Map<_, _>>(text)
+            .is_ok_and(|blocks| blocks.keys().all(|kind| is_setting(kind))),
+        None => false,
+    }
+}
+
 /// Splits the name of a configuration file before its ending.
 fn split(name: &str) -> Option<(&str, &str)> {
     [".tf", ".tf.json", ".tofu", ".tofu.json"]
