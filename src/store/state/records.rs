@@ -22,6 +22,9 @@ const PIECES: usize = 4;
 /// The number of records that are read one by one, rather than through a listing.
 const FEW: usize = 16;
 
+/// The maximum number of further listings. One that lags behind names a deleted record every time.
+const MOST_LISTINGS: usize = 4;
+
 impl State {
     /// Returns the record of a node; `None` if there is none.
     ///
@@ -51,13 +54,32 @@ impl State {
                 others,
             }) = self.objects.indexed().await?
         {
+            let listed = records.len() + others.len();
             records.extend(self.records_of(&others).await?);
-            return Ok(records);
+            return self.with_moved(records, listed).await;
         }
 
         let mut listing = self.objects.list_versions(RECORDS).await?;
         listing.retain(|listed| is_own(&listed.key, RECORDS, ".json"));
-        self.records_in(&listing).await
+        let records = self.records_in(&listing).await?;
+        self.with_moved(records, listing.len()).await
+    }
+
+    /// Lists the records again if fewer were found than were `listed`. A record that has vanished
+    /// may have moved, and a plan that misses both its addresses would create its object again.
+    async fn with_moved(&self, mut records: Records, mut listed: usize) -> Result<Records, Error> {
+        for _ in 0..MOST_LISTINGS {
+            if records.len() >= listed {
+                break;
+            }
+
+            let found = HashSet::<String>::from_iter(records.keys().map(record_key));
+            let mut keys = self.keys(RECORDS, ".json").await?;
+            keys.retain(|key| !found.contains(key));
+            listed = records.len() + keys.len();
+            records.extend(self.records_of(&keys).await?);
+        }
+        Ok(records)
     }
 
     /// Like [`State::records`], but it trusts no cache.
