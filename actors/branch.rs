@@ -7,9 +7,11 @@
 
 mod files;
 mod text;
+mod written;
 
 pub use files::Files;
 pub use text::Text;
+pub use written::Written;
 
 use crate::codes;
 use crate::evaluator::state::Match;
@@ -51,10 +53,12 @@ pub struct Branch {
     pub(crate) proven: BTreeSet<Address>,
     /// The data sources that it does not edit, and that may read files of the checkout.
     pub(crate) file_readers: BTreeSet<Address>,
-    /// The outputs that it edits.
+    /// The outputs that it edits, or was the last to write.
     pub(crate) outputs: BTreeSet<String>,
     /// The policies of the base.
     base_rules: Rules,
+    /// The policies that it was the last to write.
+    written_policies: BTreeSet<Address>,
 }
 
 /// Says who changed a node: this branch, other commits, both, or nobody.
@@ -76,6 +80,7 @@ impl Branch {
         own: &Text,
         records: &Records,
         origin: &Origin,
+        written: Written,
     ) -> Result<Self, RunError> {
         let mut branch = Self {
             reference: origin.reference.clone(),
@@ -88,7 +93,12 @@ impl Branch {
         for address in BTreeSet::from_iter(declared.chain(records.keys())) {
             let (was, is) = (base.nodes.get(address), own.nodes.get(address));
             let record = records.get(address).map(|stored| &stored.value);
-            match owner(was, is, record, origin) {
+            let owner = match record {
+                // An earlier commit of the branch has removed the record, or moved it away.
+                None if is.is_some() && written.nodes.contains(address) => Owner::Branch,
+                _ => owner(was, is, record, origin),
+            };
+            match owner {
                 Owner::Branch => edited.push(address),
                 Owner::Both => conflicts.push(address),
                 Owner::Others => {
@@ -118,22 +128,24 @@ impl Branch {
         branch.reached = own.with_dependents(edited);
         let names = base.outputs.keys().chain(own.outputs.keys());
         let outputs = names.filter(|it| base.outputs.get(*it) != own.outputs.get(*it));
-        branch.outputs = outputs.cloned().collect();
+        branch.outputs = outputs.cloned().chain(written.outputs).collect();
+        branch.written_policies = written.policies;
         branch.base_rules = base.rules;
         Ok(branch)
     }
 
-    /// Keeps only those changes of policies that the branch edits.
+    /// Keeps only the changes of those policies that the branch edits, or was the last to write.
     ///
     /// # Errors
     /// Fails if somebody else has changed one of them.
     pub fn select_policies(&self, changes: &mut Vec<PolicyChange>) -> Result<(), RunError> {
         let of_base = |change: &PolicyChange| self.base_rules.get(&change.addr);
-        changes.retain(|change| change.after.as_ref() != of_base(change));
+        let is_own = |change: &PolicyChange| self.written_policies.contains(&change.addr);
+        changes.retain(|change| is_own(change) || change.after.as_ref() != of_base(change));
 
         let conflicts = changes
             .iter()
-            .filter(|it| it.before.as_ref() != of_base(it));
+            .filter(|it| !is_own(it) && it.before.as_ref() != of_base(it));
         let conflicts = Vec::from_iter(conflicts.map(|it| &it.addr));
         if conflicts.is_empty() {
             return Ok(());

@@ -20,5 +20,7 @@ pub const SAVED_WARNING: &str = "saved-warning";
 pub const SUPERSEDED: &str = "superseded";
 /// An apply would undo the work of a newer commit.
 pub const OLDER_COMMIT: &str = "older-commit";
+/// A commit whose job has not finished has to be applied first.
+pub const SKIPPED_COMMIT: &str = "skipped-commit";
 /// Somebody else has changed what a branch edits.
 pub const NEEDS_REBASE: &str = "needs-rebase";

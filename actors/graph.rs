@@ -12,9 +12,11 @@ pub(crate) mod current;
 pub(crate) mod ephemerals;
 pub(crate) mod open;
 pub(crate) mod policy;
+mod skipped;
 mod types;
 mod undeclared;
 
+pub use skipped::{Skipped, SkippedText};
 pub use types::Installed;
 pub(crate) use types::{Typed, Types};
 
@@ -83,6 +85,8 @@ pub(crate) struct ResourceGraph {
     pub(crate) conventions: Conventions,
     /// The rules for records that are not declared.
     pub(crate) undeclared: Arc<Undeclared>,
+    /// The effects of the commits that this job may have skipped.
+    skipped: Option<Arc<Skipped>>,
     /// The nodes that the root's conditions read, if it has any.
     checked: Option<Vec<Address>>,
 }
@@ -97,6 +101,7 @@ impl ResourceGraph {
         spec: &mut dyn Specified,
         installed: BTreeMap<String, Installed>,
         records: &Records,
+        skipped: Option<Arc<Skipped>>,
     ) -> Result<Self, RunError> {
         let types = Types::new(&installed);
         let secrets = spec.open_secrets()?;
@@ -115,8 +120,12 @@ impl ResourceGraph {
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
         let undeclared = Arc::clone(&declared.undeclared);
-        let moved_elsewhere =
-            undeclared::add_former_addresses(&undeclared, records, &graph, &mut nodes);
+        let rules = undeclared::Rules {
+            own: &undeclared,
+            skipped: skipped.as_deref(),
+        };
+        let moved_elsewhere = rules.add_former_addresses(records, &graph, &mut nodes);
+        rules.add_skipped_protections(&graph, &mut nodes);
 
         let renewed = graph.needed(created_first(&nodes, records));
         let instances = provider_instances(declared, &installed)?;
@@ -157,7 +166,17 @@ impl ResourceGraph {
             ephemerals,
             conventions,
             undeclared,
+            skipped,
         })
+    }
+
+    /// Builds the graph again, after more values of its specification have become known.
+    pub(crate) fn again(
+        &self,
+        spec: &mut dyn Specified,
+        records: &Records,
+    ) -> Result<Self, RunError> {
+        Self::new(spec, self.installed.clone(), records, self.skipped.clone())
     }
 
     /// Like [`ResourceGraph::new`], but first decides the open containers with the `planned`
@@ -167,13 +186,14 @@ impl ResourceGraph {
         installed: BTreeMap<String, Installed>,
         records: &Records,
         planned: &BTreeMap<Address, DecidingValue>,
+        skipped: Option<Arc<Skipped>>,
     ) -> Result<Self, RunError> {
         let has_answers = spec.declarations().open.iter().any(OpenContainer::waits);
         if has_answers {
             open::decide_by_records(spec, planned, records, &Types::new(&installed))?;
         }
 
-        let graph = Self::new(spec, installed, records)?;
+        let graph = Self::new(spec, installed, records, skipped)?;
         Ok(Self {
             has_answers,
             unread_protection: spec.unread_protection(),

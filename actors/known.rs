@@ -1,7 +1,7 @@
 //! A run's view of the records: those that it loaded, plus its own writes.
 
 use crate::graph::ResourceGraph;
-use pravo_plan::uses::users_of;
+use pravo_plan::uses::{Uses, users_of};
 use pravo_state::{Address, Record};
 use pravo_store::{Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
@@ -108,6 +108,14 @@ impl Known {
         let mut all: Vec<_> = self.indexed().map(|(_, stored)| stored).collect();
         all.sort_by_key(|stored| &stored.value.addr);
         all.into_iter()
+    }
+
+    /// Returns the uses that the text declares or a record has.
+    pub(crate) fn uses(&self) -> Uses {
+        let nodes = self.graph.nodes.iter();
+        let declared = nodes.map(|it| (&it.decl.address, it.dependencies.iter().collect()));
+        let recorded = self.indexed().map(|(_, it)| (&it.addr, self.used_by(it)));
+        Uses::new(declared.chain(recorded))
     }
 
     /// Returns each group that a record names, with the records that are used through it.

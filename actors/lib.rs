@@ -40,8 +40,8 @@ mod transaction;
 mod trunk;
 mod writes;
 
-pub use graph::Installed;
 pub use graph::policy::{PolicyChecker, PolicyResult};
+pub use graph::{Installed, Skipped, SkippedText};
 pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
@@ -52,7 +52,7 @@ pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
-pub use trunk::{Ancestry, Relation, Trunk};
+pub use trunk::{Ancestry, CommitHeader, Relation, Trunk};
 pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.

@@ -119,6 +119,11 @@ impl Loaded {
         })
     }
 
+    /// Returns the mark of the newest job, if it was read.
+    pub fn newest(&self) -> Option<&Newest> {
+        Some(&self.rest.as_ref()?.newest)
+    }
+
     /// Finishes the moves of a command that was killed, and reads the state again. A run that can't
     /// write finishes them in memory, and becomes read-only.
     ///

@@ -1,6 +1,7 @@
 //! The options of a session and of an apply, and the result of an import.
 
 use crate::branch::Branch;
+use crate::graph::Skipped;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
@@ -65,6 +66,8 @@ pub struct Options {
     pub local_exec: Option<LocalExec>,
     /// The rules for jobs of other commits. A destroy, an import and a drift check have none.
     pub trunk: Option<Trunk>,
+    /// The effects of the commits since the last finished job, if there may be any.
+    pub skipped: Option<Arc<Skipped>>,
     /// The resources that an earlier part of this command has applied, with their revisions. They
     /// are not changed twice, as `-replace` or a time in their configuration would have it.
     pub done: Arc<BTreeMap<Address, Revision>>,
@@ -137,6 +140,7 @@ impl Default for Options {
             log_mask: None,
             local_exec: None,
             trunk: None,
+            skipped: None,
             done: Arc::default(),
         }
     }

@@ -95,6 +95,12 @@ impl RunError {
         }
     }
 
+    /// Returns true if the job has given way to a newer one, which no wait can change.
+    pub(crate) fn has_given_way(&self) -> bool {
+        let mut found = self.diagnostics.iter().filter_map(Diagnostic::code);
+        found.any(|code| [codes::SUPERSEDED, codes::OLDER_COMMIT].contains(&code))
+    }
+
     /// Combines errors, dropping duplicate diagnostics. The first one determines the kind.
     pub(crate) fn all(errors: Vec<Self>) -> Option<Self> {
         let error_kind = errors.first()?.error_kind;

@@ -17,7 +17,7 @@ use crate::evaluator::rounds::Inspect;
 use crate::evaluator::state::EvalState;
 use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
-use crate::graph::{Installed, ResourceGraph};
+use crate::graph::{Installed, ResourceGraph, Skipped};
 use crate::loaded::Loaded;
 use crate::node::context::NodeContext;
 use crate::options::{ApplyOptions, Imported, Options};
@@ -31,7 +31,7 @@ use crate::supervision::{EndGuard, Who};
 use crate::writes::Unwritten;
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, AsyncContext, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
-use pravo_plan::{Plan, Refresh};
+use pravo_plan::{Change, Plan, Refresh};
 use pravo_spec::Specified;
 use pravo_state::policy::{Rule, Rules};
 use pravo_state::{Address, ClockAndRng, Event};
@@ -209,14 +209,25 @@ impl Session {
         &self.graph.rules
     }
 
+    /// Returns the effects of the commits that this job may have skipped.
+    pub fn skipped(&self) -> Option<&Skipped> {
+        self.options.skipped.as_deref()
+    }
+
     /// Returns the edits of the branch, if only those are planned.
     pub fn branch(&self) -> Option<&Branch> {
         self.options.branch.as_deref()
     }
 
-    /// Creates a policy checker for a plan, given rules and their names for messages.
-    pub fn policy_checker(&self, plan: &Plan, rules: Vec<(String, Rule)>) -> PolicyChecker {
-        PolicyChecker::new(&self.graph, plan, rules)
+    /// Creates a policy checker for a plan and the `earlier` changes of the same command, given
+    /// rules and their names for messages.
+    pub fn policy_checker(
+        &self,
+        plan: &Plan,
+        earlier: &[Change],
+        rules: Vec<(String, Rule)>,
+    ) -> PolicyChecker {
+        PolicyChecker::new(&self.graph, plan, earlier, rules)
     }
 
     /// Interrupts the run. Nothing new starts, running work is finished and recorded, and then the
@@ -304,15 +315,16 @@ fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
     let spec = job.specification.as_mut();
     let installed = job.installed.clone();
     let records = &job.loaded.records;
+    let skipped = job.options.skipped.clone();
 
     // A plan finds out round by round which nodes exist. A saved plan brings the values that
     // decided that, and a destroy or a refresh goes by the records.
     match job.options.deciding_values.take() {
-        Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values),
+        Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values, skipped),
         None if job.options.destroy || job.options.refresh_only => {
-            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new())
+            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
         }
-        None => ResourceGraph::new(spec, installed, records),
+        None => ResourceGraph::new(spec, installed, records, skipped),
     }
 }
 

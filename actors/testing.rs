@@ -14,7 +14,7 @@ use estate::Sketch;
 use mortal::{Life, Mortal};
 use pravo_plan::{Plan, Refresh};
 use pravo_state::{ClockAndRng, Event, Holder, Host, Time};
-use pravo_store::{Locker, MemoryStore, Processes, State, block_on};
+use pravo_store::{Locker, MemoryStore, Processes, State, block_on, moves};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -144,26 +144,29 @@ impl World {
             ..Options::default()
         };
         let locker = self.locker(&life)?;
-        self.start_as(sketch, life, locker, options, Reading::Records)
+        let loaded = Self::load(&locker, Reading::Records)?;
+        self.start_as(sketch, life, locker, options, loaded)
     }
 
-    /// Reads the state, and starts a session in a process that has this locker.
+    /// Reads the state, and finishes the moves of a process that was killed.
+    pub(crate) fn load(locker: &Locker, reading: Reading) -> Result<Loaded, RunError> {
+        let mut loaded = block_on(Loaded::read(locker, reading)).unwrap()?;
+        if moves::unfinished(&loaded.records).next().is_some() {
+            block_on(loaded.finish_moves(locker, reading, &mut Writes::All)).unwrap()?;
+        }
+        Ok(loaded)
+    }
+
+    /// Starts a session in a process that has this locker.
     pub(crate) fn start_as(
         &self,
         sketch: &Sketch,
         life: Arc<Life>,
         locker: Locker,
         options: Options,
-        reading: Reading,
+        loaded: Loaded,
     ) -> Result<Running, RunError> {
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
-        let mut loaded = block_on(Loaded::read(&locker, reading)).unwrap()?;
-        if pravo_store::moves::unfinished(&loaded.records)
-            .next()
-            .is_some()
-        {
-            block_on(loaded.finish_moves(&locker, reading, &mut crate::Writes::All)).unwrap()?;
-        }
         let (events, heard) = unbounded();
         let plugins: Arc<dyn Plugins> = Arc::new(CloudPlugins::new(
             Arc::clone(&self.cloud),

@@ -17,6 +17,7 @@ pub(crate) use progress::Advance;
 
 use crate::run::{ErrorKind, RunError};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
+use crate::trunk::Trunk;
 use actix::{
     Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
@@ -30,6 +31,7 @@ use pravo_state::{
 use pravo_store::recovery::{Recovery, Refused};
 use pravo_store::{Error, Locker, OpenTransaction, Version};
 use progress::Progress;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -52,6 +54,8 @@ pub(crate) struct Transaction {
     /// The ID of the stored plan that is applied.
     plan: Option<String>,
     approvals: Vec<Approval>,
+    /// The rules by which a plan gives way to a newer job, instead of moving or importing.
+    trunk: Option<Trunk>,
     _guard: EndGuard,
 }
 
@@ -77,6 +81,7 @@ impl Transaction {
             refused: Vec::new(),
             plan: None,
             approvals: Vec::new(),
+            trunk: None,
             _guard: guard,
         }
     }
@@ -88,6 +93,11 @@ impl Transaction {
             approvals,
             ..self
         }
+    }
+
+    /// Makes it the transaction of a job that may have to give way.
+    pub(crate) fn on_trunk(self, trunk: Option<Trunk>) -> Self {
+        Self { trunk, ..self }
     }
 
     fn new_log_entry(&self) -> Log {
@@ -154,15 +164,20 @@ impl Actor for Transaction {
 /// Records the run as running. All its locks are held.
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
-pub(crate) struct Begin(pub(crate) Scope);
+pub(crate) struct Begin {
+    pub(crate) scope: Scope,
+    /// The names of the outputs that it is going to set or remove.
+    pub(crate) outputs: BTreeSet<String>,
+}
 
 impl Handler<Begin> for Transaction {
     type Result = ResponseActFuture<Self, Result<(), RunError>>;
 
-    fn handle(&mut self, Begin(scope): Begin, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, begin: Begin, _: &mut Self::Context) -> Self::Result {
         let state = self.locker.state().clone();
         let log = Log {
-            scope: Some(scope),
+            scope: Some(begin.scope),
+            outputs: begin.outputs,
             ..self.new_log_entry()
         };
 

@@ -1,14 +1,15 @@
-//! Tells which of two jobs on one state is the newer, by their numbers or else by their commits.
+//! Tells which of two jobs on one state is the newer, by their commits or else by their numbers.
 //!
 //! Read next: `planner/plan_run/others.rs` and `planner/apply_run/turn.rs` act on the answer, and
 //! `docs/internals/decisions/0016-jobs-of-a-trunk.md` says why that is enough.
 
 use crate::codes;
 use crate::run::{ErrorKind, RunError};
-use pravo_state::newest::Sequence;
+use pravo_state::newest::{Finished, Sequence};
 use pravo_state::transaction::short_hash;
-use pravo_state::{Diagnostic, Holder, Newest};
+use pravo_state::{Diagnostic, Holder, Newest, Time};
 use pravo_store::RunningApply;
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
@@ -33,6 +34,18 @@ pub enum Relation {
 pub trait Ancestry: fmt::Debug + Send + Sync {
     /// Returns the relation of each of the `others` to the commit `own`, in their order.
     fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation>;
+
+    /// Returns what the commit `own` says of itself, which even a shallow clone knows.
+    fn header(&self, own: &str) -> CommitHeader;
+}
+
+/// The parents and the time of a commit.
+#[derive(Clone, Debug, Default)]
+pub struct CommitHeader {
+    /// The hashes of its parents. The first is the commit before it on its branch.
+    pub parents: Vec<String>,
+    /// The time at which it was committed.
+    pub time: Option<Time>,
 }
 
 /// The way in which a plan and its apply get along with the jobs of other commits.
@@ -45,6 +58,26 @@ pub struct Trunk {
     pub is_unattended: bool,
     /// True if this job counts as the newest, whatever has come before it.
     pub allows_older: bool,
+}
+
+impl Trunk {
+    /// Returns the last finished job, if a commit may lie between that and the job of `holder`.
+    pub fn skipped_since(&self, holder: &Holder, newest: &Newest) -> Option<Finished> {
+        let finished = newest.last_finished()?;
+        let rank = Rank {
+            trunk: self,
+            holder,
+        };
+
+        let is_next = match (finished.commit.as_deref(), rank.commit()) {
+            (Some(last), Some(own)) => last == own || rank.parent().as_deref() == Some(last),
+            _ => match finished.number.zip(holder.sequence) {
+                Some((last, own)) => own <= last.saturating_add(1),
+                None => true,
+            },
+        };
+        (!is_next && !rank.is_older_than(&finished)).then_some(finished)
+    }
 }
 
 /// The place of this job among the others.
@@ -71,11 +104,20 @@ impl<'a> Rank<'a> {
 
     /// Returns true if a plan that undoes a newer commit is refused, and not just warned of.
     pub(crate) fn refuses_older(self) -> bool {
-        self.trunk.is_unattended && !self.trunk.allows_older && !self.has_number()
+        self.trunk.is_unattended && !self.trunk.allows_older
     }
 
     fn commit(self) -> Option<&'a str> {
         self.holder.commit.as_ref().map(|it| it.hash.as_str())
+    }
+
+    fn header(self) -> CommitHeader {
+        let header = self.commit().map(|own| self.trunk.ancestry.header(own));
+        header.unwrap_or_default()
+    }
+
+    fn parent(self) -> Option<String> {
+        self.header().parents.into_iter().next()
     }
 
     pub(crate) fn relations(self, commits: BTreeSet<&str>) -> BTreeMap<&str, Relation> {
@@ -95,37 +137,90 @@ impl<'a> Rank<'a> {
         relations.into_values().next().unwrap_or(Relation::Unknown)
     }
 
+    /// Compares another job with this one. Its number decides only what git can't.
+    fn order(self, relation: Relation, number: Option<u64>) -> Option<Ordering> {
+        match relation {
+            Relation::Older => Some(Ordering::Less),
+            Relation::Newer => Some(Ordering::Greater),
+            _ => Some(number?.cmp(&self.holder.sequence?)),
+        }
+    }
+
+    fn is_older_than(self, finished: &Finished) -> bool {
+        let relation = self.relation(finished.commit.as_deref());
+        self.order(relation, finished.number) == Some(Ordering::Greater)
+    }
+
     /// Splits running applies into those of older jobs and the rest.
     pub(crate) fn split_older(
         self,
         applies: Vec<RunningApply>,
     ) -> (Vec<RunningApply>, Vec<RunningApply>) {
-        let holders = Vec::from_iter(applies.iter().map(|it| Arc::clone(&it.lock.holder)));
-        let numbers = |holder: &Holder| holder.sequence.zip(self.holder.sequence);
-        let unnumbered = holders.iter().filter(|it| numbers(it).is_none());
-        let commits = unnumbered.filter_map(|it| Some(it.commit.as_ref()?.hash.as_str()));
-        let relations = self.relations(commits.collect());
+        let commits = applies
+            .iter()
+            .filter_map(|it| it.lock.holder.commit.clone());
+        let commits = Vec::from_iter(commits.map(|it| it.hash));
+        let relations = self.relations(commits.iter().map(String::as_str).collect());
 
         applies.into_iter().partition(|apply| {
             let holder = &apply.lock.holder;
-            match (numbers(holder), &holder.commit) {
-                (Some((theirs, own)), _) => theirs < own,
-                (None, Some(commit)) => relations[commit.hash.as_str()] == Relation::Older,
-                (None, None) => false,
-            }
+            let relation = match &holder.commit {
+                Some(commit) => relations[commit.hash.as_str()],
+                None => Relation::Unknown,
+            };
+            self.order(relation, holder.sequence) == Some(Ordering::Less)
         })
     }
 
+    /// Returns true if the mark names this job as the newest.
+    pub(crate) fn is_marked(self, newest: &Newest) -> bool {
+        newest.commit.as_deref() == self.commit()
+            && (!self.has_number() || newest.sequence.as_ref().is_some_and(|it| self.has(it)))
+    }
+
+    fn has(self, sequence: &Sequence) -> bool {
+        self.holder.sequence == Some(sequence.number) && sequence.commit.as_deref() == self.commit()
+    }
+
     /// Returns the mark with this job as the newest.
-    pub(crate) fn mark(self, old: &Newest) -> Newest {
+    pub(crate) fn mark(self, old: &Newest, now: Time) -> Newest {
+        if self.is_marked(old) {
+            return old.clone();
+        }
+
         let commit = self.commit().map(str::to_owned);
         let own = self.holder.sequence.map(|number| Sequence {
             number,
             commit: commit.clone(),
+            marked_at: Some(now),
         });
+
+        // The first job knows of no skipped commit, but may be skipped itself.
+        let before_first = || Finished {
+            commit: self.parent(),
+            number: self.holder.sequence.map(|it| it.saturating_sub(1)),
+        };
         Newest {
             commit,
             sequence: own.or_else(|| old.sequence.clone()),
+            finished: Some(old.last_finished().unwrap_or_else(before_first)),
+        }
+    }
+
+    /// Returns the mark with this job as the last finished one, unless a newer one has finished.
+    pub(crate) fn finish(self, old: &Newest) -> Newest {
+        let last = old.last_finished();
+        if !self.is_marked(old) && last.as_ref().is_none_or(|it| self.is_older_than(it)) {
+            return old.clone();
+        }
+
+        let finished = Finished {
+            commit: self.commit().map(str::to_owned),
+            number: self.holder.sequence.or(last.and_then(|it| it.number)),
+        };
+        Newest {
+            finished: Some(finished),
+            ..old.clone()
         }
     }
 
@@ -143,8 +238,8 @@ impl<'a> Rank<'a> {
         let other = format!("job {}{}", newer.number, of_commit.unwrap_or_default());
 
         // To give way would lose this commit and all that follow, while every job succeeds.
-        if self.relation(newer.commit.as_deref()) == Relation::Older {
-            let summary = format!("job {own} has a lower number than {other}, but a newer commit");
+        if let Some(doubt) = self.why_not_contained(newer) {
+            let summary = format!("job {own} has a lower number than {other}, but {doubt}");
             let help = "if that number was too high, run the newest job once with -allow-older";
             return Err(given_way(
                 Diagnostic::error(summary).with_help(help),
@@ -156,9 +251,36 @@ impl<'a> Rank<'a> {
         Err(given_way(Diagnostic::error(summary), codes::SUPERSEDED))
     }
 
+    /// Says why the commit of another job can't contain that of this one, if that is certain.
+    fn why_not_contained(self, other: &Sequence) -> Option<&'static str> {
+        match self.relation(other.commit.as_deref()) {
+            Relation::Same | Relation::Newer => None,
+            Relation::Older => Some("a newer commit"),
+            Relation::Unrelated => Some("a commit which that one does not contain"),
+            Relation::Unknown => {
+                let CommitHeader { parents, time } = self.header();
+                let is_child = other.commit.as_ref().is_some_and(|it| parents.contains(it));
+                let is_younger = time.zip(other.marked_at).is_some_and(|(own, at)| own > at);
+                (is_child || is_younger).then_some("a newer commit")
+            }
+        }
+    }
+
+    /// Fails if a newer job has come, for a job that is about to change something.
+    pub(crate) fn give_way(self, newest: &Newest) -> Result<(), RunError> {
+        if self.trunk.allows_older {
+            return Ok(());
+        }
+        self.refuse_if_superseded(newest)?;
+        match self.behind(newest) {
+            Some(sentence) if self.refuses_older() => Err(older_commit(sentence)),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns a sentence about the commit of the mark, if that is newer than this job's.
     pub(crate) fn behind(self, newest: &Newest) -> Option<String> {
-        let commit = newest.commit.as_deref().filter(|_| !self.has_number())?;
+        let commit = newest.commit.as_deref()?;
         (self.relation(Some(commit)) == Relation::Newer).then(|| {
             let commit = short_hash(commit);
             format!("this plan may undo the newer commit {commit}, which has been applied since")

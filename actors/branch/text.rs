@@ -7,8 +7,8 @@ use crate::known::Known;
 use crate::run::RunError;
 use pravo_plan::OutputValue;
 use pravo_spec::Specified;
-use pravo_state::policy::Rules;
-use pravo_state::{Address, Mode, Time};
+use pravo_state::policy::{Policies, PolicyChange, Rules};
+use pravo_state::{Address, Mode, Output, Outputs, Time, json};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -50,7 +50,8 @@ impl Text {
         now: Time,
     ) -> Result<Self, RunError> {
         let spec = specification.as_mut();
-        let graph = ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new())?;
+        let graph =
+            ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), None)?;
         let graph = Arc::new(graph);
         let mut state = EvalState::new(specification, Arc::clone(&graph), None);
         state.load(PlanInput::of(Known::new(&graph, records.clone()), now));
@@ -69,6 +70,36 @@ impl Text {
             rules: graph.rules.clone(),
             graph: Some(graph),
         })
+    }
+
+    /// Returns true if the state differs from this text and its base in a way that only the log can
+    /// explain: a record is missing, or an output or a policy has another value.
+    pub fn has_unexplained_differences(
+        &self,
+        base: &Self,
+        records: &Records,
+        outputs: &Outputs,
+        policies: &Policies,
+    ) -> bool {
+        let lacks_record = |(address, node): (&Address, &Node)| {
+            node.against_record == Match::Differs
+                && base.nodes.contains_key(address)
+                && !records.contains_key(address)
+        };
+        let differs = |name: &String| {
+            let is_edited = self.outputs.get(name) != base.outputs.get(name);
+            !is_edited && self.output(name).as_ref() != outputs.0.get(name)
+        };
+
+        self.nodes.iter().any(lacks_record)
+            || self.outputs.keys().chain(outputs.0.keys()).any(differs)
+            || !PolicyChange::between(policies, &base.rules).is_empty()
+    }
+
+    /// Returns an output as it would be recorded, if its value is known.
+    fn output(&self, name: &str) -> Option<Output> {
+        let output = self.outputs.get(name)?.as_ref()?;
+        Output::new(json::to_plain(&output.value).ok()?, output.sensitive).ok()
     }
 
     /// Returns these addresses, and those of all nodes that depend on them.

@@ -54,11 +54,16 @@ pub struct PolicyResult {
 }
 
 impl PolicyChecker {
-    pub(crate) fn new(graph: &ResourceGraph, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+    pub(crate) fn new(
+        graph: &ResourceGraph,
+        plan: &Plan,
+        earlier: &[Change],
+        rules: Vec<(String, Rule)>,
+    ) -> Self {
         let nodes = graph.nodes.iter().map(|node| &node.decl);
         let nodes =
             nodes.map(|node| skipped(&node.address, node.mode, &node.resource_type.type_name));
-        Self::of_nodes(nodes.collect(), plan, rules)
+        Self::of_nodes(nodes.collect(), plan, earlier, rules)
     }
 
     /// Creates a checker without a specification. The records stand in for the declared nodes.
@@ -66,12 +71,17 @@ impl PolicyChecker {
         let records = records.values();
         let nodes =
             records.map(|record| skipped(&record.addr, record.mode, &record.origin.type_name));
-        Self::of_nodes(nodes.collect(), plan, rules)
+        Self::of_nodes(nodes.collect(), plan, &[], rules)
     }
 
-    fn of_nodes(nodes: Vec<LeftAlone>, plan: &Plan, rules: Vec<(String, Rule)>) -> Self {
+    fn of_nodes(
+        nodes: Vec<LeftAlone>,
+        plan: &Plan,
+        earlier: &[Change],
+        rules: Vec<(String, Rule)>,
+    ) -> Self {
         let mut secrets = Secrets::default();
-        for change in &plan.changes {
+        for change in earlier.iter().chain(&plan.changes) {
             secrets.join(&secrets_in(change, change.after.as_deref()));
         }
         for output in plan.outputs.values().filter(|output| output.sensitive) {
@@ -81,7 +91,7 @@ impl PolicyChecker {
                 .chain(&output.after)
                 .for_each(|value| secrets.all(value));
         }
-        let mut frame = document(&as_checked(nodes, plan), Shown::WithSkipped);
+        let mut frame = document_after(earlier, as_checked(nodes, plan));
         let changes = frame["changes"].take();
         let addrs = changes
             .as_array()
@@ -229,6 +239,28 @@ fn as_checked(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
         summary,
         ..plan.clone()
     }
+}
+
+/// Returns the document of a plan, with the `earlier` changes in its counts and before its entries.
+fn document_after(earlier: &[Change], mut plan: Plan) -> Value {
+    earlier.iter().for_each(|change| plan.summary.count(change));
+    let mut whole = document(&plan, Shown::WithSkipped);
+    if earlier.is_empty() {
+        return whole;
+    }
+
+    let done = Plan {
+        changes: earlier.to_vec(),
+        order: Vec::new(),
+        ephemerals: Vec::new(),
+        ..plan
+    };
+    let mut entries = document(&done, Shown::Planned)["changes"].take();
+    if let Some((all, own)) = entries.as_array_mut().zip(whole["changes"].as_array_mut()) {
+        all.append(own);
+    }
+    whole["changes"] = entries;
+    whole
 }
 
 fn skipped(address: &Address, mode: Mode, type_name: &str) -> LeftAlone {

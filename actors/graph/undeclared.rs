@@ -1,61 +1,156 @@
-//! Applies a root's rules for undeclared records, such as `moved` and `removed` blocks. To the
-//! planner, each move is then a `$from`.
+//! Applies the rules for undeclared records: the `moved` and `removed` blocks of a root, after the
+//! commits that its job has skipped. To the planner, each move is then a `$from`.
 
+use super::skipped::{Course, Skipped, Trace};
 use super::{Declared, ResourceGraph};
 use pravo_plan::order::Graph;
 use pravo_spec::Undeclared;
 use pravo_spec::terraform::Fate;
+use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_store::Records;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-/// Gives each node the recorded addresses that move to it. Returns the other moves, as pairs of a
-/// record's address and one that is not declared.
-pub(super) fn add_former_addresses(
-    rules: &Undeclared,
-    records: &Records,
-    graph: &Graph,
-    nodes: &mut [Declared],
-) -> Vec<(Address, Address)> {
-    let mut elsewhere = Vec::new();
-    if rules.is_empty() {
-        return elsewhere;
+/// All that decides about the records which a root does not declare.
+#[derive(Clone, Copy)]
+pub(super) struct Rules<'a> {
+    pub(super) own: &'a Undeclared,
+    pub(super) skipped: Option<&'a Skipped>,
+}
+
+/// The index of the node whose `$from` names an address.
+pub(super) struct Successors(HashMap<Address, usize>);
+
+impl Successors {
+    pub(super) fn of(nodes: &[Declared]) -> Self {
+        let mut indexes = HashMap::new();
+        for (index, node) in nodes.iter().enumerate() {
+            indexes.extend(node.decl.extras.from.iter().map(|it| (it.clone(), index)));
+        }
+        Self(indexes)
     }
 
-    for record in records.values() {
-        // An earlier plan may have moved the record already.
-        for former in record.addresses().filter(|it| graph.index(it).is_none()) {
-            let Some(fate) = fate(rules, record, former) else {
-                continue;
-            };
-            match graph.index(&fate.address) {
+    pub(super) fn get(&self, address: &Address) -> Option<usize> {
+        self.0.get(address).copied()
+    }
+}
+
+impl Rules<'_> {
+    /// Gives each node the recorded addresses that move to it. Returns the other moves, as pairs of
+    /// a record's address and one that is not declared.
+    pub(super) fn add_former_addresses(
+        self,
+        records: &Records,
+        graph: &Graph,
+        nodes: &mut [Declared],
+    ) -> Vec<(Address, Address)> {
+        let mut elsewhere = Vec::new();
+        if self.own.is_empty() && !self.skipped.is_some_and(Skipped::has_traces) {
+            return elsewhere;
+        }
+
+        let successors = Successors::of(nodes);
+        let mut taken = HashSet::new();
+        for record in records.values() {
+            // An earlier plan may have moved the record already.
+            for former in record.addresses().filter(|it| graph.index(it).is_none()) {
+                let Some(fate) = self.fate(record, former) else {
+                    continue;
+                };
+                let is_replayed = self.trace(former).is_some();
+                let successor = || successors.get(&fate.address).filter(|_| is_replayed);
+                let Some(index) = graph.index(&fate.address).or_else(successor) else {
+                    elsewhere.push((former.clone(), fate.address));
+                    continue;
+                };
+
+                // No block of this text could be blamed if a skipped move finds its place taken.
+                let to = graph.address(index);
+                let is_free = *to == record.addr || !records.contains_key(to);
+                if is_replayed && !(is_free && taken.insert(index)) {
+                    continue;
+                }
+
                 // The `$from` of its call may name the record already.
-                Some(index) if nodes[index].decl.extras.from.contains(former) => {}
-                Some(index) => Arc::make_mut(&mut nodes[index].decl)
-                    .extras
-                    .from
-                    .push(former.clone()),
-                None => elsewhere.push((former.clone(), fate.address)),
+                let from = &mut Arc::make_mut(&mut nodes[index].decl).extras.from;
+                if !from.contains(former) {
+                    from.push(former.clone());
+                }
+            }
+        }
+        elsewhere
+    }
+
+    /// Gives each node the protections that a skipped commit has set for its record, unless it sets
+    /// them itself. A queue would have recorded them.
+    pub(super) fn add_skipped_protections(self, graph: &Graph, nodes: &mut [Declared]) {
+        let Some(skipped) = self.skipped else {
+            return;
+        };
+
+        let successors = Successors::of(nodes);
+        let recorded = skipped
+            .traces()
+            .filter(|(_, it)| it.course == Course::Recorded);
+        for (home, trace) in recorded {
+            if let Some(index) = graph.index(home).or(successors.get(home)) {
+                let lifecycle = &mut Arc::make_mut(&mut nodes[index].decl).extras.lifecycle;
+                lifecycle
+                    .prevent_destroy
+                    .get_or_insert(trace.lifecycle.prevent_destroy);
+                lifecycle.destroy.get_or_insert(!trace.lifecycle.forget);
             }
         }
     }
-    elsewhere
+
+    /// Applies the rules to one of a resource's addresses. A data source is simply read again.
+    fn fate(self, record: &Record, address: &Address) -> Option<Fate> {
+        match self.trace(address) {
+            _ if record.mode != Mode::Managed => None,
+            Some(trace) if trace.course == Course::Forgotten => Some(Fate {
+                address: address.clone(),
+                lifecycle: Some(trace.lifecycle),
+            }),
+            Some(trace) => Some(trace.fate(self.own)),
+            None => self.own.fate(address, &record.origin.type_name),
+        }
+    }
+
+    fn trace(&self, address: &Address) -> Option<&Trace> {
+        self.skipped?.trace(address)
+    }
 }
 
-/// Applies the `moved` and `removed` blocks to one of a resource's addresses. A data source is
-/// simply read again.
-fn fate(rules: &Undeclared, record: &Record, address: &Address) -> Option<Fate> {
-    if record.mode != Mode::Managed {
-        return None;
+impl Trace {
+    /// Applies the blocks of this job's text to a record as the skipped commits have left it.
+    pub(super) fn fate(&self, own: &Undeclared) -> Fate {
+        let (address, lifecycle) = match own.fate(&self.address, &self.type_name) {
+            Some(fate) => (fate.address, fate.lifecycle),
+            None => (self.address.clone(), None),
+        };
+        Fate {
+            address,
+            lifecycle: lifecycle.or(Some(self.lifecycle)),
+        }
     }
-    rules.fate(address, &record.origin.type_name)
 }
 
 impl ResourceGraph {
     /// Returns the settings that the root has for a record that is not declared: those of its
-    /// block, or of a `removed` block.
+    /// block, of a `removed` block, or of a skipped commit.
     pub(crate) fn lifecycle_of_block(&self, record: &Record) -> Option<RecordedLifecycle> {
-        fate(&self.undeclared, record, &record.addr)?.lifecycle
+        let rules = Rules {
+            own: &self.undeclared,
+            skipped: self.skipped.as_deref(),
+        };
+        rules.fate(record, &record.addr)?.lifecycle
+    }
+
+    /// Returns the skipped commit that has forgotten a record, if there is one.
+    pub(crate) fn forgotten_by(&self, record: &Record) -> Option<String> {
+        let trace = self.skipped.as_ref()?.trace(&record.addr)?;
+        (trace.course == Course::Forgotten).then(|| short_hash(&trace.commit))
     }
 
     /// Returns the language that declares an address, or would have to.

@@ -10,7 +10,9 @@
 //! Read next: `apply_run/turn.rs` for other jobs, `apply_run/steps.rs` for the scheduling, then
 //! `node/apply.rs` for one step.
 
+mod confirm;
 mod doubt;
+mod free;
 mod guard;
 mod job;
 mod locks;
@@ -44,7 +46,8 @@ use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
 use pravo_state::transaction::Renewal;
 use pravo_state::{
-    Address, Event, OutputChanges, Outputs, Revision, Status, TransactionId, TransactionKind,
+    Address, Diagnostic, Event, OutputChanges, Outputs, Revision, Status, TransactionId,
+    TransactionKind,
 };
 use pravo_store::{Intent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
@@ -69,11 +72,21 @@ pub(super) async fn apply_plan(
     let unused = plan.take_unused_answers();
     let later = options.later.take();
     let is_saved = later.is_some();
+    if is_saved {
+        for warning in context.graph.check_skipped(&plan)? {
+            context.progress.emit(Event::Diagnosed {
+                addr: None,
+                diagnostic: Diagnostic::warning(warning),
+            });
+        }
+    }
     let turn = turn::take(context, &plan, later.as_deref(), lock_timeout).await?;
 
+    let is_last = matches!(turn, Turn::Whole) && later.as_ref().is_none_or(Vec::is_empty);
     let apply = |part: Part| {
         let work = Work {
             part,
+            is_last,
             unused,
             is_saved,
             lock_timeout,
@@ -81,13 +94,13 @@ pub(super) async fn apply_plan(
         };
         apply_part(context, inbox, first_actor, work)
     };
-    let Turn::Again { awaited, blocked } = turn else {
+    let Turn::Again(awaited) = turn else {
         let later = later.unwrap_or_default();
         return apply(Part { plan: *plan, later }).await;
     };
 
     let mut applied = Applied::default();
-    if let Some(part) = turn::free_part(context, &plan, &awaited, &blocked) {
+    if let Some(part) = free::part(context, &plan, &awaited).await? {
         applied = apply(part).await?;
     }
     if applied.error.is_none() {
@@ -103,6 +116,8 @@ pub(super) async fn apply_plan(
 /// The changes of one transaction, and its options.
 struct Work {
     part: Part,
+    /// True if no other part of the plan follows, and no job is awaited.
+    is_last: bool,
     /// The data sources whose answers are not recorded, with their revisions.
     unused: BTreeMap<Address, Revision>,
     is_saved: bool,
@@ -118,6 +133,7 @@ async fn apply_part(
 ) -> Result<Applied, RunError> {
     let Work {
         part: Part { mut plan, later },
+        is_last,
         unused,
         is_saved,
         lock_timeout,
@@ -128,6 +144,9 @@ async fn apply_part(
     if plan.is_empty() && (unused.is_empty() || !is_saved) {
         let state = context.locker.state();
         let outputs = state.merge_outputs(&OutputChanges::default()).await?;
+        if is_last {
+            turn::finish(context, &plan).await?;
+        }
         return Ok(Applied {
             outputs,
             ..Applied::default()
@@ -164,6 +183,7 @@ async fn apply_part(
         unused,
         is_saved,
         later,
+        is_last,
         txn,
         transaction,
         locks: HashMap::new(),
@@ -198,6 +218,8 @@ struct ApplyRun<'a> {
     is_saved: bool,
     /// The nodes whose changes wait for a later apply.
     later: Vec<Address>,
+    /// True if no other part of the plan follows, and no job is awaited.
+    is_last: bool,
     jobs: Vec<Job>,
     /// The number of finished jobs.
     finished: usize,
@@ -243,6 +265,12 @@ impl ApplyRun<'_> {
 
         let mut applied = self.count_results();
         self.finish_transaction(&mut applied).await;
+
+        // A job that waits for these locks finds the note when it plans again.
+        let is_done = self.is_last && applied.error.is_none() && self.unapplied().next().is_none();
+        if is_done && let Err(error) = turn::finish(self.context, &self.plan).await {
+            add_error(&mut applied, error);
+        }
         if let Err(error) = self.release_locks().await {
             add_error(&mut applied, error);
         }
@@ -262,14 +290,20 @@ impl ApplyRun<'_> {
             return Err(error);
         }
 
-        let begin = self.transaction.send(Begin(self.scope()));
+        let begin = self.transaction.send(Begin {
+            scope: self.scope(),
+            outputs: self.plan.outputs.keys().cloned().collect(),
+        });
         let (begun, checked) = tokio::join!(begin, self.check_plan());
         begun.map_err(|_| actor_ended("the transaction"))??;
         self.context.progress.emit(Event::TransactionBegun {
             txn: self.txn.clone(),
         });
 
-        let order = checked.and_then(|records| self.order(&records));
+        let order = match checked.and_then(|records| self.order(&records)) {
+            Ok(order) => self.confirm_moves_and_imports().await.map(|()| order),
+            refused => refused,
+        };
         if let Err(error) = &order {
             self.log_rejection(error).await?;
         }

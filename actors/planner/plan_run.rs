@@ -173,6 +173,9 @@ impl<'a> PlanRun<'a> {
         self.refuse_stranded_users(&plan)?;
         self.refuse_split_namesakes(&plan)?;
 
+        let warnings = self.context.graph.check_skipped(&plan)?;
+        plan.warnings.extend(warnings);
+
         plan.seen.is_whole = is_whole;
         if !drift {
             self.note_running_applies(&mut plan).await?;
@@ -239,9 +242,11 @@ impl<'a> PlanRun<'a> {
         });
 
         let txn = TransactionId::make(context.nodes.clock.as_ref());
-        let transaction = context.transaction(&txn, kind);
+        let trunk = context.trunk.clone().filter(|_| options.apply_follows);
+        let transaction = context.transaction(&txn, kind).on_trunk(trunk);
 
         options.replace = requests::replaced(&options.replace, &context.graph, &records);
+        options.replace.retain(|it| !options.done.contains_key(it));
         let replace = |address: &Address| (address.clone(), vec![Reason::ReplacementRequested]);
         let requests = options.replace.iter().map(replace).collect();
 
@@ -272,7 +277,10 @@ impl<'a> PlanRun<'a> {
     /// Makes the plan, and logs its result whether it succeeds or not.
     async fn logged_plan(&mut self) -> Result<Plan, RunError> {
         let started = std::time::Instant::now();
-        let planned = self.plan_all().await;
+        let planned = match self.plan_all().await {
+            Err(error) => Err(self.after_older_jobs(error).await),
+            planned => planned,
+        };
         self.context.progress.emit(Event::PhaseCompleted {
             name: "plan",
             took: started.elapsed(),

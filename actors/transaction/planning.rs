@@ -1,9 +1,11 @@
 //! The writes that a plan makes: refreshed records, imports and moves.
 //!
-//! A plan holds no locks, so each of these takes its own for the time of the write.
+//! A plan holds no locks, so each of these takes its own for the time of the write. A job reads
+//! the mark of the newest job under them, so that it leaves no move or import if it is superseded.
 
 use super::Transaction;
 use crate::run::RunError;
+use crate::trunk::{Rank, Trunk, is_ranked};
 use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
@@ -79,7 +81,8 @@ impl Handler<Import> for Transaction {
     fn handle(&mut self, import: Import, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
         let touched = Touched::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
-        let work = async move { write_new(&locker, import.0).await };
+        let trunk = self.trunk.clone();
+        let work = async move { write_new(&locker, trunk.as_ref(), import.0).await };
         Box::pin(work.into_actor(self).map_ok(move |kept, transaction, _| {
             transaction.touched.push(touched);
             kept
@@ -99,7 +102,7 @@ impl Handler<UndoImport> for Transaction {
             let removed = locker.state().delete_record(&stored.addr, &stored.version);
             let removed = removed.await;
             locker.release(held, Ending::Nothing).await?;
-            Ok(removed?)
+            removed.map_err(stale_if_conflict)
         };
         let done = work.into_actor(self);
         Box::pin(done.map_ok(move |(), transaction, _| transaction.touched.push(touched)))
@@ -119,46 +122,78 @@ impl Handler<Move> for Transaction {
     ) -> Self::Result {
         let locker = self.locker.clone();
         let txn = self.id.clone();
+        let trunk = self.trunk.clone();
 
         let work = async move {
             let mut touched = Vec::new();
-            let moved = locker
-                .move_within(txn, &moves, lock_timeout, &mut touched)
-                .await;
-            (moved, touched)
+            let moved = async {
+                let prepared = locker.prepare_moves(txn, moves, lock_timeout).await;
+                let prepared = prepared.map_err(|refusal| RunError::rejected("plan", &refusal))?;
+                if let Err(error) = check_turn(&locker, trunk.as_ref()).await {
+                    prepared.call_off().await?;
+                    return Err(error);
+                }
+                prepared.make(&mut touched).await.map_err(stale_if_conflict)
+            };
+            (moved.await, touched)
         };
         Box::pin(
             work.into_actor(self)
                 .map(|(moved, touched), transaction, _| {
                     transaction.touched.extend(touched);
-                    moved.map_err(|refusal| RunError::rejected("plan", &refusal))
+                    moved
                 }),
         )
     }
 }
 
-async fn write_new(locker: &Locker, record: Record) -> Result<Versioned<Record>, RunError> {
+/// Fails if a newer job has come.
+async fn check_turn(locker: &Locker, trunk: Option<&Trunk>) -> Result<(), RunError> {
+    let holder = locker.holder();
+    match trunk.filter(|_| is_ranked(holder)) {
+        Some(trunk) => Rank { trunk, holder }.give_way(&locker.state().newest().await?),
+        None => Ok(()),
+    }
+}
+
+/// A record that another command has written since the plan read it calls for a new plan.
+fn stale_if_conflict(error: Error) -> RunError {
+    match error {
+        Error::Conflict { .. } => RunError::stale(false, &[error]),
+        other => other.into(),
+    }
+}
+
+async fn write_new(
+    locker: &Locker,
+    trunk: Option<&Trunk>,
+    record: Record,
+) -> Result<Versioned<Record>, RunError> {
     let held = locker.acquire(&record.addr, &Purpose::default()).await;
     let held = held.map_err(|refusal| RunError::rejected("import", &refusal))?;
 
-    let written = locker.state().put_record(&record, None).await;
+    // No job waits for this lock, so the mark is read after the write, and that is taken back.
+    let state = locker.state();
+    let written = async {
+        let written = state.put_record(&record, None).await;
+        let version = written.map_err(stale_if_conflict)?;
+        if let Err(error) = check_turn(locker, trunk).await {
+            state.delete_record(&record.addr, &version).await?;
+            return Err(error);
+        }
+        Ok(version)
+    };
+    let written = written.await;
+
     let ending = match &written {
         Ok(_) => Ending::Written,
         Err(_) => Ending::Nothing,
     };
     locker.release(held, ending).await?;
-
-    match written {
-        Ok(version) => Ok(Versioned {
-            value: record,
-            version,
-        }),
-        Err(Error::Conflict { .. }) => Err(RunError::failed(format!(
-            "{}: another command recorded it meanwhile; run pravo plan again",
-            record.addr
-        ))),
-        Err(error) => Err(error.into()),
-    }
+    Ok(Versioned {
+        value: record,
+        version: written?,
+    })
 }
 
 async fn write_back(

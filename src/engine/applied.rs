@@ -124,6 +124,11 @@ impl Applied {
             forgotten: self.forgotten + last.forgotten,
             imported: self.imported + last.imported,
             transaction: last.transaction.or(self.transaction),
+            policies: if last.policies == PolicyChanges::default() {
+                self.policies
+            } else {
+                last.policies
+            },
             ..last
         };
         match cause {

@@ -25,7 +25,7 @@ pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 
 use crate::error::Error;
-use crate::platform::git::{Base, Git, History};
+use crate::platform::git::{Git, History, Snapshot};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use crate::root::{self, RootKind};
@@ -60,8 +60,8 @@ pub(crate) struct Context {
     /// The inputs of a Terraform folder in the saved plan that is applied.
     pub(crate) planned: Option<TerraformInputs>,
 
-    /// The base of a branch, if the specification is read from its files.
-    pub(crate) base: Option<Arc<Base>>,
+    /// The files of another commit, if the specification is read from those.
+    pub(crate) snapshot: Option<Arc<Snapshot>>,
     /// The plugins that start during the load, if a plan follows.
     pub(crate) early_plugins: Weak<EarlyPlugins>,
     /// The plugins that all runs share, if the operation is a test.
@@ -123,7 +123,7 @@ impl Context {
             inject_vars: options.inject_vars,
             kind: root::kind(project.is_terraform()),
             planned: None,
-            base: None,
+            snapshot: None,
             early_plugins: Weak::new(),
             testing: None,
             known_dialect: Arc::default(),
@@ -199,18 +199,19 @@ impl Context {
         }
     }
 
-    /// Returns this context for reading the specification of a base.
-    pub(crate) fn for_base(&self, base: Arc<Base>) -> Self {
+    /// Returns this context for reading the specification of another commit.
+    pub(crate) fn for_snapshot(&self, snapshot: Arc<Snapshot>) -> Self {
         Self {
-            base: Some(base),
+            snapshot: Some(snapshot),
+            early_plugins: Weak::new(),
             ..self.clone()
         }
     }
 
     /// Returns the path from which a file or a directory of the specification is read.
     pub(crate) fn locate(&self, path: PathBuf) -> PathBuf {
-        match &self.base {
-            Some(base) => base.locate(&path),
+        match &self.snapshot {
+            Some(snapshot) => snapshot.locate(&path),
             None => path,
         }
     }
@@ -279,6 +280,14 @@ impl Context {
 
 /// Owns a context. When it is dropped, it saves what the operation has seen of seals and buckets.
 pub(crate) struct ContextGuard(Context);
+
+impl ContextGuard {
+    /// Makes the operation a part of one that began earlier, if there is one.
+    pub(crate) fn since(mut self, began: Option<Time>) -> Self {
+        self.0.began = began.unwrap_or(self.0.began);
+        self
+    }
+}
 
 impl Deref for ContextGuard {
     type Target = Context;

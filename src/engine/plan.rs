@@ -6,11 +6,12 @@
 //! No plan is saved, stored or applied before the policies have let it pass. If the caller may have
 //! waited in between, the policies are read again.
 //!
-//! Read next: `run.rs` starts the actors, `plan/keep.rs` saves a plan, and `saved.rs` applies it
-//! later.
+//! Read next: `plan/rounds.rs` plans and applies in one command, `run.rs` starts the actors,
+//! `plan/keep.rs` saves a plan, and `saved.rs` applies it later.
 
 mod keep;
 mod options;
+mod rounds;
 
 pub use keep::SaveOptions;
 pub(crate) use options::check_sequence;
@@ -29,12 +30,11 @@ use pravo_actors::{ApplyOptions, Trunk};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
+use pravo_state::Event;
 use pravo_state::policy::Approved;
-use pravo_state::{Address, Event, Revision};
+use rounds::{Earlier, Next, Round};
 use serde_json::Value;
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Instant;
 
 impl Project {
     /// Makes a plan. The policies are enforced when it is checked, saved, stored or applied.
@@ -47,14 +47,14 @@ impl Project {
             unattended: false,
             ..options.clone()
         };
-        self.plan_after(&options, Done::default())
+        self.plan_after(&options, Earlier::default())
     }
 
     /// Makes a plan that does not repeat the changes that the command has made.
-    fn plan_after(&self, options: &PlanOptions, done: Done) -> Result<Planned, Error> {
+    fn plan_after(&self, options: &PlanOptions, earlier: Earlier) -> Result<Planned, Error> {
         options.check()?;
-        let context = Context::begin_job(self, options.sequence);
-        let mut planned = Planned::make_after(context, options, done)?;
+        let context = Context::begin_job(self, options.sequence).since(earlier.began);
+        let mut planned = Planned::make_after(context, options, earlier)?;
         if self.link.is_none() {
             let warnings = roots::warnings_about_readers(self, &planned);
             planned.document.saved.plan.warnings.extend(warnings);
@@ -69,78 +69,15 @@ impl Project {
         }
         Ok(planned)
     }
-
-    /// Plans and applies, as `pravo apply` does. Returns `None` if `approve` declines the plan.
-    ///
-    /// If another apply gets ahead of this one within [`PlanOptions::lock_timeout`], a new plan is
-    /// made, and `approve` is asked again. Set [`Purpose::Apply`] if it answers at once, and
-    /// [`PlanOptions::unattended`] if no person does.
-    ///
-    /// # Errors
-    /// Returns the error of the plan, of `approve` or of [`Planned::apply`].
-    pub fn plan_and_apply(
-        &self,
-        options: &PlanOptions,
-        mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
-    ) -> Result<Option<Applied>, Error> {
-        let mut total = Applied::default();
-        let mut done = Done::default();
-        let mut is_first = true;
-        let mut timeout = options.lock_timeout;
-
-        loop {
-            let started = Instant::now();
-            let kind = Attempt::PlanAndApply;
-            let round = retry::within(timeout, &options.cancel, kind, |lock_timeout| {
-                if !std::mem::take(&mut is_first) {
-                    Context::begin(self).emit(&Event::PlanningAgain);
-                }
-
-                let options = PlanOptions {
-                    lock_timeout,
-                    ..options.clone()
-                };
-                let mut planned = self.plan_after(&options, Arc::clone(&done))?;
-                let is_approved = approve(&mut planned)?;
-                is_approved.then(|| planned.apply_round()).transpose()
-            });
-
-            let round = match round {
-                Ok(Some(round)) => round,
-                Ok(None) => return Ok(None),
-                Err(error) => return total.followed_by(Err(error)).map(Some),
-            };
-            let has_worked = round.applied.transaction.is_some();
-            total = total.followed_by(Ok(round.applied))?;
-            let Some(applied) = round.done_so_far else {
-                return Ok(Some(total));
-            };
-
-            // The timeout is for waiting, so it starts anew after work.
-            Arc::make_mut(&mut done).extend(applied);
-            if !has_worked {
-                timeout = timeout.saturating_sub(started.elapsed());
-            }
-        }
-    }
-}
-
-/// The resources that earlier parts of a command have applied, with their revisions.
-type Done = Arc<BTreeMap<Address, Revision>>;
-
-/// The result of applying one plan.
-struct Round {
-    applied: Applied,
-    /// The resources that it has applied, if another plan has to follow.
-    done_so_far: Option<BTreeMap<Address, Revision>>,
 }
 
 /// A plan that was just made. It holds no lock.
 pub struct Planned {
     document: PlanDocument,
     options: PlanOptions,
-    /// The rules of [`PlanOptions::policies`].
+    /// The rules of [`PlanOptions::policies`], and those that have judged the earlier rounds.
     given_rules: NamedRules,
+    earlier: Earlier,
     /// True once a check has let the plan pass.
     has_passed: bool,
     /// The options of the apply, once the policies and approvals allow it.
@@ -155,12 +92,17 @@ pub struct Planned {
 impl Planned {
     /// Makes the plan, without emitting its own warnings.
     pub(crate) fn make(context: ContextGuard, options: &PlanOptions) -> Result<Self, Error> {
-        Self::make_after(context, options, Done::default())
+        Self::make_after(context, options, Earlier::default())
     }
 
-    fn make_after(context: ContextGuard, options: &PlanOptions, done: Done) -> Result<Self, Error> {
+    fn make_after(
+        context: ContextGuard,
+        options: &PlanOptions,
+        earlier: Earlier,
+    ) -> Result<Self, Error> {
         context.start_collecting_warnings();
-        let given_rules = policies::load_given(&context, &options.policies)?;
+        let mut given_rules = policies::load_given(&context, &options.policies)?;
+        given_rules.extend_from_slice(&earlier.rules);
 
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
         let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
@@ -170,7 +112,7 @@ impl Planned {
                 is_unattended: options.unattended,
                 allows_older: options.allow_older,
             });
-            session.done = Arc::clone(&done);
+            session.done = Arc::clone(&earlier.revisions);
 
             let run = Run::start_from(&context, options.base.as_deref(), session, cancel)?;
             let plan = run.plan_with_policies(&given_rules)?;
@@ -196,6 +138,7 @@ impl Planned {
             document,
             options: options.clone(),
             given_rules,
+            earlier,
             has_passed: false,
             admitted: None,
             has_paused: false,
@@ -280,15 +223,35 @@ impl Planned {
             saved: None,
         });
         let expected = Applied::expected(&plan);
-        let mut outcome = self.run.apply(admitted, plan)?;
+        let open = (!plan.open.is_empty()).then(|| plan.open.join("; "));
 
-        let done_so_far = outcome
-            .plans_again
-            .then(|| std::mem::take(&mut outcome.done));
-        let applied = expected.finish(outcome)?;
+        // Only the policies of a further round need the changes, which the apply takes.
+        let mut work = self.earlier;
+        let mut changes = Vec::new();
+        if self.options.may_have_rounds() {
+            changes.extend(plan.changes.iter().filter(|it| it.needs_consent()).cloned());
+        }
+        let rules = self.run.rules_in_force(&plan)?;
+
+        let mut outcome = self.run.apply(admitted, plan)?;
+        let done = std::mem::take(&mut outcome.done);
+        changes.retain(|change| done.contains_key(&change.address));
+        if !changes.is_empty() {
+            work.rules.extend(rules);
+        }
+        work.changes.extend(changes);
+        Arc::make_mut(&mut work.revisions).extend(done);
+        work.began = Some(self.context.began);
+
+        let next = match open.or_else(|| outcome.left.clone()) {
+            _ if outcome.plans_again => Next::PlanAfterWait,
+            Some(rest) => Next::PlanOfRest(rest),
+            None => Next::Nothing,
+        };
         Ok(Round {
-            applied,
-            done_so_far,
+            applied: expected.finish(outcome)?,
+            next,
+            work,
         })
     }
 
@@ -322,7 +285,10 @@ impl Planned {
         self.emit_overlaps();
 
         self.context.start_collecting_warnings();
-        let judgement = self.run.judge(self.document.plan(), &self.given_rules)?;
+        let plan = self.document.plan();
+        let judgement = self
+            .run
+            .judge(plan, &self.earlier.changes, &self.given_rules)?;
         self.keep_collected_warnings();
 
         self.document.verdict = judgement.verdict();

@@ -60,7 +60,12 @@ pub(crate) fn within<T>(
 
 /// Decides what follows an attempt that was `given` some time to wait, and has some `left`.
 fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry {
-    let final_codes = [codes::SUPERSEDED, codes::OLDER_COMMIT, codes::NEEDS_REBASE];
+    let final_codes = [
+        codes::SUPERSEDED,
+        codes::OLDER_COMMIT,
+        codes::SKIPPED_COMMIT,
+        codes::NEEDS_REBASE,
+    ];
     let has_given_way = final_codes.iter().any(|code| error.has_code(code));
     match error {
         // An attempt that has waited to the end for its locks still gets its new plan.

@@ -11,8 +11,10 @@
 
 mod branch;
 mod checkout;
+mod commits;
 mod late_states;
 pub(crate) mod policies;
+mod skipped;
 mod wording;
 
 pub(crate) use checkout::Checkout;
@@ -30,7 +32,7 @@ use pravo_actors::{
     Applied, ApplyOptions, Job, LastCheck, Loaded, Options, Reading, RunError, Session, Writes,
 };
 use pravo_plan::Plan;
-use pravo_plan::saved::Inputs;
+use pravo_plan::saved::{Inputs, Selection};
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::terraform::Backend;
@@ -216,8 +218,31 @@ impl Run {
         }
 
         if let StartMode::Branch(reference) = mode {
-            let edits = branch::compare(context, &specification, reference, &loaded.records)?;
+            let state = &opened.state;
+            let edits =
+                branch::compare(context, &specification, reference, state, &loaded.records)?;
             options.branch = Some(Arc::new(edits));
+        }
+
+        // Nobody reads the plan of such a job, and a saved one was made without the skipped commits.
+        let is_numbered = context.holder().sequence.is_some();
+        let is_whole_root = matches!(options.selection, Selection::All) && options.branch.is_none();
+        if let Some(trunk) = &options.trunk
+            && is_whole_root
+            && (trunk.is_unattended || is_numbered && !will_plan)
+        {
+            let newest = match loaded.newest() {
+                Some(newest) => newest.clone(),
+                None => context.wait(opened.state.newest())?,
+            };
+            let job = skipped::Job {
+                context,
+                trunk,
+                specification: &specification,
+                installed: &installed,
+                records: &loaded.records,
+            };
+            options.skipped = job.replay_skipped(&newest).map(Arc::new);
         }
 
         // All checks have passed, so the state may be created now.

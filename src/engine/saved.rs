@@ -95,7 +95,7 @@ fn apply_selection(
     // The policies judge all that is left, so that a plan can't slip past them in small parts.
     let approved = run.approvals_of_caller(source.approved())?;
     let mut options = run
-        .judge(&saved.rest().plan, &request.given_rules)?
+        .judge(&saved.rest().plan, &[], &request.given_rules)?
         .admit(approved)?;
     source.add_to(&mut options);
 

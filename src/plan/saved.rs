@@ -60,6 +60,26 @@ pub struct TerraformInputs {
 }
 
 impl Inputs {
+    /// Returns one line for each variable that has a value here, and another in a plan. The values
+    /// are left out, because they may be secrets.
+    pub fn other_values(&self, planned: &Self) -> Vec<String> {
+        let mut names = Vec::new();
+        for (name, value) in self.environment.iter().filter(|(_, it)| it.is_some()) {
+            if planned.environment.get(name).is_some_and(|it| it != value) {
+                names.push(name.clone());
+            }
+        }
+        if let Some((given, planned)) = self.terraform.as_ref().zip(planned.terraform.as_ref()) {
+            let variables = given.variables.iter();
+            let others =
+                variables.filter(|(name, value)| planned.variables.get(*name) != Some(value));
+            names.extend(others.map(|(name, _)| format!("var.{name}")));
+        }
+
+        let line = |name| format!("{name} has another value than the plan was made with");
+        names.into_iter().map(line).collect()
+    }
+
     /// Returns one line for each file that has changed since the plan.
     pub fn changed_files(&self, now: &BTreeMap<String, String>) -> Vec<String> {
         // A plan of an earlier release names no files.

@@ -1,5 +1,6 @@
 //! The newest job that has taken up the whole root, which is stored as `newest.json`.
 
+use crate::Time;
 use serde::{Deserialize, Serialize};
 
 /// The mark by which an older job sees that a newer one has come, even one that changed nothing.
@@ -11,6 +12,9 @@ pub struct Newest {
     /// The highest `-sequence`. A job without that flag leaves it as it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<Sequence>,
+    /// The last job that has left no work. Earlier releases did not note it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finished: Option<Finished>,
 }
 
 /// A job that has a number.
@@ -21,4 +25,29 @@ pub struct Sequence {
     /// Its commit, if it ran in a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
+    /// The time at which it first wrote the mark. No commit that is younger can be a part of it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub marked_at: Option<Time>,
+}
+
+/// A job that has applied all of its commit. The commits after it may have been skipped.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finished {
+    /// Its commit, if it ran in a repository.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<String>,
+    /// The highest `-sequence` up to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<u64>,
+}
+
+impl Newest {
+    /// Returns the last finished job. The mark of an earlier release is taken for that of one.
+    pub fn last_finished(&self) -> Option<Finished> {
+        let marked = (*self != Self::default()).then(|| Finished {
+            commit: self.commit.clone(),
+            number: self.sequence.as_ref().map(|it| it.number),
+        });
+        self.finished.clone().or(marked)
+    }
 }

@@ -218,6 +218,8 @@ pub struct Transaction {
     pub summary: String,
     /// The nodes it touched.
     pub changes: Vec<Touched>,
+    /// The names of the outputs that its plan sets or removes. Earlier releases did not note them.
+    pub outputs: BTreeSet<String>,
     /// The nodes that it is working on; only while it runs.
     pub running: BTreeSet<Address>,
     /// The nodes that an apply concerns; only while it runs.
@@ -250,6 +252,7 @@ impl Transaction {
             status: Status::Running,
             summary: String::new(),
             changes: Vec::new(),
+            outputs: BTreeSet::new(),
             running: BTreeSet::new(),
             scope: None,
             failed: BTreeSet::new(),
@@ -313,6 +316,9 @@ impl Transaction {
                 out.put(name, serde_json::json!(addresses));
             }
         }
+        if !self.outputs.is_empty() {
+            out.put("outputs", serde_json::json!(self.outputs));
+        }
         if let Some(scope) = &self.scope {
             out.put("nodes", serde_json::json!(scope));
         }
@@ -363,6 +369,7 @@ impl Transaction {
             status: fields.take("status")?,
             summary: fields.optional("summary")?.unwrap_or_default(),
             changes: changes?,
+            outputs: fields.optional("outputs")?.unwrap_or_default(),
             running: fields.optional("running")?.unwrap_or_default(),
             scope: fields.optional("nodes")?,
             failed: fields.optional("failed")?.unwrap_or_default(),

@@ -39,13 +39,20 @@ impl EvalState {
         let provider = self.provider(&resource_type.provider_key).ok();
         let provider = provider.filter(|it| it.is_usable()).map(|it| it.summary);
 
+        // A condition or an import is no part of the configuration, but can make a plan fail.
+        let is_acceptable = self.check_answer(index, None).is_ok();
+        let import = self.import(index).ok().flatten().map(|key| key.to_string());
+        let root = self.spec.evaluated();
+        let conditions = root.map(|it| it.condition_texts(&node.decl.address));
+        let statements = (is_acceptable, import, conditions, &node.decl.extras);
+
         let record = self.record(index);
         let now = Present {
             triggers: Some(&triggers),
             ..present(&graph, index, record, hash.as_deref(), &[])
         };
         let unknown_config = hash.is_none().then_some(&config);
-        let facts = (now, unknown_config, &provider, &node.decl.extras.from);
+        let facts = (now, unknown_config, &provider, statements);
 
         let causes = reach::causes(record, &now, false);
         let is_elsewhere = record

@@ -1,6 +1,6 @@
 //! Compares a node with its record, once its dependencies are planned.
 
-use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, Task};
+use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, PublishedValue, Task};
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
@@ -29,7 +29,9 @@ impl EvalState {
         }
 
         match self.diff_configured(index) {
-            Ok(NodeDecision::Reach(_)) if self.is_done(index) => NodeDecision::Skipped,
+            Ok(NodeDecision::Reach(task)) if task.hash.is_none() && self.is_done(index) => {
+                NodeDecision::Skipped
+            }
             // Ephemeral resources are opened only for nodes that are actually planned.
             Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(index)) => NodeDecision::Needs,
             Ok(decision) => decision,
@@ -37,13 +39,22 @@ impl EvalState {
         }
     }
 
-    /// Returns true if this command has applied a resource, and nothing has touched it since.
+    /// Returns true if this command has applied a resource, and neither that nor any of its inputs
+    /// has changed since. What is unknown in its configuration is then a function like `timestamp`.
     fn is_done(&self, index: usize) -> bool {
         let is_as_applied = |record: &Record| {
             let applied = self.input.done.get(&record.addr);
             record.mode == Mode::Managed && applied.is_some_and(|it| record.fits(it))
         };
-        self.record(index).is_some_and(is_as_applied) && self.pending_upstream(index).is_empty()
+        let is_as_recorded = |input: usize| match &self.nodes[input].published {
+            PublishedValue::Planned { object, .. } => {
+                matches!(self.recorded(input), Ok(Some(recorded)) if recorded == **object)
+            }
+            _ => true,
+        };
+        self.record(index).is_some_and(is_as_applied)
+            && self.pending_upstream(index).is_empty()
+            && self.graph.inputs(index).all(is_as_recorded)
     }
 
     fn diff_configured(&mut self, index: usize) -> Result<NodeDecision, SpecErrors> {

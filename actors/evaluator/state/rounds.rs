@@ -76,8 +76,7 @@ impl EvalState {
     /// Holds these nodes and their dependents, as if they read an open container.
     pub(crate) fn hold(&mut self, nodes: Vec<usize>) -> Result<Arc<ResourceGraph>, RunError> {
         let records = self.input.records.all();
-        let mut graph =
-            ResourceGraph::new(self.spec.as_mut(), self.graph.installed.clone(), &records)?;
+        let mut graph = self.graph.again(self.spec.as_mut(), &records)?;
         let held = (0..self.nodes.len()).filter(|index| self.graph.open.holds(*index));
         graph
             .open
@@ -96,8 +95,7 @@ impl EvalState {
     /// Replaces the graph, and everything that is indexed by node.
     fn take_stock(&mut self, has_answers: bool) -> Result<Arc<ResourceGraph>, RunError> {
         let records = self.input.records.all();
-        let mut graph =
-            ResourceGraph::new(self.spec.as_mut(), self.graph.installed.clone(), &records)?;
+        let mut graph = self.graph.again(self.spec.as_mut(), &records)?;
         graph.has_answers = has_answers;
         let graph = Arc::new(graph);
         self.input.records = Known::new(&graph, records);

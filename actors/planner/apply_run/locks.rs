@@ -5,9 +5,9 @@ use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
 use crate::planner::others;
 use crate::run::RunError;
-use pravo_plan::{Action, Plan};
+use pravo_plan::{Action, Change, Plan};
 use pravo_state::transaction::Scope;
-use pravo_state::{Address, Event};
+use pravo_state::{Address, Event, Mode};
 use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,24 +19,32 @@ const AT_ONCE: usize = 4096;
 /// The wait for locks after which providers are configured again, as credentials may have expired.
 const LONG_WAIT: Duration = Duration::from_secs(60);
 
-/// Returns the dependencies and destroys that an apply announces to other applies.
+/// Returns the resources that an apply builds on, through any others, and those that it destroys.
 pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
-    let mut intent = Intent::default();
-    for change in &plan.changes {
-        if change.destroys_object() {
-            intent.destroys.insert(change.address.clone());
-        }
-        if matches!(
+    let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
+    let is_built = |change: &&Change| {
+        matches!(
             change.action,
             Action::Create | Action::Update | Action::Replace
-        ) {
-            let read = graph.with_indirect(&change.dependencies).into_iter();
-            let unlocked =
-                read.filter(|node| !node.is_group() && !plan.expects.contains_key(*node));
-            intent.uses.extend(unlocked.cloned());
-        }
+        )
+    };
+    let built = plan.changes.iter().filter(is_built);
+    let is_used = graph
+        .graph
+        .needed(built.filter_map(|it| graph.index(&it.address)));
+
+    let used = graph
+        .nodes
+        .iter()
+        .zip(is_used)
+        .filter(|(_, is_used)| *is_used);
+    let unlocked = used
+        .map(|(node, _)| &node.decl)
+        .filter(|it| it.mode == Mode::Managed && !plan.expects.contains_key(&it.address));
+    Intent {
+        uses: unlocked.map(|it| it.address.clone()).collect(),
+        destroys: destroyed.map(|it| it.address.clone()).collect(),
     }
-    intent
 }
 
 impl ApplyRun<'_> {

@@ -9,13 +9,10 @@ use crate::planner::others;
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, is_ranked, older_commit};
 use pravo_plan::Plan;
-use pravo_plan::saved::Part;
-use pravo_plan::stale::{expected, stale};
 use pravo_state::policy::PolicyChange;
 use pravo_state::transaction::Renewal;
-use pravo_state::{Address, Event, Newest};
+use pravo_state::{Address, Newest, Time};
 use pravo_store::{RunningApply, Survey};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
@@ -23,11 +20,7 @@ pub(super) enum Turn {
     /// The plan is all that there is to do.
     Whole,
     /// Another plan has to follow, once one of these applies has ended.
-    Again {
-        awaited: Vec<RunningApply>,
-        /// The nodes whose changes have to wait for that plan.
-        blocked: BTreeSet<Address>,
-    },
+    Again(Vec<RunningApply>),
 }
 
 /// The claim of an apply to be no older than the others.
@@ -58,7 +51,9 @@ impl<'a> Claim<'a> {
     pub(super) fn check(&self, newest: &Newest) -> Result<(), RunError> {
         self.rank.refuse_if_superseded(newest)?;
 
-        let is_wanted = self.rank.trunk.allows_older || self.accepted.as_ref() == Some(newest);
+        let is_accepted = |it: &Newest| it.commit == newest.commit;
+        let is_wanted =
+            self.rank.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
         match self.rank.behind(newest) {
             Some(sentence) if self.has_edits && !is_wanted => Err(older_commit(sentence)),
             _ => Ok(()),
@@ -66,14 +61,14 @@ impl<'a> Claim<'a> {
     }
 
     /// Returns the mark after this job has taken up the whole root.
-    fn next_mark(&self, old: &Newest) -> Result<Newest, RunError> {
+    fn next_mark(&self, old: &Newest, now: Time) -> Result<Newest, RunError> {
         if !self.rank.trunk.allows_older {
             self.check(old)?;
             if !self.has_edits && self.rank.behind(old).is_some() {
                 return Ok(old.clone());
             }
         }
-        Ok(self.rank.mark(old))
+        Ok(self.rank.mark(old, now))
     }
 }
 
@@ -133,29 +128,26 @@ pub(super) async fn take(
         return Err(RunError::stale(later.is_some(), &[reason]));
     }
 
-    let blocked = find_blocked(context, plan, &awaited).await?;
-    Ok(Turn::Again { awaited, blocked })
+    Ok(Turn::Again(awaited))
 }
 
-/// Returns the changes that need none of the blocked nodes, if there are any and others are
-/// awaited.
-pub(super) fn free_part(
-    context: &RunContext,
-    plan: &Plan,
-    awaited: &[RunningApply],
-    blocked: &BTreeSet<Address>,
-) -> Option<Part> {
-    let first = awaited.first()?;
-    let part = plan.free_part(blocked.iter().collect());
-
-    let count = |plan: &Plan| plan.changes.iter().filter(|it| it.needs_consent()).count();
-    let (free, all) = (count(&part.plan), count(plan));
-    if free > 0 && free < all {
-        let other = others::at_work(first);
-        let message = format!("Applying {free} of {all} changes now; the rest waits for {other}.");
-        context.progress.emit(Event::Waiting { message });
+/// Notes in the mark that this job has applied a plan that left nothing of its commit.
+///
+/// # Errors
+/// Fails if the mark can't be written.
+pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+    let Some(rank) = context.rank().filter(|it| is_ranked(it.holder)) else {
+        return Ok(());
+    };
+    let seen = &plan.seen;
+    let is_complete = seen.is_whole && plan.open.is_empty() && plan.held.is_empty();
+    let is_noted = seen.is_settled && rank.finish(&seen.newest) == seen.newest;
+    if !is_complete || is_noted {
+        return Ok(());
     }
-    (free > 0).then_some(part)
+
+    let next = |old: &Newest| Ok::<_, RunError>(rank.finish(old));
+    context.locker.state().update_newest(next).await.map(drop)
 }
 
 /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
@@ -165,7 +157,8 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
         return Ok(false);
     };
     let state = context.locker.state();
-    let old = state.update_newest(|old| claim.next_mark(old)).await?;
+    let now = context.nodes.clock.now();
+    let old = state.update_newest(|old| claim.next_mark(old, now)).await?;
 
     // Without `-sequence`, a job takes over only if it is unattended and its commit descends from
     // the marked one. Any other plan is applied unchanged.
@@ -224,22 +217,4 @@ async fn has_missed(context: &RunContext, plan: &Plan, survey: Survey) -> Result
     let records = records.values().map(|stored| &stored.value);
     let digest = others::digest(plan, records, outputs.as_ref());
     Ok(plan.seen.digest != Some(digest) || policy_changes.iter().any(is_unplanned))
-}
-
-/// Returns the nodes that others hold, and those whose records are no longer as the plan expects.
-async fn find_blocked(
-    context: &RunContext,
-    plan: &Plan,
-    awaited: &[RunningApply],
-) -> Result<BTreeSet<Address>, RunError> {
-    let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| it.nodes.clone()));
-    if blocked.is_empty() {
-        return Ok(blocked);
-    }
-
-    let addresses = Vec::from_iter(expected(plan).into_keys().cloned());
-    let records = context.locker.state().some_records(&addresses).await?;
-    let changed = stale(plan, |address| Some(&records.get(address)?.value));
-    blocked.extend(changed.into_iter().map(|it| it.address));
-    Ok(blocked)
 }

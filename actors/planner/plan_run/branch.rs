@@ -51,13 +51,11 @@ impl PlanRun<'_> {
         let mut conflicts = self.reached_foreign(branch, plan).await?;
 
         let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
-        let destroyed = BTreeSet::from_iter(destroyed.map(|it| &it.address));
-        let records = branch
-            .foreign
-            .keys()
-            .filter_map(|it| self.findings.records.get(it));
-        let users = records.filter(|record| record.used().any(|it| destroyed.contains(it)));
-        conflicts.extend(users.map(|record| &record.addr));
+        let uses = self.findings.records.uses();
+        let users = uses.users_of(destroyed.map(|it| &it.address));
+        let has_record = |node: &&Address| self.findings.records.get(node).is_some();
+        let foreign = branch.foreign.keys().filter(has_record);
+        conflicts.extend(foreign.filter(|node| users.contains(node)));
 
         // The files of this checkout are then not those from which the answer was recorded.
         let is_reader = |node| branch.file_readers.contains(node) && !branch.reached.contains(node);

@@ -33,7 +33,7 @@ impl PlanRun<'_> {
         };
 
         plan.seen.newest = self.newest.clone();
-        plan.seen.is_settled = self.is_read_in_order && rank.mark(&self.newest) == self.newest;
+        plan.seen.is_settled = self.is_read_in_order && rank.is_marked(&self.newest);
         let may_compare = self.options.apply_follows && is_ranked(rank.holder);
         if plan.seen.is_whole && (self.options.save || may_compare && !plan.seen.is_settled) {
             let records = self.findings.records.sorted().map(|stored| &stored.value);

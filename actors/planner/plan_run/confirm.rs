@@ -10,8 +10,13 @@ use pravo_state::{Address, Diagnostic, Mode};
 impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
     pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
-        let is_left_out = |node: &Address| self.findings.left_out.contains(node);
-        let Some(nodes) = self.context.graph.checked_nodes([], is_left_out) else {
+        let graph = &self.context.graph;
+        let nodes = match &self.options.branch {
+            // The records that a branch leaves out are as its text has them, except those of others.
+            Some(branch) => graph.checked_nodes(branch.foreign.keys(), |_| false),
+            None => graph.checked_nodes([], |node| self.findings.left_out.contains(node)),
+        };
+        let Some(nodes) = nodes else {
             return Ok(Vec::new());
         };
         let warnings = self.context.evaluator.ask(CheckConditions(nodes)).await??;

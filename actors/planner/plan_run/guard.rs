@@ -161,6 +161,10 @@ impl PlanRun<'_> {
             let text = format!("{address} is forgotten and not destroyed, because {why}");
             self.findings.warn(address, text);
         }
+        if let Some(commit) = self.context.graph.forgotten_by(record) {
+            let text = format!("{address} is forgotten, as the skipped commit {commit} says");
+            self.findings.warn(address, text);
+        }
         if !record.extras.deposed.is_empty() {
             let text = format!("{address}: its deposed objects are forgotten with it");
             self.findings.warn(address, text);

@@ -4,6 +4,7 @@ use super::PlanRun;
 use crate::graph::{ResourceGraph, is_foreign};
 use crate::known::Known;
 use crate::node::convert::{convert, is_of_fork};
+use crate::planner::others;
 use crate::plugin::Problem;
 use crate::run::RunError;
 use crate::transaction;
@@ -84,6 +85,12 @@ impl PlanRun<'_> {
             self.findings.records = Known::new(&self.context.graph, records);
             return Ok(());
         }
+
+        // Such a job would go on to record edges to the old addresses.
+        if let Some(older) = self.awaited_applies().first() {
+            return Err(others::refusal(older));
+        }
+
         let lock_timeout = self.options.lock_timeout;
         let moved = self.transaction.send(transaction::Move {
             moves,

@@ -74,6 +74,31 @@ impl PlanRun<'_> {
         self.findings.entries.get(self.context.graph.index(node)?)
     }
 
+    /// Returns the running applies of older jobs, if this job plans again after them.
+    pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
+        match self.context.rank() {
+            Some(rank) if self.options.apply_follows && rank.splits(self.options.lock_timeout) => {
+                rank.split_older(self.running.clone()).0
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the error with which a failed plan ends. Beside an older job it may come from work
+    /// that is half done, so the plan waits for that job and is then only stale.
+    pub(super) async fn after_older_jobs(&self, error: RunError) -> RunError {
+        let older = self.awaited_applies();
+        if older.is_empty() || error.has_given_way() {
+            return error;
+        }
+
+        match others::wait_for_any(self.context, &older, self.options.lock_timeout).await {
+            Ok(()) => RunError::stale(false, &["an older job has been at work"]),
+            Err(reason) if reason.has_given_way() => reason,
+            Err(_) => error,
+        }
+    }
+
     /// Makes an apply wait for those of older jobs, and warns of all others.
     ///
     /// # Errors

@@ -54,7 +54,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     match project.apply(&plan, &options) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
-        Ok(applied) => succeeded(context, &applied),
+        Ok(applied) => succeeded(context, &applied, options.sequence),
         Err(error) => failed(context, error),
     }
 }
@@ -123,6 +123,7 @@ pub(super) fn prepare(
         Purpose::Confirm
     };
     options.unattended = arguments.auto_approve;
+    options.until_done = context.global.voice == Voice::OpenTofu;
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
     Ok(options)
@@ -136,7 +137,7 @@ fn plan_and_apply(
     let options = prepare(context, arguments, options)?;
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
-        Ok(Some(applied)) => succeeded(context, &applied),
+        Ok(Some(applied)) => succeeded(context, &applied, options.sequence),
         Ok(None) if context.global.voice == Voice::OpenTofu => {
             Err(Failure::new("the apply is cancelled; nothing was changed"))
         }
@@ -148,7 +149,20 @@ fn plan_and_apply(
     }
 }
 
-fn succeeded(context: &Context, applied: &Applied) -> Result<Code, Failure> {
+/// Reports an apply without errors. The caller of a numbered job, or of `tofu`, takes a success to
+/// mean that all is done, so there it fails if it has left work.
+fn succeeded(context: &Context, applied: &Applied, sequence: Option<u64>) -> Result<Code, Failure> {
+    let must_be_done = sequence.is_some() || context.global.voice == Voice::OpenTofu;
+    if must_be_done && applied.needs_another_apply {
+        let names = applied.left.as_ref().map(|names| format!(": {names}"));
+        let mut failure = Failure::new(format!(
+            "this plan could not know all the work{}; run \"pravo apply\" again",
+            names.unwrap_or_default()
+        ));
+        failure.code = Code::Stale;
+        return Ok(context.reporter.apply_failed(applied, &failure));
+    }
+
     context.reporter.applied(&context.project, applied)?;
     Ok(Code::Done)
 }

@@ -44,6 +44,11 @@ pub struct PlanOptions {
     ///
     /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
     pub unattended: bool,
+    /// If true, an unattended [`Project::plan_and_apply`] plans and applies again while an apply
+    /// leaves work, and fails if that does not end. A `sequence` implies this.
+    ///
+    /// [`Project::plan_and_apply`]: crate::Project::plan_and_apply
+    pub until_done: bool,
     /// If true, writes nothing to the state. Such a plan has to be saved before it is applied.
     pub read_only: bool,
     /// Cancels the plan and its apply.
@@ -72,6 +77,7 @@ impl Default for PlanOptions {
             sequence: None,
             allow_older: false,
             unattended: false,
+            until_done: false,
             read_only: false,
             cancel: CancelToken::default(),
             purpose: Purpose::Any,
@@ -102,6 +108,16 @@ impl PlanOptions {
             ));
         }
         check_sequence(self.sequence, self.destroy, &self.selection)
+    }
+
+    /// Returns true if the command makes further rounds for the work that an apply leaves.
+    pub(super) fn leaves_no_work(&self) -> bool {
+        self.unattended && (self.until_done || self.sequence.is_some())
+    }
+
+    /// Returns true if another plan may follow an apply.
+    pub(super) fn may_have_rounds(&self) -> bool {
+        self.leaves_no_work() || self.unattended && !self.lock_timeout.is_zero()
     }
 
     /// Returns the purpose, as far as `read_only` allows it.

@@ -2,11 +2,16 @@
 
 mod base;
 mod history;
+mod range;
+mod snapshot;
 
 pub(crate) use base::Base;
 pub(crate) use history::History;
+pub(crate) use range::{Range, Step};
+pub(crate) use snapshot::Snapshot;
 
 use super::Platform;
+use pravo_state::Time;
 use pravo_state::transaction::Commit;
 use std::ffi::OsString;
 use std::fmt;
@@ -14,6 +19,23 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+
+/// The endings of the files whose edits show in the evaluation.
+const SOURCES: [&str; 7] = [
+    ".cue",
+    ".tf",
+    ".tf.json",
+    ".tofu",
+    ".tofu.json",
+    ".tfvars",
+    ".tfvars.json",
+];
+
+/// The directory of a unit in which Terragrunt puts a root together.
+const TOOL_CACHE: &str = ".terragrunt-cache";
+
+/// The file that it leaves at the top of what it has downloaded, wherever that is.
+const TOOL_MARK: &str = ".terragrunt-source-version";
 
 /// The program git, in a directory.
 #[derive(Clone)]
@@ -23,11 +45,27 @@ pub(crate) struct Git {
 }
 
 impl Git {
-    pub(crate) fn new(directory: &Path, platform: &Platform) -> Self {
+    pub(crate) fn new(root: &Path, platform: &Platform) -> Self {
         Self {
-            directory: directory.to_owned(),
+            directory: home_of(root).to_owned(),
             variables: platform.public_variables(),
         }
+    }
+
+    /// Returns git at the top directory of the checkout.
+    ///
+    /// # Errors
+    /// Returns git's complaint.
+    pub(crate) fn at_top(&self) -> Result<Self, String> {
+        let prefix = self.text(&["rev-parse", "--show-prefix"])?;
+        let depth = Path::new(prefix.trim_end_matches('\n'))
+            .components()
+            .count();
+        let top = self.directory.ancestors().nth(depth);
+        Ok(Self {
+            directory: top.unwrap_or(&self.directory).to_owned(),
+            ..self.clone()
+        })
     }
 
     /// Returns a command that changes nothing in the repository, and fetches nothing.
@@ -60,6 +98,43 @@ impl Git {
             child.wait_with_output()
         })
     }
+
+    /// Returns what git prints, or a sentence with its complaint.
+    fn text(&self, arguments: &[&str]) -> Result<String, String> {
+        let output = self.run(arguments, "");
+        let output = output.map_err(|error| format!("git can't be run: {error}"))?;
+        if !output.status.success() {
+            let complaint = String::from_utf8_lossy(&output.stderr);
+            return Err(format!(
+                "git says: {}",
+                complaint.lines().next().unwrap_or_default()
+            ));
+        }
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+
+    fn hash(&self, arguments: &[&str]) -> Option<String> {
+        let text = self.text(arguments).ok()?;
+        is_hash(text.trim()).then(|| text.trim().to_owned())
+    }
+
+    /// Returns the entries of a list that git prints with `-z`.
+    fn names(&self, arguments: &[&str]) -> Result<Vec<String>, String> {
+        let text = self.text(arguments)?;
+        Ok(text.split_terminator('\0').map(str::to_owned).collect())
+    }
+
+    /// Returns the files that differ between two commits, or between one and the checkout.
+    fn changed_files(&self, commits: &[&str]) -> Result<Vec<String>, String> {
+        let diff = [
+            "diff",
+            "--name-only",
+            "--no-renames",
+            "--ignore-submodules=untracked",
+            "-z",
+        ];
+        self.names(&[&diff, commits, &["--"]].concat())
+    }
 }
 
 /// Leaves out the environment, which may hold secrets.
@@ -69,10 +144,31 @@ impl fmt::Debug for Git {
     }
 }
 
+/// Returns the directory that stands for a root in its checkout. That is the root itself, or the
+/// unit around it if it lies in the cache of a tool, where a clone is only that of a module.
+pub(crate) fn home_of(root: &Path) -> &Path {
+    let is_cache =
+        |directory: &&Path| directory.ends_with(TOOL_CACHE) || directory.join(TOOL_MARK).exists();
+    let outermost = root.ancestors().filter(is_cache).last();
+    outermost.and_then(Path::parent).unwrap_or(root)
+}
+
 /// Returns the top directory of the checkout that a root lies in.
 pub(crate) fn checkout_of(root: &Path) -> Option<&Path> {
-    root.ancestors()
+    home_of(root)
+        .ancestors()
         .find(|directory| directory.join(".git").exists())
+}
+
+/// Returns true for a file in CUE or in Terraform's language.
+pub(crate) fn is_source(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+    SOURCES.iter().any(|ending| name.ends_with(ending))
+}
+
+/// Reads a time that git has given in seconds.
+fn parse_time(seconds: &str) -> Option<Time> {
+    Time::from_unix_ms(seconds.parse::<i64>().ok()?.checked_mul(1000)?)
 }
 
 fn is_hash(text: &str) -> bool {
@@ -100,6 +196,7 @@ fn ask_git(
         .args(["--branch", "--no-ahead-behind", "--untracked-files=all"])
         .arg("--")
         .args(tracked)
+        .arg(format!(":(exclude){TOOL_CACHE}"))
         .output()
         .ok()?;
     if !output.status.success() {

@@ -282,7 +282,7 @@ impl Context {
     }
 
     /// Returns the directory in which Terraform keeps its own files, from the root.
-    fn data_directory(&self) -> String {
+    pub(crate) fn data_directory(&self) -> String {
         self.platform
             .variable("TF_DATA_DIR")
             .unwrap_or_else(|| ".terraform".to_owned())

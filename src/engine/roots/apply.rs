@@ -116,6 +116,7 @@ impl Applier<'_> {
         let project = roots.members[index].linked(&link);
         let options = PlanOptions {
             purpose: Purpose::Apply,
+            until_done: true,
             ..roots.plan_options(index, options)
         };
         let result = project.plan_and_apply(&options, |planned| {

@@ -1,17 +1,22 @@
 //! Reads a branch and its base with the same records, for a plan with `-base`.
 
+use super::commits;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
 use crate::providers::{installer, sources, used_types};
-use crate::root::Variables;
-use pravo_actors::branch::{Branch, Text};
+use pravo_actors::branch::{Branch, Text, Written};
 use pravo_spec::CachedConfig;
-use pravo_state::Diagnostic;
+use pravo_state::policy::Policies;
 use pravo_state::text::one_line;
 use pravo_state::transaction::short_hash;
-use pravo_store::Records;
+use pravo_state::{Diagnostic, Outputs, TransactionId};
+use pravo_store::{Records, State};
 use std::sync::Arc;
+use std::time::Duration;
+
+/// The time by which the clock of a commit's author may be ahead of those that write the log.
+const CLOCK_SKEW: Duration = Duration::from_secs(2 * 3600);
 
 /// Returns the edits that the checkout has made since it left the branch `reference`. `root` is its
 /// specification, which this leaves as it is for the plan.
@@ -22,12 +27,11 @@ pub(super) fn compare(
     context: &Context,
     root: &CachedConfig,
     reference: &str,
+    state: &State,
     records: &Records,
 ) -> Result<Branch, Error> {
     let flag = format!("-base {}", one_line(reference));
-    let git = Git::new(&context.root, &context.platform);
-    let base = Base::find(&git, reference).map_err(|problem| format!("{flag}: {problem}"))?;
-    let base = Arc::new(base);
+    let base = find_base(context, root, reference).map_err(|it| format!("{flag}: {it}"))?;
     let records = &Branch::applied_records(records);
 
     // The base gets the providers of the branch, whatever it asks for.
@@ -48,12 +52,11 @@ pub(super) fn compare(
     };
     let own = read(context, context.cached_config()?)?;
 
-    let of_base = context.for_base(Arc::clone(&base));
-    let was = if base.locate(&context.root).is_dir() {
-        load(&of_base).and_then(|specification| read(&of_base, specification))
-    } else {
-        Ok(Text::default())
-    };
+    let of_base = context.for_snapshot(Arc::clone(&base.snapshot));
+    let was = commits::load(&of_base).and_then(|specification| match specification {
+        Some(specification) => read(&of_base, specification),
+        None => Ok(Text::default()),
+    });
     let was = was.map_err(|error| {
         let commit = short_hash(&base.commit);
         let summary = format!("{flag}: the commit {commit} can't be evaluated here:");
@@ -61,13 +64,42 @@ pub(super) fn compare(
         Error::Failed(vec![diagnostic.with_help("plan without -base")])
     })?;
 
-    Ok(Branch::between(was, &own, records, &base.origin)?)
+    let written = written_by_branch(context, state, &base, |outputs, policies| {
+        own.has_unexplained_differences(&was, records, outputs, policies)
+    })?;
+    Ok(Branch::between(was, &own, records, &base.origin, written)?)
 }
 
-fn load(of_base: &Context) -> Result<CachedConfig, Error> {
-    // The branch may have taken away a variable, together with its value.
-    let options = of_base
-        .kind
-        .load_options(of_base, Variables::MayBeUnknown)?;
-    Ok(CachedConfig::load(options, None)?)
+fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<Base, String> {
+    let with_advice = |problem| format!("{problem}; no edit would show, so plan without -base");
+    commits::refuse_cached_root(context).map_err(with_advice)?;
+
+    let git = Git::new(&context.root, &context.platform);
+    let base = Base::find(&git, &context.root, reference)?;
+    commits::refuse_generated_sources(context, root, &base.snapshot).map_err(with_advice)?;
+    Ok(base)
+}
+
+/// Looks up in the log what commits of the branch were the last to write, if `is_needed` says so
+/// for the recorded outputs and policies.
+fn written_by_branch(
+    context: &Context,
+    state: &State,
+    base: &Base,
+    is_needed: impl FnOnce(&Outputs, &Policies) -> bool,
+) -> Result<Written, Error> {
+    let Some(began) = base.began else {
+        return Ok(Written::default());
+    };
+    let outputs = context.wait(state.outputs())?.unwrap_or_default();
+    if !is_needed(&outputs, &context.wait(state.policies())?) {
+        return Ok(Written::default());
+    }
+
+    let start = TransactionId::bound(began.min(context.now()), CLOCK_SKEW);
+    let log = context.wait(async {
+        let ids = state.transaction_ids_after(&start).await?;
+        state.some_transactions(&ids).await.into_whole()
+    })?;
+    Ok(Written::by(&base.origin.commits, &log))
 }

@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::providers::{installer, sources};
 use pravo_actors::Installed;
 use pravo_plan::Plan;
-use pravo_plan::saved::Root;
+use pravo_plan::saved::{Inputs, Root};
 use pravo_plan::stale::{expected, new_dependents};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
@@ -16,22 +16,30 @@ use std::collections::BTreeMap;
 pub(crate) struct Checkout {
     specification: CachedConfig,
     installed: BTreeMap<String, Installed>,
+    /// The values that this command gives its variables.
+    given: Inputs,
 }
 
 impl Checkout {
     /// # Errors
     /// Fails if the specification or a provider can't be read.
     pub(crate) fn load(context: &Context, records: &Records, destroy: bool) -> Result<Self, Error> {
-        let specification = load(context, destroy)?;
+        let mut specification = load(context, destroy)?;
         let (installed, _) = installer(context, &specification).installed(sources(
             context,
             &specification,
             records,
         ))?;
         Ok(Self {
+            given: context.inputs(&mut specification)?,
             specification,
             installed,
         })
+    }
+
+    /// Names each variable that is given another value than a saved plan was made with.
+    pub(crate) fn other_values(&self, planned: &Inputs) -> Vec<String> {
+        self.given.other_values(planned)
     }
 
     /// Describes each output of another root that a saved plan has read, and that differs now.

@@ -1,8 +1,9 @@
 //! Plans changes to the policies, checks a plan against them, and enforces their approvals.
 //!
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
-//! those in the state, never those in the specification, so a plan can't weaken the rules that
-//! judge it. An apply needs [`ApplyOptions`], and gets them only from [`Judgement::admit`].
+//! those in the state, so a plan can't weaken the rules that judge it. A job that may have skipped
+//! a commit is also judged by the rules that a queue would have recorded. An apply needs
+//! [`ApplyOptions`], and gets them only from [`Judgement::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
 
@@ -11,7 +12,7 @@ use crate::context::Context;
 use crate::document::{Verdict, text_of};
 use crate::error::Error;
 use pravo_actors::{ApplyOptions, PolicyChecker, Session, codes};
-use pravo_plan::Plan;
+use pravo_plan::{Change, Plan};
 use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
 use pravo_state::{Address, Diagnostic, Event};
 use std::path::PathBuf;
@@ -32,10 +33,16 @@ pub(crate) struct Judgement {
 
 impl Run {
     /// Checks a plan against the recorded and the given rules, and emits their warnings and counts.
+    /// The `earlier` changes of the same command count as a part of it.
     ///
     /// # Errors
     /// Fails only if the policies can't be read. A refusal is a part of the judgement.
-    pub(crate) fn judge(&self, plan: &Plan, given: &NamedRules) -> Result<Judgement, Error> {
+    pub(crate) fn judge(
+        &self,
+        plan: &Plan,
+        earlier: &[Change],
+        given: &NamedRules,
+    ) -> Result<Judgement, Error> {
         if !plan.has_rules_to_check() && plan.policies.is_empty() {
             return Ok(Judgement::default());
         }
@@ -45,7 +52,7 @@ impl Run {
         // change.
         let for_policy_changes = plan.own_demand(&recorded).filter(|_| self.seal.is_some());
 
-        let rules = rules_for(plan, &recorded, given);
+        let rules = self.rules_for(plan, &recorded, given);
         if rules.is_empty() {
             return Ok(Judgement {
                 demand: for_policy_changes,
@@ -53,8 +60,15 @@ impl Run {
             });
         }
 
-        let checker = self.session().policy_checker(plan, rules);
-        let result = checker.verdict();
+        let has_skipped_rules = self.skipped_rules().iter().any(|it| rules.contains(it));
+        let checker = self.session().policy_checker(plan, earlier, rules);
+        let mut result = checker.verdict();
+        if let Some(last) = result.refusals.last_mut().filter(|_| has_skipped_rules) {
+            last.add_help(
+                "if the policy was not in force at the commit before this one, run the job of that \
+                 commit first",
+            );
+        }
         for warning in &result.warnings {
             self.context.warn(warning);
         }
@@ -73,6 +87,53 @@ impl Run {
             refusals: result.refusals,
             demand: Demand::strongest(demands),
         })
+    }
+
+    /// Returns the recorded rules that have judged a plan.
+    ///
+    /// # Errors
+    /// Fails if the policies can't be read.
+    pub(crate) fn rules_in_force(&self, plan: &Plan) -> Result<NamedRules, Error> {
+        if !plan.has_rules_to_check() {
+            return Ok(NamedRules::new());
+        }
+        Ok(plan.rules_to_check(&self.recorded_policies()?))
+    }
+
+    /// Returns all rules that judge a plan, each once.
+    fn rules_for(&self, plan: &Plan, recorded: &Policies, given: &NamedRules) -> NamedRules {
+        let mut rules = plan.rules_to_check(recorded);
+        if !plan.has_rules_to_check() {
+            return rules;
+        }
+
+        for named in given {
+            if !rules.contains(named) {
+                rules.push(named.clone());
+            }
+        }
+        for (name, rule) in self.skipped_rules() {
+            if rules.iter().all(|(_, other)| *other != rule) {
+                rules.push((name, rule));
+            }
+        }
+        rules
+    }
+
+    /// Returns the rules that the skipped commits declare. If those were not read, the declared
+    /// rules stand in for them.
+    fn skipped_rules(&self) -> NamedRules {
+        let Some(skipped) = self.session().skipped() else {
+            return NamedRules::new();
+        };
+        let declared = || {
+            let named = |address| format!("{address}, which a skipped commit may have added,");
+            let rules = self.session().rules().iter();
+            rules
+                .map(|(address, rule)| (named(address), rule.clone()))
+                .collect()
+        };
+        skipped.rules.clone().unwrap_or_else(declared)
     }
 
     /// Returns the approvals that count when this caller applies a plan that has `of_plan`.
@@ -113,7 +174,7 @@ impl Run {
 
         // These are not kept, since a plan is judged by the policies as they are after it is made.
         let recorded = self.read_policies()?;
-        if recorded.is_empty() && given.is_empty() {
+        if recorded.is_empty() && given.is_empty() && self.skipped_rules().is_empty() {
             return self.call(Session::plan);
         }
 
@@ -123,9 +184,8 @@ impl Run {
             return Ok(plan);
         }
 
-        let checker = self
-            .session()
-            .policy_checker(&plan, rules_for(&plan, &recorded, given));
+        let rules = self.rules_for(&plan, &recorded, given);
+        let checker = self.session().policy_checker(&plan, &[], rules);
         if checker.verdict().refusals.is_empty() {
             return self.call(Session::plan);
         }
@@ -242,14 +302,6 @@ impl Judgement {
             approvals_needed: self.demand.clone(),
         }
     }
-}
-
-fn rules_for(plan: &Plan, recorded: &Policies, given: &NamedRules) -> NamedRules {
-    let mut rules = plan.rules_to_check(recorded);
-    if plan.has_rules_to_check() {
-        rules.extend_from_slice(given);
-    }
-    rules
 }
 
 /// Loads the rules of `--policy`.

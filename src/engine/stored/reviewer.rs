@@ -40,9 +40,9 @@ impl StoredPlans {
         self.compare_all(all, &Baseline::default())
     }
 
-    /// Returns the ID of the plan to apply from this checkout: of those that fit it and that the
-    /// caller's key has stored, the newest with the fewest approvals missing. If none fits, it is
-    /// the one that was applied from this commit.
+    /// Returns the ID of the plan to apply from this checkout: of those that fit it, have the given
+    /// values of its variables and were stored by the caller's key, the newest with the fewest
+    /// approvals missing. If none fits, it is the one that was applied from this commit.
     ///
     /// # Errors
     /// Returns [`Error::Stale`] if there is no such plan.
@@ -57,20 +57,29 @@ impl StoredPlans {
         own.retain(|it| it.summary.key == key && it.summary.mode == PlanMode::Apply.as_str());
 
         let commit = self.context.holder().commit.filter(|it| !it.dirty);
+        let fitting = own.iter().filter(|it| it.fits() == Some(true));
+        if let Some(best) = fitting.min_by_key(|it| it.missing) {
+            return Ok(best.id.clone());
+        }
+
         let last = own
             .iter()
             .find(|it| commit.is_some() && it.commit == commit);
-        let applied = last.filter(|it| matches!(it.status, PlanStatus::Applied(_)));
-
-        let fitting = own.iter().filter(|it| it.fits() == Some(true));
-        let best = fitting.min_by_key(|it| it.missing);
-        match best.or(applied) {
-            Some(review) => Ok(review.id.clone()),
-            None => Err(Error::stale(
+        match last.filter(|it| matches!(it.status, PlanStatus::Applied(_))) {
+            Some(applied) if self.has_given_values(applied)? => Ok(applied.id.clone()),
+            _ => Err(Error::stale(
                 "no stored plan fits this checkout and the state; \"pravo plan list\" says why, and \
                  \"pravo plan --store\" makes a new one",
             )),
         }
+    }
+
+    /// Returns true if a plan was made with the values that this command gives its variables.
+    fn has_given_values(&self, review: &Review) -> Result<bool, Error> {
+        let Self { context, store } = self;
+        let saved = store.read(context, &review.summary, &review.progress)?;
+        let checkout = Checkout::load(context, &Records::new(), false)?;
+        Ok(checkout.other_values(&saved.inputs).is_empty())
     }
 
     fn compare_all(&self, all: bool, baseline: &Baseline) -> Result<Listing<Review>, Error> {
@@ -141,6 +150,10 @@ impl StoredPlans {
         };
         let saved = store.read(context, &review.summary, &review.progress)?;
         reviewer.complete(review, &saved.rest().plan);
+        if let Some(checkout) = &reviewer.checkout {
+            let differences = review.differences.get_or_insert_default();
+            differences.extend(checkout.other_values(&saved.inputs));
+        }
         if let Err(reason) = refuse_other_tags(context, &review.summary, "plan show") {
             review.differences = Some(vec![reason]);
         }

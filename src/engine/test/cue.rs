@@ -96,7 +96,7 @@ impl Script for CueTest {
         let written = &self.test.runs[step];
         let check = |name: &str, rule: &Rule| {
             run.session()
-                .policy_checker(plan, vec![(name.to_owned(), rule.clone())])
+                .policy_checker(plan, &[], vec![(name.to_owned(), rule.clone())])
                 .verdict()
         };
 

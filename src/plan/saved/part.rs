@@ -1,6 +1,7 @@
 //! Chooses the changes of a plan that one apply makes.
 
 use super::Saved;
+use crate::uses::Uses;
 use crate::{Action, Change, Plan};
 use pravo_state::Address;
 use std::collections::{BTreeMap, BTreeSet};
@@ -151,23 +152,25 @@ impl Saved {
 }
 
 impl Plan {
-    /// Returns the changes that can be applied now, while another plan has to settle these nodes.
-    pub fn free_part(&self, blocked: Nodes<'_>) -> Part {
+    /// Returns the changes that can be applied now, while another plan has to settle the `blocked`
+    /// nodes. No such change uses one that has to wait, and none is used by one.
+    pub fn free_part<'a>(&'a self, blocked: Nodes<'a>, uses: &'a Uses) -> Part {
         let needed_by = reversed(&self.needs);
-        let mut left = closure(blocked, &needed_by);
+        let changes = self.changes.iter().filter(|it| it.needs_consent());
+        let changed: Nodes<'_> = changes.map(|it| &it.address).collect();
 
-        // The next plan would not see a trigger whose change this part has made.
-        loop {
-            let changes = self.changes.iter();
-            let triggered = changes.filter(|it| it.is_triggered() && left.contains(&it.address));
-            let triggers: Nodes<'_> = triggered
-                .flat_map(|change| change.dependencies.iter())
-                .filter(|node| self.expects.contains_key(*node) && !left.contains(node))
-                .collect();
-            if triggers.is_empty() {
-                break;
-            }
-            left.extend(closure(triggers, &needed_by));
+        let mut left = Nodes::new();
+        let mut waiting = blocked;
+        while !waiting.is_empty() {
+            // Two changes are not tied by an unchanged resource that they both use.
+            let used = uses.used_by(waiting.iter().copied());
+            let mut tied = &used & &changed;
+            tied.extend(uses.users_of(waiting.iter().copied()));
+            tied.extend(closure(waiting.clone(), &needed_by));
+
+            left.append(&mut waiting);
+            waiting = &(&tied & &changed) - &left;
+            left.append(&mut tied);
         }
 
         let mut part = self.part(|address| !left.contains(address));

@@ -33,26 +33,24 @@ impl Locker {
         self.move_alone(moves, &moving).await
     }
 
-    /// Like [`Locker::move_records`], but as part of a plan's transaction, and the records remember
-    /// their old addresses for other checkouts. The moves are added to `touched`, even after an
-    /// error.
+    /// Takes the locks for the moves of a plan, which are a part of its transaction. Their records
+    /// will remember the old addresses for other checkouts.
     ///
     /// # Errors
-    /// See [`Locker::move_records`].
-    pub async fn move_within(
+    /// Fails if a node stays locked, or the state can't be read.
+    pub async fn prepare_moves(
         &self,
         txn: TransactionId,
-        moves: &[Move],
+        moves: Vec<Move>,
         timeout: Duration,
-        touched: &mut Vec<Touched>,
-    ) -> Result<(), LockError> {
+    ) -> Result<PreparedMoves, LockError> {
         let records = self.state().records().await?;
-        let moving = Moving::new(Moves::planned(addresses(moves)), &records);
-
-        let mut edit = Edit::hold(self, &moving.addresses(), txn, timeout).await?;
-        let done = edit.relocate(moves, &moving).await;
-        touched.append(&mut edit.touched);
-        Ok(done.and(edit.release().await)?)
+        let moving = Moving::new(Moves::planned(addresses(&moves)), &records);
+        Ok(PreparedMoves {
+            edit: Edit::hold(self, &moving.addresses(), txn, timeout).await?,
+            moves,
+            moving,
+        })
     }
 
     /// Moves records in a transaction of their own.
@@ -61,6 +59,34 @@ impl Locker {
             Edit::begin(self, &moving.addresses(), TransactionKind::Edit).await?;
         let done = edit.relocate(moves, moving).await;
         edit.end(open, done, "moved").await
+    }
+}
+
+/// The moves of a plan, with their locks.
+pub struct PreparedMoves {
+    edit: Edit,
+    moves: Vec<Move>,
+    moving: Moving,
+}
+
+impl PreparedMoves {
+    /// Moves the records and releases the locks. The moves are added to `touched`, even after an
+    /// error.
+    ///
+    /// # Errors
+    /// See [`Locker::move_records`].
+    pub async fn make(mut self, touched: &mut Vec<Touched>) -> Result<(), Error> {
+        let done = self.edit.relocate(&self.moves, &self.moving).await;
+        touched.append(&mut self.edit.touched);
+        done.and(self.edit.release().await)
+    }
+
+    /// Only releases the locks.
+    ///
+    /// # Errors
+    /// Fails if the state can't be written.
+    pub async fn call_off(self) -> Result<(), Error> {
+        self.edit.release().await
     }
 }
 

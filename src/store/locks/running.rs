@@ -4,7 +4,7 @@ use super::all::LOOK;
 use super::{Locker, Survey, lock_key};
 use crate::Error;
 use pravo_state::text::one_line;
-use pravo_state::transaction::{Renewal, short_hash};
+use pravo_state::transaction::{Renewal, Scope, short_hash};
 use pravo_state::{Address, Lock, LockKind, Standing, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -86,8 +86,16 @@ impl Locker {
     /// # Errors
     /// Fails if its transaction can't be read.
     pub async fn renewal_of(&self, apply: &RunningApply) -> Result<Option<Renewal>, Error> {
+        Ok(self.scope_of_apply(apply).await?.and_then(|it| it.renewal))
+    }
+
+    /// Returns the nodes that an apply concerns, from its beginning to its end.
+    ///
+    /// # Errors
+    /// Fails if its transaction can't be read.
+    pub async fn scope_of_apply(&self, apply: &RunningApply) -> Result<Option<Scope>, Error> {
         let transaction = self.state.transaction(&apply.txn).await?;
-        Ok(transaction.and_then(|it| it.scope?.renewal))
+        Ok(transaction.and_then(|it| it.scope))
     }
 
     /// Returns those of the applies that still hold their locks.

@@ -4,7 +4,7 @@ use super::damage::{Salvaged, address_of, salvaged};
 use super::history::History;
 use super::policies::{POLICIES, policy_key};
 use super::records::record_key;
-use super::{OUTPUTS, Records, State};
+use super::{NEWEST, OUTPUTS, Records, State};
 use crate::Error;
 use pravo_state::policy::Policies;
 use pravo_state::{Address, Time, Transaction};
@@ -153,8 +153,8 @@ impl Verified {
 }
 
 impl State {
-    /// Reads all records, policies, outputs and transactions, and names those that are damaged or
-    /// contradict the log. It takes no lock.
+    /// Reads all records, policies, outputs and transactions and the mark of the newest job, and
+    /// names those that are damaged or contradict the log. It takes no lock.
     ///
     /// # Errors
     /// Fails if the backend can't be read.
@@ -205,11 +205,15 @@ impl State {
         verified.check_policies(&history, &policies);
         self.add_damaged(&mut verified, records.damaged).await?;
         self.add_damaged(&mut verified, policies.damaged).await?;
-        match self.outputs().await {
-            Err(error) if error.is_damage() => {
-                verified.add(OUTPUTS.to_owned(), Problem::Damaged, error.to_string());
+        let outputs = self.outputs().await.map(drop);
+        let newest = self.newest().await.map(drop);
+        for (key, read) in [(OUTPUTS, outputs), (NEWEST, newest)] {
+            match read {
+                Err(error) if error.is_damage() => {
+                    verified.add(key.to_owned(), Problem::Damaged, error.to_string());
+                }
+                read => read?,
             }
-            read => drop(read?),
         }
         for finding in &mut verified.findings {
             let all = if finding.key.starts_with(POLICIES) {

@@ -1,15 +1,16 @@
 //! Asks git which of two commits is the newer. Whatever it can't prove is unknown.
 
 use super::{Git, is_hash};
-use pravo_actors::{Ancestry, Relation};
+use pravo_actors::{Ancestry, CommitHeader, Relation};
 use std::collections::{HashMap, HashSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// The history of a repository. It is asked about one commit of its own.
 #[derive(Debug)]
 pub(crate) struct History {
     git: Git,
     answers: Mutex<HashMap<String, Relation>>,
+    header: OnceLock<CommitHeader>,
 }
 
 impl History {
@@ -17,6 +18,7 @@ impl History {
         Self {
             git,
             answers: Mutex::default(),
+            header: OnceLock::new(),
         }
     }
 
@@ -78,5 +80,25 @@ impl Ancestry for History {
 
         let relation = |hash: &&str| answers.get(*hash).copied().unwrap_or(Relation::Unknown);
         others.iter().map(relation).collect()
+    }
+
+    fn header(&self, own: &str) -> CommitHeader {
+        // Only the raw text has the parents that a shallow clone lacks.
+        let read = || self.git.text(&["cat-file", "commit", own]);
+        let parse = || parse_header(&read().unwrap_or_default());
+        self.header.get_or_init(parse).clone()
+    }
+}
+
+fn parse_header(text: &str) -> CommitHeader {
+    let lines = || text.lines().take_while(|line| !line.is_empty());
+    let parents = lines().filter_map(|line| line.strip_prefix("parent "));
+
+    // The line ends in the seconds and the zone.
+    let committer = lines().find(|line| line.starts_with("committer "));
+    let seconds = committer.and_then(|line| line.rsplit(' ').nth(1));
+    CommitHeader {
+        parents: parents.map(str::to_owned).collect(),
+        time: seconds.and_then(super::parse_time),
     }
 }

@@ -1,9 +1,9 @@
 //! Gives the evaluator the providers and modules that `pravo init` has installed. It downloads
-//! only the modules that the base of a branch has in other versions.
+//! only the modules that another commit, such as the base of a branch, has in other versions.
 
 use crate::context::Context;
 use crate::init::InitOptions;
-use crate::platform::git::Base;
+use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
 use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
@@ -12,6 +12,7 @@ use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
 use std::collections::{BTreeMap, HashMap};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 pub(crate) struct Installed {
@@ -44,13 +45,13 @@ impl Installed {
         Modules::read(&root, &context.data_directory())
     }
 
-    /// Installs a module for the base commit of a branch. The modules of the checkout are not
-    /// touched.
-    fn install_for(&self, base: &Base, module: &RemoteModule) -> Result<String, String> {
+    /// Installs a module for another commit. The modules of the checkout are not touched.
+    fn install_for(&self, snapshot: &Snapshot, module: &RemoteModule) -> Result<String, String> {
         let context = &self.context;
         let data = context.provider_dir.join(context.data_directory());
-        base.unshare(&data)
-            .and_then(|()| base.unshare(&data.join("modules")))
+        snapshot
+            .unshare(&data)
+            .and_then(|()| snapshot.unshare(&data.join("modules")))
             .map_err(|error| format!("cannot install it for {}: {error}", data.display()))?;
 
         let options = crate::init::options(context, &InitOptions::default());
@@ -58,6 +59,14 @@ impl Installed {
         let installer = pravo_install::Installer::new(options, &listener);
         let installer = installer.map_err(|error| error.to_string())?;
         self.read_modules()?.install(&installer, wanted(module))
+    }
+
+    /// Notes that the text of another commit fails for want of an installation, and returns why.
+    fn missing(&self, problem: String) -> String {
+        if let Some(snapshot) = &self.context.snapshot {
+            snapshot.lacks_installation.store(true, Ordering::Relaxed);
+        }
+        problem
     }
 
     fn plugins(&self) -> MutexGuard<'_, HashMap<String, Plugin>> {
@@ -68,8 +77,13 @@ impl Installed {
 impl Installation for Installed {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
         let modules = self.modules.get_or_init(|| self.read_modules());
-        match (modules.as_ref()?.find(wanted(module)), &self.context.base) {
-            (Err(_), Some(base)) => self.install_for(base, module),
+        match (
+            modules.as_ref()?.find(wanted(module)),
+            &self.context.snapshot,
+        ) {
+            (Err(_), Some(snapshot)) => self
+                .install_for(snapshot, module)
+                .map_err(|problem| self.missing(problem)),
             (found, _) => found,
         }
     }
@@ -87,10 +101,10 @@ impl Installation for Installed {
         source: &str,
         requirement: &Requirement,
     ) -> Result<Arc<ProviderSchema>, String> {
-        // The base commit of a branch is read with the provider versions of the branch.
+        // Another commit is read with the provider versions of the checkout.
         let constraint = self
             .context
-            .base
+            .snapshot
             .is_none()
             .then(|| requirement.constraint());
         let constraints = BTreeMap::from([(source.to_owned(), constraint.unwrap_or_default())]);
@@ -100,7 +114,7 @@ impl Installation for Installed {
         };
         let found = installer
             .one(source)
-            .map_err(|error| crate::Error::from(error).to_string())?;
+            .map_err(|error| self.missing(crate::Error::from(error).to_string()))?;
 
         if requirement.has_data_sources
             && let Some(early) = self.context.early_plugins.upgrade()

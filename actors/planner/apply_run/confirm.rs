@@ -1,0 +1,46 @@
+//! Makes the moves and imports of a plan final, before its apply calls any provider.
+//!
+//! Until then the next plan may undo them. That must not happen after an apply which failed before
+//! it reached them, because the next commit may have dropped their blocks.
+
+use super::ApplyRun;
+use crate::run::RunError;
+use futures_util::StreamExt;
+use futures_util::stream;
+use pravo_state::Record;
+use pravo_store::Versioned;
+
+/// The number of records that are written at the same time.
+const AT_ONCE: usize = 32;
+
+impl ApplyRun<'_> {
+    /// Writes each record of a job that a plan has moved or imported. It keeps its revision, so the
+    /// rest of a saved plan can still be applied after a failure.
+    pub(super) async fn confirm_moves_and_imports(&mut self) -> Result<(), RunError> {
+        let locker = &self.context.locker;
+        let commit = locker.holder().commit.as_ref();
+
+        let subjects = self.jobs.iter_mut().filter_map(|job| job.subject.as_mut());
+        let staying = subjects.filter(|subject| !subject.change.removed);
+        let provisional = staying
+            .filter_map(|subject| subject.record.as_deref_mut())
+            .filter(|it| !it.extras.moved_from.is_empty() || it.extras.is_planned_import);
+
+        let confirm = async |stored: &mut Versioned<Record>| {
+            let extras = &mut stored.value.extras;
+            extras.moved_from.clear();
+            extras.trail = None;
+            extras.is_planned_import = false;
+            extras.commit = commit.map(|it| it.hash.as_str().into());
+
+            let written = locker
+                .state()
+                .put_record(&stored.value, Some(&stored.version));
+            stored.version = written.await?;
+            Ok(())
+        };
+        let writes = stream::iter(provisional.map(|stored| confirm(stored)));
+        let results: Vec<_> = writes.buffer_unordered(AT_ONCE).collect().await;
+        results.into_iter().collect()
+    }
+}

@@ -1,0 +1,122 @@
+//! Plans and applies as often as one command needs: after a wait for other jobs, and after an
+//! apply that has left work.
+
+use super::{PlanOptions, Planned};
+use crate::applied::Applied;
+use crate::context::Context;
+use crate::error::Error;
+use crate::project::Project;
+use crate::retry::{self, Attempt};
+use crate::run::policies::NamedRules;
+use pravo_plan::Change;
+use pravo_state::{Address, Diagnostic, Event, Revision, Time};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// The maximum number of applies of one command that each leave work for another.
+const MOST_ROUNDS: usize = 10;
+
+/// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
+/// judge all of it together.
+#[derive(Clone, Default)]
+pub(super) struct Earlier {
+    /// The time at which the first plan was made, which `plantimestamp` keeps returning.
+    pub(super) began: Option<Time>,
+    /// The nodes that were applied, with their revisions.
+    pub(super) revisions: Arc<BTreeMap<Address, Revision>>,
+    pub(super) changes: Vec<Change>,
+    /// The recorded rules that have judged them. The command can't lift those for its own rest.
+    pub(super) rules: NamedRules,
+}
+
+/// The result of applying one plan.
+pub(super) struct Round {
+    pub(super) applied: Applied,
+    pub(super) next: Next,
+    /// The work of the command up to and with this round.
+    pub(super) work: Earlier,
+}
+
+/// Says what follows a round.
+pub(super) enum Next {
+    Nothing,
+    /// Another plan, because other jobs have been at work.
+    PlanAfterWait,
+    /// Another plan for the parts that this one could not know, which are named here.
+    PlanOfRest(String),
+}
+
+impl Project {
+    /// Plans and applies, as `pravo apply` does. Returns `None` if `approve` declines the plan.
+    ///
+    /// If another apply gets ahead of this one within [`PlanOptions::lock_timeout`], a new plan is
+    /// made, and `approve` is asked again. So it is for the further rounds of
+    /// [`PlanOptions::until_done`]. Set [`Purpose::Apply`] if it answers at once, and
+    /// [`PlanOptions::unattended`] if no person does.
+    ///
+    /// [`Purpose::Apply`]: super::Purpose::Apply
+    ///
+    /// # Errors
+    /// Returns the error of the plan, of `approve` or of [`Planned::apply`].
+    pub fn plan_and_apply(
+        &self,
+        options: &PlanOptions,
+        mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
+    ) -> Result<Option<Applied>, Error> {
+        let mut total = Applied::default();
+        let mut earlier = Earlier::default();
+        let mut is_first = true;
+        let mut timeout = options.lock_timeout;
+        let mut rounds = 0;
+
+        loop {
+            let started = Instant::now();
+            let kind = Attempt::PlanAndApply;
+            let round = retry::within(timeout, &options.cancel, kind, |lock_timeout| {
+                if !std::mem::take(&mut is_first) {
+                    Context::begin(self).emit(&Event::PlanningAgain);
+                }
+
+                let options = PlanOptions {
+                    lock_timeout,
+                    ..options.clone()
+                };
+                let mut planned = self.plan_after(&options, earlier.clone())?;
+                let is_approved = approve(&mut planned)?;
+                is_approved.then(|| planned.apply_round()).transpose()
+            });
+
+            let round = match round {
+                Ok(Some(round)) => round,
+                Ok(None) => return Ok(None),
+                Err(error) => return total.followed_by(Err(error)).map(Some),
+            };
+            let has_worked = round.applied.transaction.is_some();
+            total = total.followed_by(Ok(round.applied))?;
+            earlier = round.work;
+
+            match round.next {
+                Next::PlanAfterWait => {}
+                Next::PlanOfRest(rest) if options.leaves_no_work() => {
+                    rounds += 1;
+                    if !has_worked || rounds == MOST_ROUNDS {
+                        return total.followed_by(Err(unfinished(&rest))).map(Some);
+                    }
+                }
+                Next::PlanOfRest(_) | Next::Nothing => return Ok(Some(total)),
+            }
+
+            // The timeout is for waiting, so it starts anew after work.
+            if !has_worked {
+                timeout = timeout.saturating_sub(started.elapsed());
+            }
+        }
+    }
+}
+
+fn unfinished(rest: &str) -> Error {
+    let summary = format!("work is left that further applies have not finished: {rest}");
+    let help = "run \"pravo plan\" to see what it waits for";
+    Error::Failed(vec![Diagnostic::error(summary).with_help(help)])
+}

@@ -1,0 +1,93 @@
+//! Reads the specification as another commit has it, for a branch or for a job that skips commits.
+
+use crate::context::Context;
+use crate::error::Error;
+use crate::platform::git::{Snapshot, home_of, is_source};
+use crate::root::Variables;
+use pravo_spec::CachedConfig;
+use std::path::{Component, Path, PathBuf};
+
+/// The file in which a root in CUE keeps values out of version control.
+const SECRETS_FILE: &str = "secrets.cue";
+
+/// Loads the root from a context for a snapshot. Returns `None` if the commit lacks the root.
+///
+/// # Errors
+/// Fails if it is wrong, or needs what is not installed.
+pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
+    if !of_commit.locate(of_commit.root.clone()).is_dir() {
+        return Ok(None);
+    }
+
+    // A later commit may have taken away a variable, together with its value.
+    let options = of_commit
+        .kind
+        .load_options(of_commit, Variables::MayBeUnknown)?;
+    Ok(Some(CachedConfig::load(options, None)?))
+}
+
+/// Returns the places in the checkout of the files that a specification has read.
+pub(super) fn files_of(context: &Context, specification: &CachedConfig) -> Vec<PathBuf> {
+    let mut around = context.root.ancestors().filter(|_| !context.is_folder());
+    let module = around.find(|it| it.join("cue.mod").is_dir());
+
+    let locate = |name: &String| {
+        let mut path = module.unwrap_or(&context.root).to_owned();
+        for component in Path::new(name).components() {
+            match component {
+                Component::ParentDir => drop(path.pop()),
+                Component::CurDir => {}
+                other => path.push(other),
+            }
+        }
+        path
+    };
+    specification.files().keys().map(locate).collect()
+}
+
+/// Fails if a tool has put the root together, so that git does not have its earlier texts.
+///
+/// # Errors
+/// Returns a sentence that says so.
+pub(super) fn refuse_cached_root(context: &Context) -> Result<(), String> {
+    if home_of(&context.root) == context.root {
+        return Ok(());
+    }
+    Err("the root lies in the cache of Terragrunt, so git does not track its files".to_owned())
+}
+
+/// Fails if a snapshot shares a generated source file with the checkout, and so hides its edits.
+///
+/// # Errors
+/// Returns a sentence that names the file.
+pub(super) fn refuse_generated_sources(
+    context: &Context,
+    specification: &CachedConfig,
+    snapshot: &Snapshot,
+) -> Result<(), String> {
+    let data = context.provider_dir.join(context.data_directory());
+    let is_installed = |path: &Path| {
+        let inner = path.strip_prefix(&context.root).unwrap_or(path);
+        path.starts_with(&data) || inner.iter().any(|it| it == "cue.mod" || it == ".pravo")
+    };
+
+    let mut files = files_of(context, specification).into_iter();
+    match files.find(|it| snapshot.shares(it) && !is_installed(it) && may_declare_resources(it)) {
+        Some(file) => {
+            let name = file.strip_prefix(&context.root).unwrap_or(&file).display();
+            Err(format!("git does not track the source file {name}"))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns false for the files that people keep out of git on purpose: values, and the settings of
+/// backends and providers.
+fn may_declare_resources(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    if !is_source(path) || name.contains(".tfvars") || name == SECRETS_FILE {
+        return false;
+    }
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    !pravo_terraform::has_only_settings(&name, &text)
+}
