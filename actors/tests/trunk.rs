@@ -1,18 +1,21 @@
 //! A simulation of the jobs of a trunk: each commit has one, and they overlap, come late, fail, are
-//! killed and are run again. The seed decides which job takes the next steps.
+//! killed and are run again. The seed decides which job takes the next steps, and a queue of the
+//! same commits says which objects there should be.
 //! `PROPTEST_CASES` says how many histories each test has.
 
 mod commits;
 mod job;
+mod queue;
 
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::Sketch;
 use crate::writes::Writes;
-use commits::{Dice, NODES};
+use commits::{Dice, Text};
 use job::{Ending, Job, Order};
 use pravo_plan::Refresh;
 use proptest::prelude::*;
+use queue::Queue;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -31,6 +34,14 @@ enum Fault {
     LostCommit,
     /// A job has changed an object after that of a newer commit did.
     UndoneCommit,
+    /// A job has destroyed this object, which the queue keeps.
+    Destroyed(String),
+    /// A job has made this object while it existed.
+    MadeTwice(String),
+    /// A job has made this object while one that it uses did not exist.
+    LacksWhatItUses(String),
+    /// The jobs have ended with these objects, and the queue with others.
+    OtherObjects(Vec<String>),
     NeverEnds,
 }
 
@@ -38,7 +49,9 @@ struct History {
     world: Arc<World>,
     dice: Dice,
     order: Order,
+    texts: Vec<Text>,
     commits: Vec<Sketch>,
+    queue: Queue,
     /// The commits whose jobs are still to start.
     waiting: Vec<usize>,
     running: Vec<Job>,
@@ -46,33 +59,43 @@ struct History {
     newest: (usize, bool),
     /// The newest commit whose job has changed each object.
     changed_by: BTreeMap<String, usize>,
+    /// True once the newest job is refused for good, which is safe and ends the history.
+    is_refused: bool,
     lines: Vec<String>,
 }
 
 impl History {
     fn new(seed: u64, order: Order) -> Self {
         let mut dice = Dice::new(seed);
-        let commits = commits::random(&mut dice, COMMITS + 1);
-        let lines = Vec::from_iter(
-            commits
-                .iter()
-                .zip(0..)
-                .map(|(it, n)| format!("commit {n}: {it}")),
-        );
-        let commits = Vec::from_iter(commits.iter().map(commits::Text::sketch));
+        let (texts, mut queue) = loop {
+            let texts = commits::random(&mut dice, COMMITS + 1);
+            if let Some(queue) = Queue::run(&texts) {
+                break (texts, queue);
+            }
+        };
+        let numbered = texts.iter().zip(0..);
+        let lines = Vec::from_iter(numbered.map(|(text, n)| format!("commit {n}: {text}")));
+        let commits = Vec::from_iter(texts.iter().map(Text::sketch));
 
-        let world = World::new();
-        world.apply(&commits[0]).unwrap();
+        let world = Arc::new(World::new());
+        let first = Job::start(&world, &commits, 0, order, false, &[]);
+        first.run(u64::MAX);
+        assert_eq!(first.ending(), Ending::Succeeded);
+        queue.check_turn(&world, 0).unwrap();
         world.cloud.calls();
+
         Self {
-            world: Arc::new(world),
+            world,
             dice,
             order,
+            texts,
             commits,
+            queue,
             waiting: Vec::from_iter(1..=COMMITS),
             running: Vec::new(),
             newest: (0, true),
             changed_by: BTreeMap::new(),
+            is_refused: false,
             lines,
         }
     }
@@ -82,8 +105,11 @@ impl History {
             let may_start = !self.waiting.is_empty() && self.running.len() < RUNNERS;
             if self.running.is_empty() {
                 self.check_newest()?;
-                if !may_start {
+                if self.is_refused {
                     return Ok(());
+                }
+                if !may_start {
+                    return self.queue.check_end(&self.world);
                 }
             }
 
@@ -113,7 +139,7 @@ impl History {
             .push(format!("job {commit} starts; it may wait: {may_wait}"));
         let job = Job::start(
             &self.world,
-            &self.commits[commit],
+            &self.commits,
             commit,
             self.order,
             may_wait,
@@ -128,10 +154,14 @@ impl History {
         let job = &self.running[index];
         let commit = job.commit;
 
+        let mut failing = None;
         if self.dice.one_in(15) {
             let mishap = [Mishap::Refused, Mishap::HalfDone, Mishap::TimesOut][self.dice.below(3)];
-            let name = format!("n{}", self.dice.below(NODES));
-            self.world.cloud.mishap(&name, mishap);
+            let names = [self.texts[commit].names(), self.world.cloud.names()].concat();
+            if let Some(name) = names.get(self.dice.below(names.len() + 1)) {
+                self.world.cloud.mishap(name, mishap);
+                failing = Some(name.clone());
+            }
         }
         let has_ended = if self.dice.one_in(80) {
             job.kill()
@@ -140,7 +170,8 @@ impl History {
         };
         self.world.cloud.heal();
 
-        self.check_calls(commit)?;
+        self.check_calls(commit, failing.as_deref())?;
+        self.queue.check_turn(&self.world, commit)?;
         if has_ended {
             let ending = self.running.remove(index).ending();
             self.note_ending(commit, &ending);
@@ -150,22 +181,29 @@ impl History {
 
     fn note_ending(&mut self, commit: usize, ending: &Ending) {
         self.lines.push(format!("job {commit} ends: {ending:?}"));
-        if commit == self.newest.0 && ending.is_ok() {
-            self.newest.1 = true;
+        match ending {
+            Ending::Succeeded => self.newest.1 |= commit == self.newest.0,
+            Ending::Refused(_) => self.is_refused |= commit == COMMITS,
+            Ending::Failed(_) => self.queue.remove_lost_objects(&self.world, commit),
         }
 
         // The newest job is run until it succeeds, and any other now and then.
-        if commit == COMMITS && ending.is_err() || self.dice.one_in(5) {
+        if commit == COMMITS && matches!(ending, Ending::Failed(_)) || self.dice.one_in(5) {
             self.waiting.push(commit);
         }
     }
 
-    fn check_calls(&mut self, commit: usize) -> Result<(), Fault> {
+    fn check_calls(&mut self, commit: usize, failing: Option<&str>) -> Result<(), Fault> {
         for call in self.world.cloud.calls() {
             let Some(("create" | "update" | "delete", name)) = call.split_once(' ') else {
                 continue;
             };
-            self.lines.push(format!("job {commit}: {call}"));
+            if failing == Some(name) {
+                self.queue.note_failure(commit, name);
+                self.lines.push(format!("job {commit}: {call} fails"));
+            } else {
+                self.lines.push(format!("job {commit}: {call}"));
+            }
             if self.changed_by.insert(name.to_owned(), commit) > Some(commit) {
                 return Err(Fault::UndoneCommit);
             }
@@ -215,12 +253,12 @@ proptest! {
     })]
 
     #[test]
-    fn jobs_with_numbers_end_at_the_newest_commit(seed: u64) {
+    fn jobs_with_numbers_end_as_a_queue(seed: u64) {
         assert_no_fault(seed, Order::Numbers);
     }
 
     #[test]
-    fn jobs_with_the_whole_history_end_at_the_newest_commit(seed: u64) {
+    fn jobs_with_all_commits_end_as_a_queue(seed: u64) {
         assert_no_fault(seed, Order::Ancestry);
     }
 }
@@ -230,4 +268,14 @@ fn jobs_that_know_no_order_lose_and_undo_commits() {
     let mut faults = (1..=200).filter_map(|seed| History::new(seed, Order::Unknown).run().err());
     assert!(faults.any(|it| it == Fault::UndoneCommit));
     assert!(faults.any(|it| it == Fault::LostCommit));
+}
+
+#[test]
+fn few_histories_end_in_a_refusal() {
+    let is_refused = |seed: &u64| {
+        let mut history = History::new(*seed, Order::Numbers);
+        history.run().unwrap();
+        history.is_refused
+    };
+    assert!((1..=40).filter(is_refused).count() <= 4);
 }

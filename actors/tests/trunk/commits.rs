@@ -1,12 +1,12 @@
 //! Makes the commits of a random trunk.
 
-use crate::testing::estate::{Sketch, Sketched, of, text};
+use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use proptest::prelude::Rng;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 use std::collections::BTreeMap;
 use std::fmt;
 
-pub(super) const NODES: usize = 5;
+const NODES: usize = 5;
 
 pub(super) struct Dice(TestRng);
 
@@ -25,94 +25,159 @@ impl Dice {
     }
 }
 
-/// The text of one commit. Each number is that of the commit which wrote it.
+/// The text of one commit. Each number in a node is that of the commit which wrote it.
 #[derive(Clone, Default)]
 pub(super) struct Text {
+    /// The nodes by their keys. A node keeps its key when it is renamed.
     nodes: BTreeMap<usize, Node>,
     output: Option<usize>,
 }
 
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 struct Node {
+    /// An edit of this gives the node another address.
+    label: usize,
+    /// The label in its `$from`.
+    from: Option<usize>,
     /// An edit of this updates the object.
     input: usize,
-    /// An edit of this replaces it.
-    force: usize,
-    /// A node with a lower number, whose ID and echo go into the input.
+    /// An edit of this gives the object another name, which replaces it.
+    version: usize,
+    /// A node with a lower key, whose ID and echo go into the input.
     reads: Option<usize>,
+    /// A node with a lower key, which it only depends on.
+    after: Option<usize>,
+    /// True if it has `destroy: false`.
+    is_kept: bool,
 }
 
-/// Returns commits that each edit or revert the one before.
+/// Returns commits that each edit or revert the one before. Most edit the same node as the one
+/// before, as the correction of a mistake does.
 pub(super) fn random(dice: &mut Dice, count: usize) -> Vec<Text> {
     let mut first = Text::default();
-    for _ in 0..2 * NODES {
-        first.edit(dice, 0);
+    for key in 0..NODES {
+        if !dice.one_in(3) {
+            first.add(dice, key, 0);
+        }
     }
 
     let mut commits = vec![first];
+    let mut key = 0;
     for number in 1..count {
-        let next = if number > 1 && dice.one_in(3) {
-            commits[number - 2].clone()
-        } else {
-            let mut next = commits[number - 1].clone();
-            next.edit(dice, number);
-            next
-        };
+        let is_revert = number > 1 && dice.one_in(5);
+        let mut next = commits[number - 1 - usize::from(is_revert)].clone();
+        if is_revert || dice.one_in(2) {
+            next.nodes.values_mut().for_each(|node| node.from = None);
+        }
+
+        let edits = if is_revert { 0 } else { 1 + dice.below(2) };
+        for _ in 0..edits {
+            if dice.one_in(2) {
+                key = dice.below(NODES);
+            }
+            next.edit(dice, key, number);
+        }
         commits.push(next);
     }
     commits
 }
 
-impl Text {
-    fn edit(&mut self, dice: &mut Dice, commit: usize) {
-        let number = dice.below(NODES);
-        let lower = self
-            .nodes
-            .range(..number)
-            .next_back()
-            .map(|(other, _)| *other);
+/// Returns the key of the node that made an object.
+pub(super) fn key_of(name: &str) -> &str {
+    name.split_once('v').unwrap().0
+}
 
-        match (dice.below(6), self.nodes.get_mut(&number)) {
-            (0, _) => self.output = (!dice.one_in(4)).then_some(commit),
-            (_, None) => {
-                let reads = lower.filter(|_| dice.one_in(2));
-                self.nodes.insert(
-                    number,
-                    Node {
-                        reads,
-                        ..Node::default()
-                    },
-                );
+impl Text {
+    fn add(&mut self, dice: &mut Dice, key: usize, commit: usize) {
+        let lower = self.nodes.range(..key).next_back().map(|(other, _)| *other);
+        let node = Node {
+            label: commit,
+            version: commit,
+            reads: lower.filter(|_| dice.one_in(3)),
+            after: lower.filter(|_| dice.one_in(2)),
+            ..Node::default()
+        };
+        self.nodes.insert(key, node);
+    }
+
+    fn edit(&mut self, dice: &mut Dice, key: usize, commit: usize) {
+        let Some(node) = self.nodes.get_mut(&key) else {
+            return self.add(dice, key, commit);
+        };
+
+        match dice.below(12) {
+            _ if node.is_kept && dice.one_in(2) => self.remove(key),
+            0 => self.output = (!dice.one_in(4)).then_some(commit),
+            1 | 2 => node.input = commit,
+            3..=5 => node.version = commit,
+            6..=8 if node.label != commit => {
+                node.from = Some(node.label).filter(|_| !dice.one_in(4));
+                node.label = commit;
             }
-            (1 | 2, Some(node)) => node.input = commit,
-            (3 | 4, Some(node)) => node.force = commit,
-            (_, Some(_)) => {
-                self.nodes.remove(&number);
-                for node in self.nodes.values_mut() {
-                    node.reads.take_if(|other| *other == number);
-                }
-            }
+            9 => node.is_kept = true,
+            _ => self.remove(key),
         }
     }
 
-    pub(super) fn sketch(&self) -> Sketch {
-        let nodes = self.nodes.iter().map(|(number, node)| {
-            let mut input = text(node.input.to_string());
-            if let Some(other) = node.reads {
-                input.extend(of(format!("n{other}"), "id"));
-                input.extend(of(format!("n{other}"), "echo"));
-            }
-            Sketched::thing(format!("n{number}"))
-                .with("input", input)
-                .with("force", text(node.force.to_string()))
-        });
+    fn remove(&mut self, key: usize) {
+        self.nodes.remove(&key);
+        for node in self.nodes.values_mut() {
+            node.reads.take_if(|other| *other == key);
+            node.after.take_if(|other| *other == key);
+        }
+    }
 
-        let mut sketch = Sketch::new(nodes);
+    fn address(&self, key: usize) -> String {
+        format!("n{key}_{}", self.nodes[&key].label)
+    }
+
+    fn name(&self, key: usize) -> String {
+        format!("k{key}v{}", self.nodes[&key].version)
+    }
+
+    /// Returns the names of its objects.
+    pub(super) fn names(&self) -> Vec<String> {
+        self.nodes.keys().map(|key| self.name(*key)).collect()
+    }
+
+    /// Returns the names of the objects that have `destroy: false`.
+    pub(super) fn kept(&self) -> impl Iterator<Item = String> {
+        let kept = self.nodes.iter().filter(|(_, node)| node.is_kept);
+        kept.map(|(key, _)| self.name(*key))
+    }
+
+    /// Returns the names of the objects that an object uses, directly or through others.
+    pub(super) fn used_by(&self, name: &str) -> Vec<String> {
+        let own = self.nodes.keys().find(|key| self.name(**key) == name);
+        let next = |key: &usize| self.nodes[key].reads.or(self.nodes[key].after);
+        let chain = std::iter::successors(own.copied(), next);
+        chain.skip(1).map(|key| self.name(key)).collect()
+    }
+
+    fn sketch_of(&self, key: usize) -> Sketched {
+        let node = self.nodes[&key];
+        let mut input = text(node.input.to_string());
+        if let Some(other) = node.reads {
+            input.extend(of(self.address(other), "id"));
+            input.extend(of(self.address(other), "echo"));
+        }
+
+        let mut sketched = Sketched::thing(self.address(key))
+            .with("name", text(self.name(key)))
+            .with("input", input);
+        sketched.depends_on = Vec::from_iter(node.after.map(|other| self.address(other)));
+        sketched.from = Vec::from_iter(node.from.map(|it| address(&format!("n{key}_{it}"))));
+        sketched.lifecycle.destroy = node.is_kept.then_some(false);
+        sketched
+    }
+
+    pub(super) fn sketch(&self) -> Sketch {
+        let mut sketch = Sketch::new(self.nodes.keys().map(|key| self.sketch_of(*key)));
         if let Some(value) = self.output {
             sketch = sketch.output("version", text(value.to_string()));
         }
         if let Some(last) = self.nodes.keys().next_back() {
-            sketch = sketch.output("last", of(format!("n{last}"), "echo"));
+            sketch = sketch.output("last", of(self.address(*last), "echo"));
         }
         sketch
     }
@@ -120,20 +185,9 @@ impl Text {
 
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (
-            number,
-            Node {
-                input,
-                force,
-                reads,
-            },
-        ) in &self.nodes
-        {
-            write!(
-                f,
-                "n{number}(input {input}, force {force}, reads {reads:?}) "
-            )?;
+        for (key, node) in &self.nodes {
+            write!(f, "\n  {key}: {node:?}")?;
         }
-        write!(f, "output {:?}", self.output)
+        write!(f, "\n  output: {:?}", self.output)
     }
 }

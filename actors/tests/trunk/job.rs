@@ -4,11 +4,14 @@ use crate::testing::World;
 use crate::testing::estate::Sketch;
 use crate::testing::mortal::Life;
 use crate::testing::turnstile::Turnstile;
-use crate::{Ancestry, Applied, Options, Reading, Relation, RunError, Trunk, codes};
+use crate::{
+    Ancestry, Applied, CommitHeader, ErrorKind, Loaded, Options, Reading, Relation, RunError,
+    Skipped, SkippedText, Trunk, codes,
+};
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Holder, Host, Liveness};
 use pravo_store::Processes;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -16,7 +19,7 @@ use std::time::Duration;
 /// Says how the jobs can tell which of two commits is newer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Order {
-    /// Each has `-sequence`, and a shallow clone.
+    /// Each has `-sequence`, and the commits up to its own.
     Numbers,
     /// Each has all commits.
     Ancestry,
@@ -26,16 +29,35 @@ pub(super) enum Order {
 impl Ancestry for Order {
     fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation> {
         let relation = |other: &&str| match self {
-            Self::Ancestry if *other < own => Relation::Older,
+            Self::Numbers | Self::Ancestry if *other < own => Relation::Older,
             Self::Ancestry => Relation::Newer,
             Self::Numbers | Self::Unknown => Relation::Unknown,
         };
         others.iter().map(relation).collect()
     }
+
+    fn header(&self, own: &str) -> CommitHeader {
+        let parent = own.parse::<usize>().unwrap().checked_sub(1);
+        CommitHeader {
+            parents: Vec::from_iter(parent.map(hash_of)),
+            time: None,
+        }
+    }
 }
 
-/// The error of a job that does not exit with 0.
-pub(super) type Ending = Result<(), String>;
+fn hash_of(commit: usize) -> String {
+    format!("{commit:02}")
+}
+
+/// The end of a job, with its error.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    Succeeded,
+    /// It may succeed if it is run again.
+    Failed(String),
+    /// It needs a skipped commit to be applied first.
+    Refused(String),
+}
 
 /// The processes as one job sees them.
 #[derive(Clone)]
@@ -74,7 +96,8 @@ pub(super) struct Job {
 /// All that the thread of a job has.
 struct Command {
     world: Arc<World>,
-    sketch: Sketch,
+    /// The texts of all commits up to its own.
+    commits: Vec<Sketch>,
     holder: Holder,
     options: Options,
     process: Process,
@@ -85,7 +108,7 @@ struct Command {
 impl Job {
     pub(super) fn start(
         world: &Arc<World>,
-        sketch: &Sketch,
+        commits: &[Sketch],
         commit: usize,
         order: Order,
         may_wait: bool,
@@ -100,7 +123,7 @@ impl Job {
 
         let holder = Holder {
             commit: Some(Commit {
-                hash: format!("{commit:02}"),
+                hash: hash_of(commit),
                 dirty: false,
             }),
             sequence: (order == Order::Numbers).then_some(commit as u64),
@@ -121,7 +144,7 @@ impl Job {
         let life = Arc::new(Life::behind(Arc::clone(&turnstile)));
         let command = Command {
             world: Arc::clone(world),
-            sketch: sketch.clone(),
+            commits: commits[..=commit].to_vec(),
             holder,
             options,
             process: process.clone(),
@@ -154,7 +177,7 @@ impl Job {
     pub(super) fn ending(mut self) -> Ending {
         let ending = self.thread.take().unwrap().join().unwrap();
         if self.life.is_dead() {
-            return Err("killed".to_owned());
+            return Ending::Failed("killed".to_owned());
         }
         ending
     }
@@ -185,13 +208,18 @@ impl Command {
                     Arc::make_mut(&mut self.options.done).extend(applied.done);
                     continue;
                 }
-                Ok(_) => return Ok(()),
+                Ok(_) => return Ending::Succeeded,
             };
 
+            let summary = error.diagnostics[0].summary.clone();
             match error.diagnostics[0].code() {
-                Some(codes::SUPERSEDED) => return Ok(()),
+                Some(codes::SUPERSEDED) => return Ending::Succeeded,
                 Some(codes::STALE_PLAN | codes::LOCKED) if may_wait => {}
-                _ => return Err(error.diagnostics[0].summary.clone()),
+                Some(codes::SKIPPED_COMMIT) => return Ending::Refused(summary),
+                _ if error.error_kind == ErrorKind::Specification => {
+                    return Ending::Refused(summary);
+                }
+                _ => return Ending::Failed(summary),
             }
         }
     }
@@ -201,8 +229,36 @@ impl Command {
         let locker = world.locker_of(&life, Arc::new(self.process.clone()), self.holder.clone())?;
         let reading = Reading::for_plan(&self.options, &self.holder);
 
-        let running = world.start_as(&self.sketch, life, locker, self.options.clone(), reading)?;
+        let loaded = World::load(&locker, reading)?;
+        let options = Options {
+            skipped: self.skipped(&loaded).map(Arc::new),
+            ..self.options.clone()
+        };
+
+        let own = self.commits.last().unwrap();
+        let running = world.start_as(own, life, locker, options, loaded)?;
         running.session.apply(running.session.plan()?)
+    }
+
+    /// Replays the commits since the last finished job.
+    fn skipped(&self, loaded: &Loaded) -> Option<Skipped> {
+        let trunk = self.options.trunk.as_ref()?;
+        let finished = trunk.skipped_since(&self.holder, loaded.newest()?)?;
+        let own = self.commits.len() - 1;
+
+        let read = |commit: usize| {
+            let mut sketch = self.commits[commit].clone();
+            sketch.declare();
+            let installed = &BTreeMap::new();
+            SkippedText::read(hash_of(commit), &mut sketch, installed, &loaded.records).unwrap()
+        };
+        let first = finished.commit?.parse::<usize>().unwrap() + 1;
+        let texts = Vec::from_iter((first..own).map(read));
+        Some(Skipped::replay(
+            &texts,
+            Some(&hash_of(own)),
+            &loaded.records,
+        ))
     }
 }
 
