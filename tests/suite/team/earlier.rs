@@ -215,6 +215,12 @@ fn the_objects_of_an_earlier_test_are_cleaned_up() {
 
     // An archive ends each file with a newline, which this object did not have.
     earlier.world.write("made.txt", "made by a test");
+
+    // The locks of another machine count until their heartbeat is old, whatever today's date is.
+    for lock in earlier.world.holding(".pravo/tests", r#""nonce": "#) {
+        let age = |it: &mut Value| it["renewed_at"] = "2020-01-01T00:00:00.000Z".into();
+        earlier.world.alter(&lock, age);
+    }
     earlier.ok("test -cleanup");
     assert!(!earlier.world.dir.join("made.txt").exists());
     assert_eq!(earlier.world.holding(".pravo/tests", "made"), [""; 0]);

@@ -3,7 +3,7 @@
 use super::site::Site;
 use super::{APPLY, CAREFUL, REKEY, assert_unlocked, ended, seal, store};
 use crate::estate::Estate;
-use crate::plans::{edit, standing, wait_until};
+use crate::plans::{edit, fresh, standing, wait_until};
 use crate::world::has;
 use serde_json::json;
 use std::process::Child;
@@ -74,6 +74,110 @@ fn a_job_applies_what_is_free_and_then_reverts_the_running_one_on_any_store() {
     );
     estate.ends(0, "plan -detailed-exitcode");
     assert_unlocked(&estate);
+}
+
+/// Applies one text, holds the job of the next in its change of `a`, and starts that of a third.
+/// Returns what the third does beside the second, what it does afterwards, and its exit code.
+fn overlap([first, older, newer]: [&str; 3]) -> (Vec<String>, Vec<String>, i32) {
+    let mut estate = standing(first);
+    edit(&estate, older);
+    let running = held(&mut estate, &job(1), "apply");
+    estate.deeds();
+
+    edit(&estate, newer);
+    let waiting = started_until(&estate, &job(2), "Waiting for");
+    let beside = estate.deeds();
+
+    estate.world.write("go", "");
+    assert_eq!(ended(running).0, 0);
+    let code = ended(waiting).0;
+    (beside, estate.deeds(), code)
+}
+
+#[test]
+fn a_job_waits_for_what_is_renamed_moved_or_used() {
+    let chain = |net: u32, user: &str| {
+        format!("net: T & {{size: {net}}}; subnet: T & {{$depends_on: [net]}}; {user}")
+    };
+    let user = "a: T & {$depends_on: [subnet]}";
+    let moved = r#"b: T & {name: "a", note: "2", $from: "a"}"#;
+
+    for (texts, afterwards) in [
+        (["s: T", "s: T; a: T", "s: T; b: T"], 2),
+        (["a: T", r#"a: T & {note: "2"}"#, moved], 0),
+        ([&chain(1, ""), &chain(1, user), &chain(2, user)], 1),
+        ([&chain(1, ""), &chain(1, user), &chain(2, "a: T")], 1),
+    ] {
+        let (beside, later, code) = overlap(texts);
+        assert_eq!(
+            (beside.len(), later.len(), code),
+            (0, afterwards, 0),
+            "{texts:?}"
+        );
+    }
+}
+
+#[test]
+fn the_policies_judge_all_rounds_of_a_job_together() {
+    let policy = "one: pravo.#Policy & {rule: summary: change: <2};";
+    let first = format!(r#"{policy} b: T & {{note: "1"}}"#);
+    let older = format!(r#"{first}; a: T & {{note: "1"}}"#);
+    let newer = text(2, 2) + policy;
+
+    let (beside, later, code) = overlap([&first, &older, &newer]);
+    assert_eq!((beside, later, code), (vec!["update b".into()], vec![], 5));
+}
+
+#[test]
+fn a_job_with_a_number_leaves_no_work() {
+    let late = r#"a: T; each: {if a.id != "" {b: T}}"#;
+    let estate = fresh(late);
+    estate.ends(0, &job(1));
+    estate.ends(0, "plan -detailed-exitcode");
+
+    let estate = fresh(late);
+    estate.ends(0, "plan -out=saved");
+    has(
+        &estate.ends(3, "apply saved -sequence=1"),
+        "could not know all the work",
+    );
+}
+
+#[test]
+fn an_apply_that_fails_early_keeps_its_moves() {
+    let with = |note: u32, db: &str| format!(r#"a: T & {{note: "{note}"}}; {db}"#);
+    let new = r#"new: T & {name: "old", note: "2", $depends_on: [a]}"#;
+    let mut estate = standing(&with(1, "old: T"));
+
+    edit(&estate, &with(2, &format!(r#"{new}; new: $from: "old""#)));
+    estate.rules = json!([{"call": "apply", "name": "a", "error": "no"}]);
+    estate.ends(1, APPLY);
+    estate.deeds();
+
+    estate.rules = json!([]);
+    edit(&estate, &with(2, new));
+    estate.apply();
+    assert_eq!(estate.deeds(), ["update a", "update old"]);
+}
+
+#[test]
+fn a_job_that_is_superseded_in_its_plan_leaves_no_import() {
+    let mut estate = standing("s: T");
+    edit(&estate, r#"s: T; a: T & {$import: "a"}"#);
+    let older = held(&mut estate, &job(1), "read");
+
+    edit(&estate, "s: T");
+    estate.ends(0, &job(2));
+    estate.world.write("go", "");
+    has(&ended(older).1, "superseded by job 2");
+    assert_eq!(estate.record("a"), None);
+}
+
+#[test]
+fn a_damaged_mark_is_found() {
+    let estate = standing("a: T");
+    estate.world.write("pravo.state/newest.json", "{");
+    has(&estate.ends(1, "state verify"), "newest.json");
 }
 
 #[test]
