@@ -42,7 +42,8 @@ pub(crate) enum Credential {
 
 /// The sources of logins.
 pub(crate) struct Tokens {
-    netrc: Netrc,
+    /// The file, or why it can't be read. That matters only to a request that may need it.
+    netrc: Result<Netrc, String>,
     variables: Vec<(String, Secret)>,
     blocks: Vec<(String, Secret)>,
     helper: Option<Helper>,
@@ -95,7 +96,7 @@ impl Tokens {
     /// Returns the login for a request. None is sent without TLS, except to this machine.
     ///
     /// # Errors
-    /// Fails if the credentials helper does.
+    /// Fails if the credentials helper does, or if `.netrc` can't be read.
     pub(crate) fn of(&self, url: &Url, login: Login<'_>) -> Result<Option<Credential>, String> {
         let Some(asked) = host(url).filter(|_| is_safe(url)) else {
             return Ok(None);
@@ -103,7 +104,7 @@ impl Tokens {
 
         let token = match login {
             Login::None => None,
-            Login::Netrc => return Ok(self.netrc.login(url)),
+            Login::Netrc => return Ok(self.netrc.as_ref()?.login(url)),
             Login::Registry { host, service } if url.origin() == service.origin() => {
                 match self.token(host)? {
                     Some(token) => Some(token),

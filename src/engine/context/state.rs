@@ -67,6 +67,16 @@ impl Context {
         location: &BucketLocation,
         cache: Option<PathBuf>,
     ) -> Result<Arc<Bucket>, String> {
+        self.new_bucket_without(location, cache, &[])
+    }
+
+    /// Opens a bucket as if some environment variables were not set.
+    pub(crate) fn new_bucket_without(
+        &self,
+        location: &BucketLocation,
+        cache: Option<PathBuf>,
+        unset: &[&str],
+    ) -> Result<Arc<Bucket>, String> {
         let attempts = self
             .platform
             .variable("AWS_MAX_ATTEMPTS")
@@ -78,9 +88,8 @@ impl Context {
             .platform
             .public_variables()
             .into_iter()
-            .filter_map(|(name, value)| {
-                Some((name.into_string().ok()?, value.into_string().ok()?))
-            });
+            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+            .filter(|(name, _)| !unset.contains(&name.as_str()));
 
         let options = Options {
             cache,

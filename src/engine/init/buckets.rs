@@ -6,17 +6,26 @@ use pravo_state::BucketLocation;
 use pravo_store::ObjectStore;
 use std::fmt;
 
+/// The logins that are meant for the backend or the provider. Any module may name any bucket, so it
+/// gets only the access token or the default credentials, as in OpenTofu.
+const OF_BACKEND: &[&str] = &[
+    "GOOGLE_BACKEND_CREDENTIALS",
+    "GOOGLE_CREDENTIALS",
+    "GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT",
+    "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
+];
+
 pub(super) struct ModuleBuckets(pub(super) Context);
 
 impl Buckets for ModuleBuckets {
     fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, String> {
-        let bucket = self.0.new_bucket(bucket, None)?;
+        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
         let found = self.0.wait(bucket.get(key));
         Ok(found.map_err(|error| error.to_string())?.map(|it| it.bytes))
     }
 
     fn read_all(&self, bucket: &BucketLocation, receive: &mut Receiver<'_>) -> Result<(), String> {
-        let bucket = self.0.new_bucket(bucket, None)?;
+        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
         let keys = self.0.wait(bucket.all_keys());
         for key in keys.map_err(|error| error.to_string())? {
             let found = self.0.wait(bucket.get(&key));

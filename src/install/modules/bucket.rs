@@ -77,6 +77,9 @@ fn locate(cloud: Cloud, url: &Url) -> Result<(BucketLocation, String), String> {
     let path = percent_decode_str(url.path()).decode_utf8_lossy();
     let path = path.trim_start_matches('/');
     match cloud {
+        Cloud::Google if url.fragment().is_some_and(|it| !it.is_empty()) => {
+            Err("pravo does not support a generation after #; give each version a path".to_owned())
+        }
         Cloud::Google => in_google(url, path).ok_or_else(|| {
             "want gcs::https://www.googleapis.com/storage/v1/BUCKET/PATH".to_owned()
         }),

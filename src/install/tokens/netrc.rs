@@ -18,23 +18,28 @@ struct Machine {
 
 impl Netrc {
     /// Reads the file that `NETRC` names, or else the one in the home directory.
-    pub(super) fn read(environment: &[(OsString, OsString)]) -> Self {
+    pub(super) fn read(environment: &[(OsString, OsString)]) -> Result<Self, String> {
         let path = |wanted: &str| {
             let mut set = environment.iter().filter(|(_, value)| !value.is_empty());
             set.find(|(name, _)| name == wanted)
                 .map(|(_, value)| PathBuf::from(value))
         };
         let file = path("NETRC").or_else(|| Some(path("HOME")?.join(".netrc")));
-        let bytes = file
-            .and_then(|it| std::fs::read(it).ok())
-            .unwrap_or_default();
-        Self::parse(&String::from_utf8_lossy(&bytes))
+        let Some(file) = file.filter(|it| it.is_file()) else {
+            return Ok(Self(Vec::new()));
+        };
+
+        let bytes = std::fs::read(&file)
+            .map_err(|error| format!("has no login: cannot read {}: {error}", file.display()))?;
+        Ok(Self::parse(&String::from_utf8_lossy(&bytes)))
     }
 
     fn parse(text: &str) -> Self {
         let lines = text.trim_start_matches('\u{feff}').lines();
-        let lines = lines.filter(|line| !line.trim_start().starts_with('#'));
-        let mut words = lines.flat_map(str::split_whitespace);
+        let mut words = lines.flat_map(|line| {
+            line.split_whitespace()
+                .take_while(|it| !it.starts_with('#'))
+        });
 
         let mut machines = Vec::<Machine>::new();
         while let Some(word) = words.next() {

@@ -23,7 +23,7 @@ pub struct ConfigLocations {
 impl ConfigLocations {
     /// Returns the files that count: the named one alone; or the first that exists of `~/.tofurc`,
     /// `~/.terraformrc` and `opentofu/tofurc` in the configuration directory, and after it every
-    /// `*.tfrc` and `*.tfrc.json` of `~/.terraform.d`, by name.
+    /// `*.tfrc` and `*.tfrc.json` of `~/.terraform.d`, or without that of `opentofu`, by name.
     fn files(&self) -> Vec<PathBuf> {
         if let Some(named) = &self.named {
             return vec![named.clone()];
@@ -39,11 +39,12 @@ impl ConfigLocations {
             .find(|p| p.is_file())
             .into_iter()
             .collect();
-        let more = self
-            .home
-            .iter()
-            .flat_map(|home| fragments(&home.join(".terraform.d")));
-        files.extend(more);
+
+        let usual = self.home.iter().map(|home| home.join(".terraform.d"));
+        let newer = self.xdg_config.iter().map(|xdg| xdg.join("opentofu"));
+        if let Some(directory) = usual.chain(newer).find(|it| it.exists()) {
+            files.extend(fragments(&directory));
+        }
         files
     }
 
