@@ -235,6 +235,16 @@ impl Bucket {
             .await
     }
 
+    /// Returns true if a table of DynamoDB has the item that is Terraform's lock with this ID.
+    ///
+    /// # Errors
+    /// Fails if the table can't be read. A missing table counts as a denial.
+    pub async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Error> {
+        let (table, id) = (table.to_owned(), id.to_owned());
+        self.run(async move |store| store.requests.has_lock_item(&table, &id).await)
+            .await
+    }
+
     /// Runs work on the runtime of the bucket.
     fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> Answer<'_, T>
     where

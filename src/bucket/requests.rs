@@ -102,6 +102,16 @@ impl Requests {
             .await
     }
 
+    /// Returns true if a table of DynamoDB has a lock. Only the backend of S3 has such a table.
+    pub(crate) async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Error> {
+        let Service::S3(s3) = &self.service else {
+            return Ok(false);
+        };
+        let verb = format!("read the table {table} for");
+        self.repeat(&verb, "", |_| s3.has_lock_item(table, id))
+            .await
+    }
+
     /// Returns true if somebody holds the lease of an object. Only Azure has leases.
     pub(crate) async fn is_leased(&self, key: &str) -> Result<bool, Error> {
         let Service::Blobs(blobs) = &self.service else {

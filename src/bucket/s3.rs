@@ -82,6 +82,16 @@ impl S3 {
         Ok(Some(Found { bytes, tag, nonce }))
     }
 
+    pub(crate) async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Failure> {
+        client::has_lock_item(
+            &self.location,
+            &self.surroundings,
+            &self.secrets,
+            (table, id),
+        )
+        .await
+    }
+
     /// Returns true if a listing shows that there is no such object. S3 refuses to read a key that
     /// a policy does not name, whether it exists or not.
     async fn is_unlisted(&self, key: &str) -> bool {

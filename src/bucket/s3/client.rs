@@ -6,12 +6,15 @@ mod credentials;
 mod headers;
 mod profiles;
 mod role;
+mod table;
 
 pub(crate) use credentials::NO_CREDENTIALS;
 
+use crate::failure::Failure;
 use crate::meter::Meter;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
+use aws_credential_types::provider::SharedCredentialsProvider;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::interceptors::{
     BeforeDeserializationInterceptorContextRef, BeforeTransmitInterceptorContextRef,
@@ -42,6 +45,58 @@ pub(crate) struct Surroundings {
     pub(crate) directory: PathBuf,
 }
 
+/// The configuration of AWS for a location, and its source of credentials.
+struct Setup {
+    shared: SdkConfig,
+    credentials: SharedCredentialsProvider,
+}
+
+impl Setup {
+    async fn load(
+        location: &BucketLocation,
+        profiles: &Profiles,
+        connections: Connections,
+        secrets: &Secrets,
+    ) -> Self {
+        let settings = &location.settings;
+        let mut loader = aws_config::defaults(BehaviorVersion::latest())
+            .region(profiles.region(location.region.clone()))
+            .profile_files(profiles.files.clone())
+            .http_client(connections);
+        if settings.get("use_fips_endpoint") == Some("true") {
+            loader = loader.use_fips(true);
+        }
+        if settings.get("use_dualstack_endpoint") == Some("true") {
+            loader = loader.use_dual_stack(true);
+        }
+        if let Some(profile) = &profiles.name {
+            loader = loader.profile_name(profile);
+        }
+
+        let shared = loader.load().await;
+        Self {
+            credentials: credentials::provider(location, &shared, profiles, secrets).await,
+            shared,
+        }
+    }
+}
+
+/// Returns true if a table of DynamoDB has Terraform's lock with this ID.
+pub(crate) async fn has_lock_item(
+    location: &BucketLocation,
+    surroundings: &Surroundings,
+    secrets: &Secrets,
+    (table, id): (&str, &str),
+) -> Result<bool, Failure> {
+    let profiles = Profiles::load(location, &surroundings.directory).await;
+    let connections = || {
+        Connections::new(location, profiles.ca_bundle().as_deref(), secrets)
+            .map_err(Failure::permanent)
+    };
+    let setup = Setup::load(location, &profiles, connections()?, secrets).await;
+    setup.has_item(location, &connections()?, table, id).await
+}
+
 /// Creates a client, or returns what is wrong with the AWS configuration. Also returns its
 /// endpoint, which may come from the environment.
 pub(crate) async fn connect(
@@ -50,7 +105,6 @@ pub(crate) async fn connect(
     meter: &Meter,
     secrets: &Secrets,
 ) -> (Result<Client, String>, Option<String>) {
-    let settings = &location.settings;
     let profiles = Profiles::load(location, &surroundings.directory).await;
     let connections = match Connections::new(location, profiles.ca_bundle().as_deref(), secrets) {
         Ok(connections) => connections,
@@ -58,24 +112,14 @@ pub(crate) async fn connect(
     };
     let has_proxy = surroundings.has_proxy || connections.has_own_proxy();
 
-    let mut loader = aws_config::defaults(BehaviorVersion::latest())
-        .region(profiles.region(location.region.clone()))
-        .profile_files(profiles.files.clone())
-        .http_client(connections);
-    if settings.get("use_fips_endpoint") == Some("true") {
-        loader = loader.use_fips(true);
-    }
-    if settings.get("use_dualstack_endpoint") == Some("true") {
-        loader = loader.use_dual_stack(true);
-    }
-    if let Some(profile) = &location.profile {
-        loader = loader.profile_name(profile);
-    }
-    let shared = loader.load().await;
+    let Setup {
+        shared,
+        credentials,
+    } = Setup::load(location, &profiles, connections, secrets).await;
     let endpoint = location.endpoint.clone();
     let endpoint = endpoint.or_else(|| configured_endpoint(&shared, "S3"));
     let mut config = Builder::from(&shared)
-        .credentials_provider(credentials::provider(location, &shared, &profiles, secrets).await)
+        .credentials_provider(credentials)
         .identity_cache(
             IdentityCache::lazy()
                 .load_timeout(CREDENTIALS_TIMEOUT)

@@ -44,6 +44,22 @@ impl Connections {
         })
     }
 
+    /// Returns a new pool, with the timeouts and the clock of an SDK if that asks for it.
+    pub(super) fn connector(
+        &self,
+        of_sdk: Option<(&HttpConnectorSettings, &RuntimeComponents)>,
+    ) -> Connector {
+        let mut builder = Connector::builder()
+            .tls_provider(Provider::Rustls(CryptoMode::AwsLc))
+            .tls_context(self.tls.clone())
+            .proxy_config(self.proxy.clone().unwrap_or_else(ProxyConfig::from_env));
+        if let Some((settings, components)) = of_sdk {
+            builder = builder.connector_settings(settings.clone());
+            builder.set_sleep_impl(components.sleep_impl());
+        }
+        builder.build()
+    }
+
     pub(super) fn has_own_proxy(&self) -> bool {
         self.proxy.is_some()
     }
@@ -132,15 +148,7 @@ impl HttpClient for Connections {
         settings: &HttpConnectorSettings,
         components: &RuntimeComponents,
     ) -> SharedHttpConnector {
-        let set_up = || {
-            let mut builder = Connector::builder()
-                .tls_provider(Provider::Rustls(CryptoMode::AwsLc))
-                .tls_context(self.tls.clone())
-                .proxy_config(self.proxy.clone().unwrap_or_else(ProxyConfig::from_env))
-                .connector_settings(settings.clone());
-            builder.set_sleep_impl(components.sleep_impl());
-            SharedHttpConnector::new(builder.build())
-        };
+        let set_up = || SharedHttpConnector::new(self.connector(Some((settings, components))));
         let timeouts = [settings.connect_timeout(), settings.read_timeout()];
         lock(&self.pools)
             .entry(timeouts)

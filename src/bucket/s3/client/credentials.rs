@@ -6,8 +6,12 @@ use super::role::{AssumedRole, WebToken, token_service};
 use crate::lock;
 use crate::secrets::Secrets;
 use aws_config::SdkConfig;
+use aws_config::ecs::EcsCredentialsProvider;
+use aws_config::environment::EnvironmentVariableCredentialsProvider;
+use aws_config::meta::credentials::CredentialsProviderChain;
 use aws_config::profile::ProfileFileCredentialsProvider;
 use aws_config::provider_config::ProviderConfig;
+use aws_config::web_identity_token::WebIdentityTokenCredentialsProvider;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
@@ -108,8 +112,13 @@ fn own_source(
         );
         return SharedCredentialsProvider::new(keys);
     }
+
     // The default chain would prefer keys in the environment to a profile of the settings.
-    if let (None, Some(chain)) = (&location.profile, shared.credentials_provider()) {
+    let skips_metadata = location.settings.get("skip_metadata_api_check") == Some("true");
+    if let Some(chain) = shared.credentials_provider()
+        && location.profile.is_none()
+        && !skips_metadata
+    {
         return chain;
     }
     let mut config = ProviderConfig::default().with_region(shared.region().cloned());
@@ -119,10 +128,31 @@ fn own_source(
     let mut profile = ProfileFileCredentialsProvider::builder()
         .configure(&config)
         .profile_files(profiles.files.clone());
-    if let Some(name) = &location.profile {
+    if let Some(name) = &profiles.name {
         profile = profile.profile_name(name);
     }
-    SharedCredentialsProvider::new(profile.build())
+
+    match location.profile {
+        Some(_) => SharedCredentialsProvider::new(profile.build()),
+        None => SharedCredentialsProvider::new(chain_without_metadata(&config, profile.build())),
+    }
+}
+
+/// Returns the SDK's default chain without its last source, the metadata service of EC2.
+fn chain_without_metadata(
+    config: &ProviderConfig,
+    profile: ProfileFileCredentialsProvider,
+) -> CredentialsProviderChain {
+    let web_identity = WebIdentityTokenCredentialsProvider::builder().configure(config);
+    let container = EcsCredentialsProvider::builder().configure(config);
+
+    CredentialsProviderChain::first_try(
+        "Environment",
+        EnvironmentVariableCredentialsProvider::new(),
+    )
+    .or_else("Profile", profile)
+    .or_else("WebIdentityToken", web_identity.build())
+    .or_else("EcsContainer", container.build())
 }
 
 /// A source of credentials whose errors are one whole message, the same at every attempt.
@@ -183,4 +213,40 @@ impl ProvideCredentials for Explained {
 
 fn one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Connections, Setup};
+    use super::*;
+    use pravo_state::meta::settings_of;
+    use std::path::Path;
+
+    /// Describes the sources of credentials. None of them is asked.
+    async fn sources(skips_metadata: bool) -> String {
+        let mut rows = settings_of("s3").unwrap().iter();
+        let row = rows
+            .find(|it| it.name == "skip_metadata_api_check")
+            .unwrap();
+        let mut location = BucketLocation::default();
+        location.settings.insert(row, skips_metadata.to_string());
+
+        let profiles = Profiles::load(&location, Path::new(".")).await;
+        let secrets = Secrets::default();
+        let setup = Setup::load(&location, &profiles, Connections::default(), &secrets).await;
+        format!("{:?}", setup.credentials)
+    }
+
+    #[test]
+    fn the_metadata_service_can_be_left_out() {
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        assert!(
+            runtime
+                .block_on(sources(false))
+                .contains("Ec2InstanceMetadata")
+        );
+
+        let without = runtime.block_on(sources(true));
+        assert!(without.contains("EcsContainer") && !without.contains("Ec2InstanceMetadata"));
+    }
 }

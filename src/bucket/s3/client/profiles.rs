@@ -13,6 +13,8 @@ use std::path::{Path, PathBuf};
 pub(super) struct Profiles {
     /// The files, for the SDK.
     pub(super) files: EnvConfigFiles,
+    /// The selected profile, if the SDK would not find it by itself.
+    pub(super) name: Option<String>,
     /// The file of `custom_ca_bundle`.
     own_ca_bundle: Option<String>,
     /// The directory from which the paths in the settings start.
@@ -27,7 +29,9 @@ impl Profiles {
     /// Reads the files. Unless the settings name a profile, the environment selects it.
     pub(super) async fn load(location: &BucketLocation, directory: &Path) -> Self {
         let settings = &location.settings;
-        let name = location.profile.clone();
+        let by_older_variable =
+            || variable("AWS_DEFAULT_PROFILE").filter(|_| variable("AWS_PROFILE").is_none());
+        let name = location.profile.clone().or_else(by_older_variable);
         let named = |written: Vec<String>, usual: String| match &written[..] {
             [] => vec![usual],
             _ => written
@@ -67,7 +71,8 @@ impl Profiles {
         }
         let files = files.build();
         let is_named = name.is_some() || variable("AWS_PROFILE").is_some();
-        let parsed = load(&Fs::real(), &Env::real(), &files, name.map(Into::into)).await;
+        let selected = name.clone().map(Into::into);
+        let parsed = load(&Fs::real(), &Env::real(), &files, selected).await;
         let found = match &parsed {
             Ok(set) => missing_profile(set, is_named),
             Err(error) => error.source().map(ToString::to_string),
@@ -81,6 +86,7 @@ impl Profiles {
         });
         Self {
             files,
+            name,
             own_ca_bundle: settings
                 .get("custom_ca_bundle")
                 .map(|it| from_directory(directory, it)),
