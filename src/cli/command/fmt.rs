@@ -1,5 +1,7 @@
 //! `pravo fmt`: lays out files of both languages, with the flags of `tofu fmt`. It needs no root.
 
+mod stray;
+
 use super::cue;
 use crate::args::{Fmt, Global};
 use crate::exit::Code;
@@ -8,6 +10,7 @@ use crate::voice::Voice;
 use pravo_engine::{Diagnostic, Position};
 use pravo_load::path::{clean, relative};
 use std::fs;
+use std::io::Write;
 use std::path::PathBuf;
 
 /// The exit code of `-check` if a file would change.
@@ -22,6 +25,8 @@ struct Formatter<'a> {
     /// True if `.cue` files are formatted too. A check that passes with OpenTofu must not fail on
     /// them.
     takes_cue: bool,
+    /// True if the current file has bytes that are not UTF-8.
+    has_stray_bytes: bool,
     has_changes: bool,
     has_failed: bool,
 }
@@ -36,6 +41,7 @@ pub(crate) fn run(ui: Ui, global: &Global, arguments: &Fmt) -> u8 {
             .canonicalize()
             .unwrap_or_else(|_| global.root.clone()),
         takes_cue: global.voice == Voice::Pravo,
+        has_stray_bytes: false,
         has_changes: false,
         has_failed: false,
     };
@@ -151,7 +157,7 @@ impl Formatter<'_> {
         }
         if !check
             && !no_write
-            && let Err(error) = cue::replace(&self.root.join(path), new.as_bytes())
+            && let Err(error) = cue::replace(&self.root.join(path), &self.bytes_of(&new))
         {
             self.fail(format!("cannot write {path}: {error}"));
         }
@@ -159,7 +165,9 @@ impl Formatter<'_> {
 
     /// Returns the text of a file before and after, or reports its error.
     fn of_hcl(&mut self, path: &str, bytes: Vec<u8>) -> Option<(String, String)> {
-        let Ok(old) = String::from_utf8(bytes) else {
+        let text = String::from_utf8(bytes);
+        self.has_stray_bytes = text.is_err();
+        let Some(old) = text.map_or_else(|it| stray::to_text(it.as_bytes()), Some) else {
             self.fail(format!("{path} is not UTF-8; save it as UTF-8"));
             return None;
         };
@@ -182,14 +190,30 @@ impl Formatter<'_> {
 
     /// Like [`Formatter::of_hcl`], for CUE.
     fn of_cue(&mut self, path: &str, bytes: &[u8]) -> Option<(String, String)> {
+        self.has_stray_bytes = false;
         let new = cue::formatted(&self.root, path);
         self.has_failed |= new.is_none();
         Some((String::from_utf8_lossy(bytes).into_owned(), new?))
     }
 
+    fn bytes_of(&self, text: &str) -> Vec<u8> {
+        if self.has_stray_bytes {
+            stray::to_bytes(text)
+        } else {
+            text.as_bytes().to_vec()
+        }
+    }
+
     fn print_text(&self, text: &str) {
-        self.ui
-            .verbatim(&format!("{}\n", text.strip_suffix('\n').unwrap_or(text)));
+        let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
+        if !self.has_stray_bytes {
+            return self.ui.verbatim(&text);
+        }
+
+        // It remembers a failure for the exit code.
+        let mut output = ui::Output::new();
+        let _ = output.write_all(&self.bytes_of(&text));
+        let _ = output.flush();
     }
 
     fn print_diff(&self, path: &str, old: &str, new: &str) {

@@ -13,7 +13,9 @@ use pravo_cue::syntax::simplify::simplify_labels;
 use pravo_cue::syntax::source::{Pos, Rel};
 use pravo_cue::syntax::tree::Tree;
 use pravo_load::path::{clean, relative};
+use std::io::ErrorKind::{PermissionDenied, ResourceBusy};
 use std::io::Write;
+use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -265,18 +267,34 @@ impl Formatter<'_, '_> {
     }
 }
 
-/// Replaces the content of a file in one step: a reader sees the old or the new text.
+/// Replaces the content of a file, and keeps its owner and its links. Where that can be done in one
+/// step, a reader sees the old or the new text.
 pub(crate) fn replace(path: &Path, content: &[u8]) -> std::io::Result<()> {
-    // A link stays a link.
     let path: PathBuf = path.canonicalize()?;
+    let old = std::fs::metadata(&path)?;
+    if old.nlink() == 1 {
+        match rename_over(&path, &old, content) {
+            Err(error) if matches!(error.kind(), PermissionDenied | ResourceBusy) => {}
+            result => return result,
+        }
+    }
+
+    let mut file = std::fs::File::options().write(true).open(&path)?;
+    file.write_all(content)?;
+    file.set_len(content.len() as u64)?;
+    file.sync_all()
+}
+
+fn rename_over(path: &Path, old: &std::fs::Metadata, content: &[u8]) -> std::io::Result<()> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let temporary = path.with_file_name(format!(".{name}.{}", std::process::id()));
     let written = (|| {
         let mut file = std::fs::File::create_new(&temporary)?;
-        file.set_permissions(std::fs::metadata(&path)?.permissions())?;
+        fchown(&file, Some(old.uid()), Some(old.gid()))?;
+        file.set_permissions(old.permissions())?;
         file.write_all(content)?;
         file.sync_all()?;
-        std::fs::rename(&temporary, &path)
+        std::fs::rename(&temporary, path)
     })();
     if written.is_err() {
         let _ = std::fs::remove_file(&temporary);
