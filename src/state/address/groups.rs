@@ -32,6 +32,18 @@ impl Address {
         self.0.ends_with(ANY)
     }
 
+    /// Returns this group once for each start of its path that has a new name in `paths`.
+    pub(crate) fn renamed_groups(
+        &self,
+        paths: &BTreeMap<String, String>,
+    ) -> impl Iterator<Item = Self> {
+        let steps = written_steps(&self.0);
+        (1..steps.len()).rev().filter_map(move |end| {
+            let start = paths.get(&steps[..end].concat())?;
+            Some(Self((start.clone() + &steps[end..].concat()).into()))
+        })
+    }
+
     /// Like [`Address::parse`], but also accepts a group.
     ///
     /// # Errors

@@ -37,6 +37,8 @@ pub struct Moves {
     addresses: BTreeMap<Address, Address>,
     /// The same mapping as strings, including the enclosing structs that were renamed too.
     paths: BTreeMap<String, String>,
+    /// The new names of the groups that move as a whole.
+    groups: BTreeMap<Address, Address>,
     is_confirmed: bool,
 }
 
@@ -58,8 +60,25 @@ impl Moves {
         Self {
             addresses,
             paths,
+            groups: BTreeMap::new(),
             is_confirmed: true,
         }
+    }
+
+    /// Also renames each group that these records depend on, if all its members move together.
+    #[must_use]
+    pub fn with_groups<'a>(mut self, records: impl Iterator<Item = &'a Record> + Clone) -> Self {
+        let groups = Groups::among(records.clone().flat_map(Record::all_dependencies));
+        for (group, members) in groups.members(records.map(|it| &it.addr)) {
+            let takes_all = |renamed: &Address| {
+                let new = Groups::among([renamed]);
+                let mut moved = members.iter().map(|it| self.addresses.get(*it));
+                moved.all(|to| to.is_some_and(|it| new.contains(it)))
+            };
+            let renamed = group.renamed_groups(&self.paths).find(takes_all);
+            self.groups.extend(renamed.map(|it| (group.clone(), it)));
+        }
+        self
     }
 
     /// Returns moves of a plan. Their records keep the old addresses until an apply writes them.
@@ -111,12 +130,12 @@ impl Moves {
     pub fn apply(&self, record: &Record) -> Record {
         let mut next = record.clone();
         next.dependencies = self.follow(&record.dependencies).into();
-        let groups = Groups::among(record.used());
+        let groups = Groups::among(record.used().map(|it| self.new_name(it)));
         if !record.extras.also_uses.is_empty() || !groups.is_empty() {
             next.extras.also_uses = self.follow_beside(&groups, &record.extras.also_uses);
         }
         for (at, old) in record.extras.deposed.iter().enumerate() {
-            let groups = Groups::among(&old.dependencies);
+            let groups = Groups::among(old.dependencies.iter().map(|it| self.new_name(it)));
             next.extras.deposed[at].dependencies = self.follow_beside(&groups, &old.dependencies);
         }
         if !record.extras.triggers.is_empty() {
@@ -135,10 +154,14 @@ impl Moves {
         next
     }
 
+    /// Returns the name of a record or a group after the moves.
+    fn new_name<'a>(&'a self, address: &'a Address) -> &'a Address {
+        let moved = self.addresses.get(address);
+        moved.or(self.groups.get(address)).unwrap_or(address)
+    }
+
     fn follow(&self, dependencies: &[Address]) -> Vec<Address> {
-        let moved = dependencies
-            .iter()
-            .map(|address| self.addresses.get(address).unwrap_or(address));
+        let moved = dependencies.iter().map(|it| self.new_name(it));
         BTreeSet::from_iter(moved).into_iter().cloned().collect()
     }
 
@@ -149,7 +172,7 @@ impl Moves {
         for address in used {
             match self.addresses.get(address) {
                 Some(to) if groups.contains(to) && !groups.contains(address) => {}
-                to => all.extend([to.unwrap_or(address)]),
+                _ => all.extend([self.new_name(address)]),
             }
         }
         all.into_iter().cloned().collect()

@@ -29,7 +29,9 @@ impl Locker {
     /// read, or the state can't be written.
     pub async fn move_records(&self, moves: &[Move]) -> Result<(), LockError> {
         let records = self.state().records().await?;
-        let moving = Moving::new(Moves::confirmed(addresses(moves)), &records);
+        let all = records.values().map(|it| &it.value);
+        let renames = Moves::confirmed(addresses(moves)).with_groups(all);
+        let moving = Moving::new(renames, &records);
         self.move_alone(moves, &moving).await
     }
 
