@@ -36,6 +36,8 @@ pub(crate) const MAX_GROWTH: u64 = 1 << 30;
 pub(super) struct Instance {
     pub(super) key: String,
     pub(super) config: Arc<Data>,
+    /// The place of its declaration.
+    pub(super) position: Option<pravo_state::Position>,
 }
 
 /// The address of a provider whose process may not run yet.
@@ -443,7 +445,14 @@ async fn configure(
             Ok(found) => warnings = Some(found),
             Err(error) => {
                 plugin.close().await;
-                return Err(error.into());
+                let mut problem = Problem::from(error);
+                if let Problem::Refused(all) = &mut problem
+                    && let Some(position) = &instance.position
+                {
+                    all.iter_mut()
+                        .for_each(|it| it.add_position(position.clone()));
+                }
+                return Err(problem);
             }
         }
     }

@@ -90,6 +90,11 @@ impl Providers {
         one.provider.instance = Some(Instance {
             key: now.key.clone(),
             config: Arc::clone(&now.config),
+            position: self
+                .graph
+                .instances
+                .get(&now.key)
+                .and_then(|it| it.decl.position.clone()),
         });
         one.provider.clone()
     }
