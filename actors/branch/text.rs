@@ -88,7 +88,8 @@ impl Text {
         };
         let differs = |name: &String| {
             let is_edited = self.outputs.get(name) != base.outputs.get(name);
-            !is_edited && self.output(name).as_ref() != outputs.0.get(name)
+            let recorded = outputs.0.get(name).map(|it| it.clone().with_type(None));
+            !is_edited && self.output(name) != recorded
         };
 
         self.nodes.iter().any(lacks_record)
@@ -96,7 +97,7 @@ impl Text {
             || !PolicyChange::between(policies, &base.rules).is_empty()
     }
 
-    /// Returns an output as it would be recorded, if its value is known.
+    /// Returns an output without its type, if its value is known.
     fn output(&self, name: &str) -> Option<Output> {
         let output = self.outputs.get(name)?.as_ref()?;
         Output::new(json::to_plain(&output.value).ok()?, output.sensitive).ok()

@@ -607,6 +607,7 @@ impl EvalState {
         let output = OutputValue {
             value: output.value,
             sensitive: output.sensitive,
+            kind: output.kind,
         };
         self.cache_output_digest(decl, &output);
         Ok(output)

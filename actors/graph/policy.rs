@@ -80,6 +80,7 @@ impl PolicyChecker {
         earlier: &[Change],
         rules: Vec<(String, Rule)>,
     ) -> Self {
+        let plan = as_checked(nodes, plan);
         let mut secrets = Secrets::default();
         for change in earlier.iter().chain(&plan.changes) {
             secrets.join(&secrets_in(change, change.after.as_deref()));
@@ -91,7 +92,7 @@ impl PolicyChecker {
                 .chain(&output.after)
                 .for_each(|value| secrets.all(value));
         }
-        let mut frame = document_after(earlier, as_checked(nodes, plan));
+        let mut frame = document_after(earlier, plan);
         let changes = frame["changes"].take();
         let addrs = changes
             .as_array()
@@ -232,8 +233,11 @@ fn as_checked(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
         forget: 0,
         ..plan.summary.clone()
     };
-    plan.changes.iter().for_each(|change| summary.count(change));
+    let mut changes = plan.changes.clone();
+    changes.extend(plan.forgotten_drift());
+    changes.iter().for_each(|change| summary.count(change));
     Plan {
+        changes,
         order: nodes.iter().map(|node| node.address.clone()).collect(),
         left_alone: nodes,
         summary,

@@ -59,7 +59,12 @@ pub(super) async fn gather(
     }
 
     // Nodes and outputs that wait for an undecided part are held for the next apply.
-    let (mut outputs, marked_outputs) = outputs::changes(context, findings, options).await?;
+    let outputs::Differences {
+        changes: mut outputs,
+        marked: marked_outputs,
+        typed: typed_outputs,
+        types,
+    } = outputs::changes(context, findings, options).await?;
     let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
     let held_nodes = held.len();
     let mut containers = Vec::new();
@@ -132,7 +137,7 @@ pub(super) async fn gather(
         providers: providers(context, findings, &changes),
         left_alone,
         order: expected.order,
-        output_facts: outputs::facts(graph, findings, &outputs, &held[held_nodes..]),
+        output_facts: outputs::facts(graph, findings, &outputs, &held[held_nodes..], types),
         outputs,
         ephemerals: context.nodes.ephemerals.used(),
         summary,
@@ -142,6 +147,7 @@ pub(super) async fn gather(
         held,
         awaiting_provider,
         marked_outputs,
+        typed_outputs,
         deciding_values: BTreeMap::new(),
         left_out: findings.left_out.iter().cloned().collect(),
         warnings,

@@ -394,6 +394,7 @@ impl Language for Sketch {
     fn output(&mut self, name: &str) -> Result<OutputValue, SpecErrors> {
         let value = self.value(&self.outputs[name]);
         Ok(OutputValue {
+            kind: None,
             value,
             sensitive: false,
         })

@@ -118,6 +118,9 @@ impl Planned {
             let plan = run.plan_with_policies(&given_rules)?;
             Ok((run, plan))
         })?;
+        if !options.destroy && plan.changes.iter().any(Change::destroys) {
+            plan.warnings.extend(context.warnings_of_missing_types());
+        }
         plan.warnings = plan
             .warnings
             .into_iter()

@@ -221,18 +221,18 @@ impl State {
             .collect())
     }
 
-    /// Returns the outputs as `terraform output -json` prints them. If the folder can't be
-    /// evaluated, their types follow from their values.
+    /// Returns the outputs as `terraform output -json` prints them.
     ///
     /// # Errors
     /// Fails if the state can't be read.
     pub fn terraform_outputs_with_secrets(&self) -> Result<Value, Error> {
-        let outputs = self.read_outputs()?;
-        let folder = recorded::evaluate(&self.context, &self.state);
-        let types = folder.map(|mut it| recorded::output_types(it.as_mut(), &outputs));
-        Ok(canonical(
-            outputs.in_terraform_form(&types.unwrap_or_default()),
-        ))
+        let mut outputs = self.read_outputs()?;
+        if outputs.0.values().any(tfstate::lacks_type)
+            && let Ok(mut folder) = recorded::evaluate(&self.context, &self.state)
+        {
+            recorded::add_missing_types(folder.as_mut(), &mut outputs);
+        }
+        Ok(canonical(outputs.in_terraform_form()))
     }
 
     /// Reads the policies that are in force.

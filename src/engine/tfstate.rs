@@ -66,6 +66,8 @@ struct File {
 #[derive(Deserialize)]
 struct Published {
     value: Value,
+    #[serde(default, rename = "type")]
+    kind: Value,
     #[serde(default)]
     sensitive: bool,
 }
@@ -135,12 +137,13 @@ impl Tfstate {
                 }
             }
         }
-        for (name, Published { value, sensitive }) in file.outputs.iter().flatten() {
+        for (name, published) in file.outputs.iter().flatten() {
             let name = Address::from_steps(&[Step::Field(name.clone())]).to_string();
-            let output = Output::new(value.clone(), *sensitive);
+            let output = Output::new(published.value.clone(), published.sensitive);
             let output =
                 output.map_err(|problem| format!("has the output {name}, but {problem}"))?;
-            state.outputs.0.insert(name, output);
+            let kind = pravo_state::json::type_from_json(&published.kind).ok();
+            state.outputs.0.insert(name, output.with_type(kind));
         }
         Ok(state)
     }

@@ -1,6 +1,6 @@
 //! Plans the changes to outputs.
 
-use pravo_state::{Address, Data};
+use pravo_state::{Address, Data, Output, Type};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 pub enum OutputAction {
     /// It was not recorded.
     Create,
-    /// Its value or its sensitivity changes.
+    /// Its value, its type or its sensitivity changes.
     Update,
     /// It is recorded and no longer declared.
     Delete,
@@ -34,6 +34,15 @@ pub struct OutputValue {
     pub value: Data,
     /// True if it is sensitive.
     pub sensitive: bool,
+    /// Its type, unless the value shows it or it was not recorded.
+    pub kind: Option<Type>,
+}
+
+impl OutputValue {
+    /// Returns true if a reader gets the same from both. A type that is missing may be any.
+    pub fn has_value_of(&self, other: &Self) -> bool {
+        self.value == other.value && Output::have_same_type(self.kind.as_ref(), other.kind.as_ref())
+    }
 }
 
 /// The change of one output.
@@ -62,6 +71,8 @@ pub struct OutputFacts {
     pub held: BTreeMap<String, bool>,
     /// The nodes that each changed or held output reads.
     pub dependencies: BTreeMap<String, Vec<Address>>,
+    /// The planned types of the outputs.
+    pub types: BTreeMap<String, Type>,
 }
 
 /// Returns the outputs that differ, by name.
@@ -72,7 +83,8 @@ pub fn output_changes(
     let mut changes = BTreeMap::new();
     for (name, now) in wanted {
         let was = recorded.get(name);
-        if was == Some(now) && now.value.is_wholly_known() {
+        let is_same = |was: &OutputValue| was.has_value_of(now) && was.sensitive == now.sensitive;
+        if was.is_some_and(is_same) && now.value.is_wholly_known() {
             continue;
         }
         let change = OutputChange {

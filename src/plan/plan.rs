@@ -203,6 +203,9 @@ pub struct Plan {
     /// a secret or no longer do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub marked_outputs: Vec<String>,
+    /// The outputs that keep their values, and only get their types recorded.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub typed_outputs: Vec<String>,
     /// The values that decided which nodes exist, where they are not the recorded ones. Filled only
     /// for a plan that is to be saved.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -261,7 +264,27 @@ impl Plan {
     /// not, because otherwise a rule that refuses everything could never be corrected.
     pub fn has_rules_to_check(&self) -> bool {
         let is_shown = |change: &Change| change.is_change() || change.has_heading();
-        self.changes.iter().any(is_shown) || !self.outputs.is_empty()
+        self.changes.iter().any(is_shown) || !self.outputs.is_empty() || self.forgets_drift()
+    }
+
+    /// Returns a `forget` for each record that a `-refresh-only` drops, because its object was not
+    /// found.
+    pub fn forgotten_drift(&self) -> impl Iterator<Item = Change> {
+        let gone = self.drift.iter().filter(|it| it.gone);
+        gone.map(|it| Change {
+            action: crate::Action::Forget,
+            ..it.clone()
+        })
+    }
+
+    fn forgets_drift(&self) -> bool {
+        self.drift.iter().any(|it| it.gone)
+    }
+
+    /// Returns the outputs that an apply writes: the changed ones, and those that it only updates.
+    pub fn outputs_to_write(&self) -> impl Iterator<Item = &String> {
+        let updated = self.marked_outputs.iter().chain(&self.typed_outputs);
+        self.outputs.keys().chain(updated)
     }
 
     /// Returns the approval that the plan needs in a sealed state to change or remove a policy.
@@ -300,14 +323,15 @@ impl Plan {
 
     /// Returns true if the plan is empty but for unused answers.
     pub fn writes_nothing(&self) -> bool {
-        self.changes.iter().all(|change| change.extras.unused) && !self.has_changes()
+        self.changes.iter().all(|change| change.extras.unused)
+            && !self.has_changes()
+            && !self.forgets_drift()
     }
 
     /// Returns true if the plan has no entry, and changes no output or policy.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty()
-            && self.outputs.is_empty()
-            && self.marked_outputs.is_empty()
+            && self.outputs_to_write().next().is_none()
             && self.policies.is_empty()
     }
 

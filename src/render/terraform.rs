@@ -44,6 +44,9 @@ pub struct Unchanged {
     pub kind: Option<Type>,
 }
 
+/// Instances of modules, each as its calls with their keys.
+pub type ModuleInstances = std::collections::HashSet<Vec<(String, Option<pravo_state::Step>)>>;
+
 /// The facts that this format has and a plan does not hold.
 #[derive(Default)]
 pub struct Surroundings {
@@ -51,10 +54,10 @@ pub struct Surroundings {
     pub unchanged: Vec<Unchanged>,
     /// The recorded outputs, with the sensitive values.
     pub outputs: Outputs,
-    /// The types of those outputs, where they are known.
-    pub recorded_types: BTreeMap<String, Type>,
     /// The types of the outputs that change, where they are known.
     pub planned_types: BTreeMap<String, Type>,
+    /// The instances of a Terraform folder's modules, each as the calls that lead to it.
+    pub module_instances: ModuleInstances,
     /// The values of a Terraform folder's variables.
     pub variables: BTreeMap<String, Data>,
     /// The text of the root.
@@ -151,7 +154,13 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
             root_module: tree::planned(&resources, names),
         },
         resource_drift,
-        resource_changes: changes::planned(&resources, names, plan, folder),
+        resource_changes: changes::planned(
+            &resources,
+            names,
+            plan,
+            folder,
+            &surroundings.module_instances,
+        ),
         output_changes: outputs.changes,
         prior_state: PriorState {
             format_version: "1.0",

@@ -235,6 +235,8 @@ pub struct OutputValue {
     pub value: Data,
     /// True if it is sensitive.
     pub sensitive: bool,
+    /// The type to record with it. A value of CUE has none.
+    pub kind: Option<pravo_state::Type>,
 }
 
 /// The number of declarations of each kind.

@@ -219,9 +219,10 @@ impl Language for Folder {
             .outputs
             .get(name)
             .ok_or_else(|| SpecErrors::one(format!("there is no output {name}")))?;
-        let (value, _) = self.evaluation.output(label)?;
+        let (value, kind) = self.evaluation.output(label)?;
         Ok(OutputValue {
             value,
+            kind: pravo_state::Output::type_to_record(kind),
             sensitive: *sensitive || self.evaluation.is_output_suspected(label),
         })
     }

@@ -1,7 +1,9 @@
 //! The outputs of a root, which are stored as `outputs.json`.
 
+mod types;
+
 use crate::json::{self, Fields, pretty};
-use crate::{Address, Data, Step};
+use crate::{Address, Data, Step, Type};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,6 +12,10 @@ use std::fmt;
 /// The key that marks a recorded output as sensitive.
 const SENSITIVE: &str = "$sensitive";
 
+/// The key of the types, which is no address. They are stored like a sensitive output, because the
+/// type of an object shows its keys, and so that an earlier release hands them to no reader in CUE.
+const TYPES: &str = "#types";
+
 /// One recorded output.
 #[derive(Clone, PartialEq)]
 pub struct Output {
@@ -17,6 +23,9 @@ pub struct Output {
     pub value: Value,
     /// True if it is hidden in listings and withheld from other roots.
     pub sensitive: bool,
+    /// Its type in Terraform's language, if it is a list, set, tuple, map or object. A root in CUE
+    /// and earlier releases record none.
+    pub kind: Option<Type>,
 }
 
 impl Output {
@@ -31,8 +40,37 @@ impl Output {
                 "an output can't be a struct whose one key is {SENSITIVE}"
             ));
         }
-        let value = json::canonical(value);
-        Ok(Self { value, sensitive })
+        Ok(Self {
+            value: json::canonical(value),
+            sensitive,
+            kind: None,
+        })
+    }
+
+    /// Returns the output with a type, if its value has that type.
+    #[must_use]
+    pub fn with_type(self, kind: Option<Type>) -> Self {
+        let kind = kind.and_then(Self::type_to_record);
+        Self {
+            kind: kind.filter(|it| types::conforms(&self.value, it)),
+            ..self
+        }
+    }
+
+    /// Returns a type unless every value shows it, or it is nested too deeply to be read again.
+    pub fn type_to_record(kind: Type) -> Option<Type> {
+        types::is_worth_recording(&kind).then_some(kind)
+    }
+
+    /// Returns true if two types are the same wherever both are decided.
+    pub fn have_same_type(one: Option<&Type>, other: Option<&Type>) -> bool {
+        one.zip(other)
+            .is_none_or(|(one, other)| types::agree(one, other))
+    }
+
+    /// Returns true if it has no type, and an array that may have been a set.
+    pub fn may_hide_set(&self) -> bool {
+        self.kind.is_none() && types::has_array(&self.value)
     }
 }
 
@@ -161,7 +199,7 @@ impl Outputs {
 
     /// Returns the canonical text.
     pub fn to_text(&self) -> String {
-        let entries: Map<String, Value> = self
+        let mut entries: Map<String, Value> = self
             .0
             .iter()
             .map(|(name, output)| {
@@ -172,6 +210,13 @@ impl Outputs {
                 }
             })
             .collect();
+
+        let types = Map::from_iter(self.0.iter().filter_map(|(name, output)| {
+            Some((name.clone(), json::type_to_json(output.kind.as_ref()?)))
+        }));
+        if !types.is_empty() {
+            entries.insert(TYPES.to_owned(), json!({SENSITIVE: types}));
+        }
         pretty(&Value::Object(entries))
     }
 
@@ -180,28 +225,31 @@ impl Outputs {
     /// # Errors
     /// Fails if the text is invalid.
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
-        let entries = Fields::parse(bytes)?.rest();
+        let mut entries = Fields::parse(bytes)?.rest();
         if entries
             .get("$sealed")
             .is_some_and(|seal| seal.get("signature").is_some())
         {
             return Err("is sealed, though the state is not".to_owned());
         }
-        let outputs = entries.into_iter().map(|(name, value)| {
+
+        let types = entries.shift_remove(TYPES).unwrap_or_default();
+        let mut outputs = BTreeMap::new();
+        for (name, value) in entries {
+            let kind = types[SENSITIVE].get(&name).map(json::type_from_json);
+            let kind = kind
+                .transpose()
+                .map_err(|_| format!("has a damaged type of the output {name}"))?;
+
             let value = json::canonical(value);
-            let output = match hidden(&value) {
-                Some(inner) => Output {
-                    value: inner.clone(),
-                    sensitive: true,
-                },
-                None => Output {
-                    value,
-                    sensitive: false,
-                },
+            let output = Output {
+                sensitive: hidden(&value).is_some(),
+                value: hidden(&value).cloned().unwrap_or(value),
+                kind: None,
             };
-            (name, output)
-        });
-        Ok(Self(outputs.collect()))
+            outputs.insert(name, output.with_type(kind));
+        }
+        Ok(Self(outputs))
     }
 }
 

@@ -173,7 +173,8 @@ impl EvalState {
                 return None;
             }
         }
-        let text = json::to_plain(&output.value).ok()?.to_string();
+        let kind = output.kind.as_ref().map(json::type_to_json);
+        let text = serde_json::json!([json::to_plain(&output.value).ok()?, kind]).to_string();
         let mut tally = Tally::default();
         tally.add(&self.inputs_of(None, &decl.dependencies)?);
         tally.add(&[u8::from(output.sensitive)]);

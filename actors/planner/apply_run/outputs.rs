@@ -47,7 +47,7 @@ impl ApplyRun<'_> {
 
     async fn changed(&self) -> Result<OutputChanges, RunError> {
         let mut changes = OutputChanges::default();
-        if self.plan.outputs.is_empty() && self.plan.marked_outputs.is_empty() {
+        if self.plan.outputs_to_write().next().is_none() {
             return Ok(changes);
         }
         let held = self.held();
@@ -58,9 +58,7 @@ impl ApplyRun<'_> {
         let mut values = asked.map_err(|_| RunError::failed("the evaluator ended"))?;
         for name in self
             .plan
-            .outputs
-            .keys()
-            .chain(&self.plan.marked_outputs)
+            .outputs_to_write()
             .filter(|name| !held.contains(*name))
         {
             match values.remove(name) {
@@ -94,5 +92,6 @@ impl ApplyRun<'_> {
 fn recordable(name: &str, value: &OutputValue) -> Result<Output, RunError> {
     let broken = |problem: String| RunError::failed(format!("the output {name}: {problem}"));
     let plain = json::to_plain(&value.value).map_err(|e| broken(e.to_string()))?;
-    Output::new(plain, value.sensitive).map_err(broken)
+    let output = Output::new(plain, value.sensitive).map_err(broken)?;
+    Ok(output.with_type(value.kind.clone()))
 }

@@ -11,16 +11,27 @@ use crate::run::RunError;
 use pravo_plan::outputs::output_changes;
 use pravo_plan::{OutputAction, OutputChange, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
-use pravo_state::{Address, Outputs, json};
+use pravo_state::{Address, Outputs, Type, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Compares the recorded outputs with those that the plan leads to. Returns the changes, and the
-/// names for [`Plan::marked_outputs`](pravo_plan::Plan::marked_outputs).
+/// The differences between the recorded outputs and those that a plan leads to.
+#[derive(Default)]
+pub(super) struct Differences {
+    pub(super) changes: BTreeMap<String, OutputChange>,
+    /// See [`Plan::marked_outputs`](pravo_plan::Plan::marked_outputs).
+    pub(super) marked: Vec<String>,
+    /// See [`Plan::typed_outputs`](pravo_plan::Plan::typed_outputs).
+    pub(super) typed: Vec<String>,
+    /// The planned types of all outputs that have one.
+    pub(super) types: BTreeMap<String, Type>,
+}
+
+/// Compares the recorded outputs with those that the plan leads to.
 pub(super) async fn changes(
     context: &RunContext,
     findings: &Findings,
     options: &Options,
-) -> Result<(BTreeMap<String, OutputChange>, Vec<String>), RunError> {
+) -> Result<Differences, RunError> {
     let graph = &context.graph;
     let recorded = recorded_outputs(findings.outputs.as_ref())?;
 
@@ -43,7 +54,10 @@ pub(super) async fn changes(
                 wanted.remove(output.address.as_str());
             }
         }
-        return Ok((output_changes(&recorded, &wanted), Vec::new()));
+        return Ok(Differences {
+            changes: output_changes(&recorded, &wanted),
+            ..Differences::default()
+        });
     }
 
     // An output that the branch removes has no declaration, so the loop below would not select it.
@@ -84,14 +98,34 @@ pub(super) async fn changes(
     let mut marked = Vec::new();
     for output in graph.outputs.iter().filter(|it| !it.sensitive) {
         let name = output.address.as_str();
-        if changes.get(name).is_some_and(|it| it.before == it.after)
+        let sides = recorded.get(name).zip(wanted.get(name));
+        if changes.contains_key(name)
+            && sides.is_some_and(|(was, now)| was.has_value_of(now))
             && (wanted[name].sensitive || is_guessed())
         {
             changes.remove(name);
             marked.push(name.to_owned());
         }
     }
-    Ok((changes, marked))
+
+    let mut typed = Vec::new();
+    let mut types = BTreeMap::new();
+    for (name, now) in wanted {
+        let Some(kind) = now.kind else {
+            continue;
+        };
+        let lacks_type = recorded.get(&name).is_some_and(|it| it.kind.is_none());
+        if lacks_type && !changes.contains_key(&name) && !marked.contains(&name) {
+            typed.push(name.clone());
+        }
+        types.insert(name, kind);
+    }
+    Ok(Differences {
+        changes,
+        marked,
+        typed,
+        types,
+    })
 }
 
 /// Returns true if a branch edits an output, or changes what it reads.
@@ -145,11 +179,13 @@ pub(super) fn facts(
     findings: &Findings,
     changed: &BTreeMap<String, OutputChange>,
     held: &[Address],
+    types: BTreeMap<String, Type>,
 ) -> OutputFacts {
     let mut facts = OutputFacts {
         are_recorded: findings.outputs.is_some(),
         held: held.iter().map(|name| (name.to_string(), false)).collect(),
         dependencies: BTreeMap::new(),
+        types,
     };
 
     for output in &graph.outputs {
@@ -180,6 +216,7 @@ pub(crate) fn recorded_outputs(
             OutputValue {
                 value,
                 sensitive: output.sensitive,
+                kind: output.kind.clone(),
             },
         );
     }

@@ -7,7 +7,8 @@ use super::{Context, Unreadable, Upstream};
 use crate::root::folder::remote_state;
 use crate::roots::{Next, NextOutput};
 use pravo_spec::RemoteRead;
-use pravo_state::Published;
+use pravo_state::json::type_to_json;
+use pravo_state::{Data, Published};
 use serde_json::{Value, json};
 
 impl Context {
@@ -58,6 +59,10 @@ fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutpu
     let name = Published::name_of(address);
     let is_sensitive = output.is_sensitive || published.sensitive.contains(&name);
 
+    if output.value == Next::Typed {
+        return;
+    }
+
     published.sensitive.retain(|it| *it != name);
     match &output.value {
         Next::Removed => drop(published.values.shift_remove(&name)),
@@ -65,7 +70,7 @@ fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutpu
             published.values.insert(name.clone(), Value::Null);
             published.planned.insert(name, value.clone());
         }
-        Next::Planned(_) | Next::Hidden => {
+        Next::Planned(_) | Next::Hidden | Next::Typed => {
             published.values.shift_remove(&name);
             published.sensitive.push(name);
         }
@@ -87,7 +92,17 @@ fn lay_over_for_folder(published: &mut Published, address: &str, output: &NextOu
     if output.is_sensitive {
         entry["sensitive"] = true.into();
     }
-    if let Next::Planned(value) = &output.value {
-        published.planned.insert(name, value.clone());
+    if output.kind.is_some() {
+        entry[remote_state::LACKS_TYPE] = false.into();
+    }
+
+    match (&output.value, &output.kind) {
+        (Next::Planned(value), Some(kind)) => {
+            let typed = Data::Dynamic(kind.clone().into(), value.clone().into());
+            published.planned.insert(name, typed);
+        }
+        (Next::Planned(value), None) => drop(published.planned.insert(name, value.clone())),
+        (_, Some(kind)) => entry["type"] = type_to_json(kind),
+        (_, None) => {}
     }
 }

@@ -10,7 +10,7 @@ use pravo_actors::RunError;
 use pravo_plan::saved::Inputs;
 use pravo_spec::RemoteSource;
 use pravo_spec::terraform::{Place, Tfstate};
-use pravo_state::{OutputNames, Published, StateLocation};
+use pravo_state::{Output, OutputNames, Published, StateLocation, json};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
@@ -96,10 +96,18 @@ impl Upstream {
         }
     }
 
+    fn has_same_type(&self, then: &Published, now: &Published, name: &String) -> bool {
+        let kind = |all: &Published| match self {
+            Self::State(_) => None,
+            Self::File(_) => json::type_from_json(&all.values.get(name)?["type"]).ok(),
+        };
+        Output::have_same_type(kind(then).as_ref(), kind(now).as_ref())
+    }
+
     /// Says how one output differs, without its values.
     fn difference(&self, then: &Published, now: &Published, name: &String) -> Option<String> {
         let change = match (self.output(then, name), self.output(now, name)) {
-            (old, new) if old == new => return None,
+            (old, new) if old == new && self.has_same_type(then, now, name) => return None,
             (None, _) => "is new",
             (_, None) => "is gone",
             (Some((_, false)), Some((_, true))) => "has become sensitive",
@@ -189,6 +197,28 @@ impl Context {
             .iter()
             .map(|(key, it)| (it.clone(), names(key)))
             .collect()
+    }
+
+    /// Returns a warning for each state of which the root reads outputs that may have been sets.
+    pub(crate) fn warnings_of_missing_types(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for (upstream, names) in self.states_read() {
+            let reads = self.reads();
+            let outputs = reads.outputs.get(&upstream.key()).into_iter();
+            let untyped = outputs.flat_map(|it| &it.values).filter(|(name, output)| {
+                names.contains(name) && output[remote_state::LACKS_TYPE] == true
+            });
+            let untyped = Vec::from_iter(untyped.map(|(name, _)| name.as_str()));
+
+            if matches!(upstream, Upstream::File(_)) && !untyped.is_empty() {
+                warnings.push(format!(
+                    "this plan destroys objects, and {upstream} has no type for {}: a set arrives \
+                     as a list, which gives a loop other keys; apply that root once, and plan again",
+                    pravo_plan::some_of(&untyped)
+                ));
+            }
+        }
+        warnings
     }
 
     /// Puts the outputs that were read into the inputs of a plan. The others may be secrets.

@@ -24,6 +24,8 @@ pub(crate) struct NextOutput {
     pub(crate) value: Next,
     /// True if the recorded or the planned value is sensitive.
     pub(crate) is_sensitive: bool,
+    /// The planned type, which only a folder reads.
+    pub(crate) kind: Option<pravo_state::Type>,
     pub(crate) origin: ChangedOutput,
 }
 
@@ -33,6 +35,8 @@ pub(crate) enum Next {
     Planned(Data),
     /// The output keeps its value, which seems to repeat a secret.
     Hidden,
+    /// The output keeps its value, and gets its type.
+    Typed,
     Removed,
 }
 

@@ -109,9 +109,11 @@ impl Roots {
     }
 }
 
-/// Returns true if a preview has work, or has to bring records or the marks of outputs up to date.
+/// Returns true if a preview has work, or has to bring records or outputs up to date.
 pub(super) fn needs_apply(preview: &Plan) -> bool {
-    cover::has_work(preview) || !preview.writes_nothing() || !preview.marked_outputs.is_empty()
+    cover::has_work(preview)
+        || !preview.writes_nothing()
+        || preview.outputs_to_write().next().is_some()
 }
 
 fn check(options: &PlanOptions) -> Result<(), Error> {

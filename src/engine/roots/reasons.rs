@@ -74,6 +74,10 @@ impl Origins {
             .marked_outputs
             .iter()
             .map(|address| (address, Next::Hidden, true));
+        let typed = plan
+            .typed_outputs
+            .iter()
+            .map(|address| (address, Next::Typed, false));
         let held = facts
             .held
             .iter()
@@ -86,7 +90,7 @@ impl Origins {
         let pending: HashMap<_, _> = pending.map(|it| (&it.address, it)).collect();
 
         let mut outputs = BTreeMap::new();
-        for (address, value, is_sensitive) in changed.chain(hidden).chain(held) {
+        for (address, value, is_sensitive) in changed.chain(hidden).chain(typed).chain(held) {
             let read = facts.dependencies.get(address).into_iter().flatten();
             let own =
                 read.filter_map(|it| Some(format!("{dir}:{}", plan.address_of(pending.get(it)?))));
@@ -104,6 +108,7 @@ impl Origins {
                 NextOutput {
                     value,
                     is_sensitive,
+                    kind: facts.types.get(address).cloned(),
                     origin,
                 },
             );

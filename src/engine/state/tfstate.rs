@@ -8,7 +8,9 @@ pub use export::TfstateExport;
 pub(crate) use export::refuse_during_apply;
 
 use super::StateEditor;
-use super::edit::require_admin;
+pub(super) use export::lacks_type;
+
+use super::Door;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{self, LeftOut, Tfstate};
@@ -77,6 +79,8 @@ impl StateEditor {
         let mut import = Import::of(&file, &map, &specification, &recorded)?;
         let outputs = context.wait(state.outputs())?.unwrap_or_default();
         for (name, output) in file.outputs.0 {
+            // A value of CUE has no type.
+            let output = output.with_type(None);
             match outputs.0.get(&name) {
                 None => import.outputs.set.extend([(name, output)]),
                 Some(kept) if *kept == output => {}

@@ -7,7 +7,7 @@ use pravo_state::record::{Attributes, Opaque};
 use pravo_state::terraform::{
     InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names, valid_label,
 };
-use pravo_state::{AttributePath, Mode, Outputs, PathStep, Record, Step, Type};
+use pravo_state::{AttributePath, Mode, Outputs, PathStep, Record, Step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,8 +23,6 @@ pub(crate) struct Restored {
     pub(crate) dialect: Dialect,
     /// The lineage, the serial number and the sources to write.
     pub(crate) stamp: Stamp,
-    /// The types of the outputs, where they are known.
-    pub(crate) output_types: BTreeMap<String, Type>,
 }
 
 /// A state file, and the names that things have in it.
@@ -112,7 +110,7 @@ pub(crate) fn export(
         "terraform_version": TERRAFORM_VERSION,
         "serial": restored.stamp.serial,
         "lineage": restored.stamp.lineage,
-        "outputs": outputs.in_terraform_form(&restored.output_types),
+        "outputs": outputs.in_terraform_form(),
         "resources": Vec::from_iter(resources),
     });
 

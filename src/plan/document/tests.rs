@@ -91,6 +91,7 @@ fn plan() -> Plan {
         held: Vec::new(),
         awaiting_provider: Vec::new(),
         marked_outputs: Vec::new(),
+        typed_outputs: Vec::new(),
         drift: Vec::new(),
         undecided: Vec::new(),
         is_trial: false,

@@ -9,7 +9,6 @@ use pravo_state::terraform::{InstanceName, Names};
 use pravo_state::{AttributePath, PathStep, Step};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::HashSet;
 
 const NOT_DECLARED: &str = "delete_because_no_resource_config";
 
@@ -35,10 +34,8 @@ pub(super) fn planned<'a>(
     names: &Names,
     plan: &Plan,
     folder: Option<&Module>,
+    remaining_modules: &super::ModuleInstances,
 ) -> Vec<ResourceChange<'a>> {
-    let remaining = resources.iter().filter(|it| it.after.exists());
-    let remaining_modules: HashSet<_> = remaining.map(|it| &it.name(names).modules).collect();
-
     let mut entries = Vec::new();
     for resource in resources.iter().filter(|it| it.is_planned()) {
         let actions = resource.change.map_or(&["no-op"][..], actions);

@@ -55,22 +55,17 @@ pub(super) fn of(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Outp
         }
         outputs.changes.insert(label.clone(), change);
 
+        let kind = recorded.get(name).and_then(|it| it.kind.as_ref());
         if let Some(data) = before {
-            let kind = surroundings.recorded_types.get(name);
             outputs
                 .prior
                 .insert(label.clone(), Output::new(data, kind, is_sensitive, redact));
         }
         if let Some(data) = after {
-            let types = if planned.is_some() {
-                &surroundings.planned_types
-            } else {
-                &surroundings.recorded_types
-            };
-            outputs.planned.insert(
-                label,
-                Output::new(data, types.get(name), is_sensitive, redact),
-            );
+            let kind = planned.map_or(kind, |_| surroundings.planned_types.get(name));
+            outputs
+                .planned
+                .insert(label, Output::new(data, kind, is_sensitive, redact));
         }
     }
     outputs

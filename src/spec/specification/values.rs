@@ -133,7 +133,11 @@ impl Specification {
         errors
             .into_result()
             .map_err(|errors| self.mask_errors(Scope::Data, &path, errors))?;
-        Ok(OutputValue { value, sensitive })
+        Ok(OutputValue {
+            value,
+            sensitive,
+            kind: None,
+        })
     }
 
     /// Returns the values of a node's `replace_triggered_by`, in the order of

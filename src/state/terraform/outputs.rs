@@ -1,11 +1,11 @@
 //! Writes outputs as Terraform does.
 
 use super::output_names;
-use crate::{Outputs, Type};
+use crate::Outputs;
+use crate::json::type_to_json;
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
 
-/// Returns the type of an output. pravo keeps none, so a list is a tuple and a map is an object.
+/// Returns the type that a value shows, in which a list is a tuple and a map is an object.
 pub fn type_of(value: &Value) -> Value {
     match value {
         Value::Null => json!("dynamic"),
@@ -23,14 +23,12 @@ pub fn type_of(value: &Value) -> Value {
 }
 
 impl Outputs {
-    /// Returns the outputs as a state file and `terraform output -json` have them, with the types
-    /// that are known.
-    pub fn in_terraform_form(&self, types: &BTreeMap<String, Type>) -> Value {
+    /// Returns the outputs as a state file and `terraform output -json` have them.
+    pub fn in_terraform_form(&self) -> Value {
         let labels = output_names(self.0.keys());
         let entries = self.0.iter().map(|(name, output)| {
-            let kind = types
-                .get(name)
-                .map_or_else(|| type_of(&output.value), crate::json::type_to_json);
+            let recorded = output.kind.as_ref().map(type_to_json);
+            let kind = recorded.unwrap_or_else(|| type_of(&output.value));
             (
                 labels[name].clone(),
                 json!({"value": output.value, "type": kind, "sensitive": output.sensitive}),

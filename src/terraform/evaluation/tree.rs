@@ -141,6 +141,11 @@ impl Evaluation {
         Symbol::new(self.tree.instances[instance].module, item)
     }
 
+    /// Returns each instance of a module, as the calls that lead to it.
+    pub fn module_instances(&self) -> impl Iterator<Item = Vec<(String, Option<Step>)>> {
+        self.tree.instances.iter().map(|it| it.path.to_vec())
+    }
+
     pub(super) fn name_of(&self, node: usize) -> InstanceName {
         let node = &self.tree.nodes[node];
         self.resource_name(node.instance, node.resource, node.key.clone())

@@ -9,10 +9,8 @@ use pravo_plan::Plan;
 use pravo_render::terraform::{Root, Surroundings};
 use pravo_spec::terraform::Folder;
 use pravo_spec::{Language, fill_nodes, resolve_containers};
-use pravo_state::{Address, AttributePath, Output, Outputs, Record, Type, json};
+use pravo_state::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_store::{Records, State};
-use serde_json::Value;
-use std::collections::BTreeMap;
 
 /// Loads a folder and fills in the records. A variable without a value is unknown.
 pub(crate) fn evaluate(context: &Context, state: &State) -> Result<Box<dyn Language>, Error> {
@@ -72,23 +70,23 @@ pub(super) fn describe(
 
     let planned = plan.outputs.iter().filter_map(|(name, change)| {
         let value = json::to_plain(change.after.as_ref()?).ok()?;
-        Some((
-            name.clone(),
-            Output {
-                value,
-                sensitive: change.sensitive,
-            },
-        ))
+        Some((name.clone(), Output::new(value, change.sensitive).ok()?))
     });
-    found.recorded_types = output_types(root.as_mut(), &found.outputs);
-    found.planned_types = output_types(root.as_mut(), &Outputs(planned.collect()));
+    let mut planned = Outputs(planned.collect());
+    add_missing_types(root.as_mut(), &mut found.outputs);
 
     fill_planned(root.as_mut(), plan)?;
+    add_missing_types(root.as_mut(), &mut planned);
+    let typed = planned.0.into_iter();
+    found.planned_types = typed
+        .filter_map(|(name, it)| Some((name, it.kind?)))
+        .collect();
 
     if let Some(folder) = root.as_terraform() {
         if !plan.is_destroy() {
             found.checks = folder.evaluation().check_results();
         }
+        found.module_instances = folder.evaluation().module_instances().collect();
         found.variables = folder.evaluation().configuration().known_values();
         found.root = Root::Folder(folder.evaluation().describe_blocks(redact));
     }
@@ -111,18 +109,18 @@ fn fill_planned(root: &mut dyn Language, plan: &Plan) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the types that the folder gives its recorded outputs, as far as their values still fit
-/// them.
-pub(crate) fn output_types(root: &mut dyn Language, outputs: &Outputs) -> BTreeMap<String, Type> {
-    let typed = outputs.0.iter().filter_map(|(name, output)| {
-        let (_, kind) = root
-            .as_terraform()?
-            .evaluation()
-            .output(&Address::parse(name).ok()?.name())
-            .ok()?;
-        conforms(&output.value, &kind).then(|| (name.clone(), kind))
-    });
-    typed.collect()
+/// Gives the outputs without a type the one that the folder has for them, if their values fit it.
+pub(crate) fn add_missing_types(root: &mut dyn Language, outputs: &mut Outputs) {
+    let Some(evaluation) = root.as_terraform().map(Folder::evaluation) else {
+        return;
+    };
+    for (name, output) in outputs.0.iter_mut().filter(|(_, it)| it.kind.is_none()) {
+        if let Ok(address) = Address::parse(name)
+            && let Ok((_, kind)) = evaluation.output(&address.name())
+        {
+            *output = output.clone().with_type(Some(kind));
+        }
+    }
 }
 
 /// Drops the sensitive marks that the configuration of a record's block does not explain.
@@ -144,31 +142,5 @@ pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Reco
                     .any(|it| it.0.starts_with(&marked.0) || marked.0.starts_with(&it.0))
             });
         }
-    }
-}
-
-fn conforms(value: &Value, kind: &Type) -> bool {
-    match (value, kind) {
-        (Value::Null, _)
-        | (Value::Bool(_), Type::Bool)
-        | (Value::Number(_), Type::Number)
-        | (Value::String(_), Type::String) => true,
-        (Value::Array(items), Type::List(element) | Type::Set(element)) => {
-            items.iter().all(|it| conforms(it, element))
-        }
-        (Value::Array(items), Type::Tuple(kinds)) => {
-            items.len() == kinds.len()
-                && items.iter().zip(kinds).all(|(it, kind)| conforms(it, kind))
-        }
-        (Value::Object(entries), Type::Map(element)) => {
-            entries.values().all(|it| conforms(it, element))
-        }
-        (Value::Object(entries), Type::Object(kinds, _)) => {
-            entries.len() == kinds.len()
-                && entries
-                    .iter()
-                    .all(|(name, it)| kinds.get(name).is_some_and(|kind| conforms(it, kind)))
-        }
-        _ => false,
     }
 }

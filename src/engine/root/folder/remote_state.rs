@@ -14,6 +14,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// The name of [`Output::lacks_type`] in its JSON.
+pub(crate) const LACKS_TYPE: &str = "lacks_type";
+
 /// The part of a state file that other roots need.
 #[derive(Deserialize)]
 struct File {
@@ -26,11 +29,13 @@ struct File {
 #[derive(Serialize, Deserialize)]
 struct Output {
     value: Value,
-    /// Its type, which pravo's own state does not record.
     #[serde(rename = "type")]
     kind: Option<Value>,
     #[serde(default)]
     sensitive: bool,
+    /// True if an earlier release has recorded it for a folder, and it may have been a set.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    lacks_type: bool,
 }
 
 pub(super) fn outputs(
@@ -78,6 +83,7 @@ fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
         value,
         kind,
         sensitive,
+        ..
     } = serde_json::from_value(output).ok()?;
     let value = match kind {
         Some(kind) => json::from_json(
@@ -113,7 +119,8 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
         }
     });
 
-    if !is_managed_by_pravo(context, place, stamp.as_ref())? {
+    let manager = manager_of(context, place, stamp.as_ref())?;
+    if manager == Manager::Terraform {
         return file.map(|it| it.outputs).ok_or_else(|| match text {
             Some(_) => format!("{place} is encrypted, or is not a state file of version 4").into(),
             None => Unreadable::Missing(place.to_string()),
@@ -121,42 +128,55 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     }
 
     let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
+    let location = place.state_beside(context);
     let mut outputs = BTreeMap::new();
-    for (address, output) in context.read_outputs(&place.state_beside(context))?.0 {
+    for (address, output) in context.read_outputs(&location)?.0 {
         let name = name_of(&address);
-        let kind = earlier
-            .remove(&name)
-            .filter(|it| it.value == output.value)
-            .and_then(|it| it.kind);
-        outputs.insert(
-            name,
-            Output {
-                value: output.value,
-                kind,
-                sensitive: output.sensitive,
-            },
-        );
+        let of_file = earlier.remove(&name).filter(|it| it.value == output.value);
+        let recorded = output.kind.as_ref().map(json::type_to_json);
+        let kind = recorded.or_else(|| of_file?.kind);
+
+        let output = Output {
+            lacks_type: kind.is_none() && output.may_hide_set() && manager == Manager::Folder,
+            value: output.value,
+            kind,
+            sensitive: output.sensitive,
+        };
+        outputs.insert(name, output);
     }
     Ok(outputs)
 }
 
-/// Returns true if pravo's state beside a file is newer than this version of the file.
-fn is_managed_by_pravo(
+/// Says who has the newest outputs of a place.
+#[derive(PartialEq)]
+enum Manager {
+    /// Terraform, in its file.
+    Terraform,
+    /// pravo, for a Terraform folder.
+    Folder,
+    /// pravo, for a root in CUE.
+    Cue,
+}
+
+/// Finds out if pravo's state beside a file is newer than this version of the file.
+fn manager_of(
     context: &Context,
     place: &Tfstate,
     file: Option<&Stamp>,
-) -> Result<bool, Unreadable> {
+) -> Result<Manager, Unreadable> {
     let location = place.state_beside(context);
     let Some(meta) = context.foreign_meta(&location)? else {
-        return Ok(false);
+        return Ok(Manager::Terraform);
     };
-    // A root in CUE has no link to a file.
-    let Some((link, file)) = meta.terraform.zip(file) else {
-        return Ok(true);
+    let Some(link) = meta.terraform else {
+        return Ok(Manager::Cue);
+    };
+    let Some(file) = file else {
+        return Ok(Manager::Folder);
     };
     match &link.tfstate {
-        _ if supersedes(file, &link) => Ok(false),
-        Some(imported) if imported.sha256 == file.sha256 => Ok(true),
+        _ if supersedes(file, &link) => Ok(Manager::Terraform),
+        Some(imported) if imported.sha256 == file.sha256 => Ok(Manager::Folder),
         _ => Err(format!(
             "both {place} and {location} have changed; make a plan in that root to choose one"
         )

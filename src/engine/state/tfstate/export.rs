@@ -71,7 +71,8 @@ impl StateEditor {
             }
         })?;
 
-        warn_of_lost_types(context, &outputs, &restored);
+        warn_of_lost_types(context, &outputs);
+        warn_of_lost_policies(context, &state)?;
         if state.is_sealed() {
             context.warn(&format!("{} is not encrypted", path.display()));
         }
@@ -107,20 +108,19 @@ pub(super) struct Contents {
 
 impl Contents {
     pub(super) fn read(context: &Context, state: &State, stamp: Stamp) -> Result<Self, Error> {
-        let mut restored = Restored {
+        let restored = Restored {
             is_terraform: link(state).is_some(),
             dialect: link(state)
                 .map(|it| context.dialect_for_export(it))
                 .unwrap_or_default(),
             stamp,
-            ..Restored::default()
         };
 
         let records = context.wait(state.records())?;
         let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
         let mut outputs = context.wait(state.outputs())?.unwrap_or_default();
         match link(state) {
-            Some(_) => restore(context, state, &mut records, &mut outputs, &mut restored),
+            Some(_) => restore(context, state, &mut records, &mut outputs),
             None => keep_configured_marks(context, &mut records),
         }
         Ok(Self {
@@ -138,17 +138,35 @@ impl Contents {
     }
 }
 
+/// Returns true if an output has no type, and its value does not tell it.
+pub(crate) fn lacks_type(output: &pravo_state::Output) -> bool {
+    output.kind.is_none() && (output.value.is_array() || output.value.is_object())
+}
+
+fn warn_of_lost_policies(context: &Context, state: &State) -> Result<(), Error> {
+    let policies = context.wait(state.policies())?;
+    let in_force = policies.values().filter(|it| !it.removed);
+    let names = Vec::from_iter(in_force.map(|it| it.addr.as_str()));
+    if !names.is_empty() {
+        context.warn(&format!(
+            "a state file has no policies, so {} will not judge the plans that are made from it",
+            pravo_plan::some_of(&names)
+        ));
+    }
+    Ok(())
+}
+
 /// Names the outputs whose values do not tell their type. A list may have been a set.
-fn warn_of_lost_types(context: &Context, outputs: &Outputs, restored: &Restored) {
-    let untyped = outputs.0.iter().filter(|(name, output)| {
-        !restored.output_types.contains_key(*name)
-            && (output.value.is_array() || output.value.is_object())
-    });
+fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
+    let untyped = outputs.0.iter().filter(|(_, output)| lacks_type(output));
     let names = Vec::from_iter(untyped.map(|(name, _)| name.as_str()));
 
     if !names.is_empty() {
-        context.warn(&format!("the state keeps no types of outputs, so the sets and maps in {} are exported as tuples \
-             and objects; apply with Terraform once before another root reads them", pravo_plan::some_of(&names)));
+        context.warn(&format!(
+            "the state has no types for {}, so any sets and maps are exported as tuples \
+             and objects; apply with Terraform once before another root reads them",
+            pravo_plan::some_of(&names)
+        ));
     }
 }
 
@@ -197,15 +215,9 @@ fn next_stamp(context: &Context, state: &State) -> Stamp {
     stamp
 }
 
-/// Finds the types of a folder's outputs. Like
+/// Finds the types that an earlier release has not recorded. Like
 /// [`keep_configured_marks`], it drops the marks that Terraform would not make.
-fn restore(
-    context: &Context,
-    state: &State,
-    records: &mut [Record],
-    outputs: &mut Outputs,
-    restored: &mut Restored,
-) {
+fn restore(context: &Context, state: &State, records: &mut [Record], outputs: &mut Outputs) {
     let mut folder = match recorded::evaluate(context, state) {
         Ok(folder) => folder,
         Err(error) => {
@@ -214,7 +226,7 @@ fn restore(
             return context.warn_of_errors(text, error.diagnostics());
         }
     };
-    restored.output_types = recorded::output_types(folder.as_mut(), outputs);
+    recorded::add_missing_types(folder.as_mut(), outputs);
 
     for declared in folder.declarations().outputs {
         if let Some(output) = outputs.0.get_mut(declared.address.as_str()) {
