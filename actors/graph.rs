@@ -270,7 +270,8 @@ impl ResourceGraph {
         index: Option<usize>,
         record: &Record,
     ) -> RecordedLifecycle {
-        let mut lifecycle = match index {
+        match index {
+            _ if self.conventions.is_cleanup() => RecordedLifecycle::default(),
             Some(index) => self.nodes[index]
                 .decl
                 .extras
@@ -280,9 +281,7 @@ impl ResourceGraph {
             None => self
                 .lifecycle_of_block(record)
                 .unwrap_or_else(|| record.recorded_lifecycle()),
-        };
-        lifecycle.prevent_destroy &= self.conventions.obeys_prevent_destroy;
-        lifecycle
+        }
     }
 
     /// Returns true if a plan has moved a record, and the node at its address has that `$from`.

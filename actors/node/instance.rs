@@ -19,10 +19,34 @@ type Chosen = Result<ProviderNow, Option<RunError>>;
 
 /// Returns the instance for the object of a record.
 pub(crate) async fn instance_of(context: &NodeContext, record: &Record) -> Chosen {
-    match declared_for(context, record).await? {
-        Some(instance) => Ok(instance),
-        None => unconfigured(&context.graph, record).ok_or(None),
+    let instance = match declared_for(context, record).await? {
+        Some(instance) => instance,
+        None => unconfigured(&context.graph, record).ok_or(None)?,
+    };
+    refuse_other_place(&context.graph, record, &instance)?;
+    Ok(instance)
+}
+
+/// Fails if the leftover of a test would be looked for with another configuration, where a namesake
+/// may stand. One that reads resources or data sources follows the test's own state.
+fn refuse_other_place(
+    graph: &ResourceGraph,
+    record: &Record,
+    instance: &ProviderNow,
+) -> Result<(), RunError> {
+    let declared = graph.instances.get(&instance.key);
+    if graph.conventions.test != Some(pravo_spec::suite::TestPhase::LateCleanup)
+        || declared.is_some_and(|it| !it.dependencies.is_empty())
+        || record.extras.provider_config.digest == instance.summary.digest
+    {
+        return Ok(());
     }
+
+    let error = RunError::failed(format!(
+        "{}: the test made it with another configuration of the provider {}",
+        record.addr, instance.key
+    ));
+    Err(error.with_advice("clean up with the text and the variables that the test had"))
 }
 
 /// Returns the instance for an object that is replaced. The plan has found it through the instance

@@ -89,7 +89,9 @@ impl Gate {
             .iter()
             .map(|index| graph.recorded_lifecycle(Some(*index), record))
             .collect();
-        if written.is_empty() {
+        if graph.conventions.is_cleanup() {
+            written = vec![pravo_state::RecordedLifecycle::default()];
+        } else if written.is_empty() {
             written.extend(graph.lifecycle_of_block(record));
         }
 
@@ -106,6 +108,9 @@ impl Gate {
             unread_protection: self.unread_protection(record, cause),
             also_held_by: self.other_holder(record, cause),
             new_dependent: self.new_dependents.get(&record.addr),
+            is_imported_by_test: graph.conventions.test.is_some()
+                && same::is_imported(record)
+                && !pravo_state::mock::is_mock(&record.origin.provider_key),
         })
     }
 
@@ -300,6 +305,9 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objec
             "remove {address} or {other} from the specification; its record is forgotten, and the \
              object stays"
         ),
+        Objection::ImportedByTest => {
+            "mock or override it, or let the test create an object of its own".into()
+        }
         Objection::UnreadProtection(_) => {
             "fix the errors in the specification, or apply it so that its conditions are decided"
                 .into()

@@ -86,9 +86,10 @@ pub(super) async fn gather(
     let (mut entries, blast_radius) = take_entries(graph, findings);
     sensitive::mark(context, &findings.records, &mut entries.changes).await?;
 
-    // A drift check is never applied, so neither reservations nor provisioners concern it.
+    // These plans are never applied, so neither reservations nor provisioners concern them.
+    let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
     let mut lost_commands = None;
-    if !options.drift {
+    if !options.drift && !is_planned_test {
         refuse_reserved(context, findings, &entries.changes)?;
         lost_commands = commands::add(context, &findings.records, &mut entries).await?;
     }

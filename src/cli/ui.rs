@@ -198,15 +198,20 @@ impl Ui {
     }
 }
 
+/// The size of the largest file that an error quotes.
+const MAX_QUOTED_BYTES: u64 = 2 << 20;
+
 /// Like [`read_source`], until a command has printed too many excerpts.
 pub(crate) fn source_to_quote(file: &str) -> Option<String> {
     let is_allowed = EXCERPTS.fetch_add(1, Ordering::Relaxed) < MAX_EXCERPTS;
     is_allowed.then(|| read_source(file)).flatten()
 }
 
-/// Reads a file that a position names. The working directory is the root.
+/// Reads a file that a position names, unless it is too large to scan for secrets. The working
+/// directory is the root.
 pub(crate) fn read_source(file: &str) -> Option<String> {
-    if !std::path::Path::new(file).is_file() {
+    let about = std::fs::metadata(file).ok()?;
+    if !about.is_file() || about.len() > MAX_QUOTED_BYTES {
         return None;
     }
     Some(pravo_load::decode(std::fs::read(file).ok()?).text)

@@ -9,6 +9,9 @@ use quick_xml::escape::escape;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
+/// The maximum number of errors of one run that a JUnit report shows with their source.
+const MAX_EXCERPTS: usize = 10;
+
 /// Returns the word for an outcome in text, where an error is a failure too.
 fn word(status: Status) -> &'static str {
     status.min(Status::Fail).as_str()
@@ -197,11 +200,12 @@ fn outcome(run: &RunResult, read: &ReadSource<'_>) -> String {
         .filter(|it| it.severity == Severity::Error)
         .collect();
     let summary = errors.first().map_or("", |it| &it.summary);
-    let texts = Vec::from_iter(
-        errors
-            .iter()
-            .map(|it| for_terminal(it, Paint::default(), read)),
-    );
+
+    // Each excerpt needs a scan of its file, so only the first errors of a run get one.
+    let texts = Vec::from_iter(errors.iter().enumerate().map(|(index, error)| {
+        let read = |file: &str| (index < MAX_EXCERPTS).then(|| read(file)).flatten();
+        for_terminal(error, Paint::default(), &read)
+    }));
     format!(
         "<{element} message=\"{}\">{}</{element}>",
         escaped(summary),

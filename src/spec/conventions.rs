@@ -15,8 +15,8 @@ pub struct Conventions {
     pub may_have_secrets: bool,
     /// True if the second opinion can evaluate some addresses without the rest.
     pub can_confirm_a_part: bool,
-    /// False only in the cleanup of a test.
-    pub obeys_prevent_destroy: bool,
+    /// The part of a test that the root is loaded for, if any.
+    pub test: Option<TestPhase>,
     /// True if later plans can reuse what an evaluation has found.
     pub caches_evaluation: bool,
     /// True if a plan records the time of a read even where no refresh age will use it.
@@ -38,6 +38,18 @@ pub struct Conventions {
     pub syntax: Syntax,
 }
 
+/// A part of a test.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TestPhase {
+    /// One of its runs.
+    #[default]
+    Run,
+    /// The destroy at its end.
+    Cleanup,
+    /// The destroy of what an earlier command has left.
+    LateCleanup,
+}
+
 /// Says if a reference to a node reads its configuration or its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NodeView {
@@ -48,6 +60,11 @@ pub enum NodeView {
 }
 
 impl Conventions {
+    /// Returns true in the cleanup of a test, which no `$lifecycle` can keep from destroying.
+    pub fn is_cleanup(&self) -> bool {
+        self.test.is_some_and(|it| it != TestPhase::Run)
+    }
+
     /// The rules of a root in CUE that calls no Terraform module.
     pub const CUE: Self = Self {
         dependents_see: NodeView::Text,
@@ -55,7 +72,7 @@ impl Conventions {
         can_confirm_a_part: true,
         caches_evaluation: true,
         records_every_read: true,
-        obeys_prevent_destroy: true,
+        test: None,
         starts_unused_providers: true,
         warns_of_rotation: true,
         age_covers_data_sources: true,
@@ -80,7 +97,7 @@ impl Conventions {
         can_confirm_a_part: false,
         caches_evaluation: false,
         records_every_read: false,
-        obeys_prevent_destroy: true,
+        test: None,
         starts_unused_providers: false,
         warns_of_rotation: false,
         age_covers_data_sources: false,

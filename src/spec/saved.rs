@@ -320,7 +320,7 @@ impl Specified for CachedConfig {
     }
 
     fn unread_protection(&self) -> Option<UnreadProtection> {
-        protection::find(self).filter(|_| self.declared.conventions.obeys_prevent_destroy)
+        protection::find(self).filter(|_| !self.declared.conventions.is_cleanup())
     }
 
     fn open_secrets(&mut self) -> Result<Vec<String>, SpecErrors> {

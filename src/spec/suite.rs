@@ -1,14 +1,17 @@
 //! Loads a root for the run of a test, in either language, and reads the tests that are in CUE.
 
+mod names;
 mod read;
 mod values;
 
+pub use crate::conventions::TestPhase;
+pub use names::UnusedNames;
 pub use read::{Run, Test, read};
 
 use crate::view::View;
 use crate::{Declarations, Ephemeral, ResourceType};
 use pravo_state::Address;
-use pravo_state::mock::Mocks;
+use pravo_state::mock::{Mocks, MocksByTarget};
 use std::sync::Arc;
 
 /// The field that has the tests.
@@ -24,8 +27,8 @@ pub struct Setup {
     pub mocks: Arc<Mocks>,
     /// The name of the test in CUE whose `root` takes the place of the package.
     pub root_of: Option<String>,
-    /// True if its objects are about to be destroyed.
-    pub is_cleanup: bool,
+    /// The part of the test that comes next.
+    pub phase: TestPhase,
 }
 
 impl Setup {
@@ -42,30 +45,33 @@ impl Setup {
     pub(crate) fn adjust(&self, declared: &mut Declarations) {
         declared.conventions.starts_unused_providers = false;
         declared.conventions.caches_evaluation = false;
-        declared.conventions.obeys_prevent_destroy = !self.is_cleanup;
+        declared.conventions.test = Some(self.phase);
         declared.settings.state = crate::Settings::default().state;
 
+        let mocks = self.mocks.by_target();
         for node in &mut declared.nodes {
-            if let Some(mocked) = self.mocked(&node.address, &node.resource_type) {
+            if let Some(mocked) = mocked(&mocks, &node.address, &node.resource_type) {
                 Arc::make_mut(node).resource_type = mocked.into();
             }
         }
         for ephemeral in &mut declared.ephemerals {
             if let Ephemeral::Ephemeral(own) = &mut ephemeral.what
-                && let Some(mocked) = self.mocked(&ephemeral.address, own)
+                && let Some(mocked) = mocked(&mocks, &ephemeral.address, own)
             {
                 *own = mocked;
             }
         }
     }
+}
 
-    fn mocked(&self, address: &Address, own: &ResourceType) -> Option<ResourceType> {
-        let key = self
-            .mocks
-            .key_for(address, &own.source, &own.provider_key)?;
-        Some(ResourceType {
-            provider_key: key.into(),
-            ..own.clone()
-        })
-    }
+fn mocked(
+    mocks: &MocksByTarget<'_>,
+    address: &Address,
+    own: &ResourceType,
+) -> Option<ResourceType> {
+    let key = mocks.key_for(address, &own.source, &own.provider_key)?;
+    Some(ResourceType {
+        provider_key: key.into(),
+        ..own.clone()
+    })
 }

@@ -197,7 +197,8 @@ impl Language for Folder {
     }
 
     fn warnings(&self) -> Vec<Diagnostic> {
-        self.evaluation.configuration().warnings().to_vec()
+        let of_text = self.evaluation.configuration().warnings();
+        [of_text, &self.evaluation.doubts()].concat()
     }
 
     fn evaluate_config(&mut self, address: &Address, _: &Schema) -> Result<Data, SpecErrors> {

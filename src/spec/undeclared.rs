@@ -62,6 +62,19 @@ impl Undeclared {
         })
     }
 
+    /// Returns true if an address names a declared block that has no instances. A wrong key of a
+    /// block with instances does not count. `has_nodes` says if any node is at or below a path.
+    pub fn is_empty_block(&self, address: &Address, has_nodes: &dyn Fn(&Address) -> bool) -> bool {
+        self.around(address).any(|(call, inner)| {
+            let steps = inner.steps();
+            let has_nodes_in =
+                |end| has_nodes(&call.address.join(&Address::from_steps(&steps[..end])));
+            let is_wrong = |key: &usize| has_nodes_in(*key) && !has_nodes_in(key + 1);
+            let keys = call.moves.keys_in(&steps);
+            keys.is_some_and(|keys| !keys.iter().any(is_wrong))
+        })
+    }
+
     /// Returns true if a block may have commands for the destruction of an address.
     pub fn may_have_commands(&self, address: &Address) -> bool {
         self.around(address).next().is_some()

@@ -398,6 +398,19 @@ impl View {
         self.present(self.ev.arcs(v).to_vec())
     }
 
+    /// Returns the hidden fields below a value.
+    pub(crate) fn hidden_children(&self, v: VId) -> Vec<VId> {
+        let arcs = self
+            .composite(v)
+            .into_iter()
+            .flat_map(|it| self.ev.arcs(it));
+        let is_hidden = |arc: &VId| {
+            let label = self.ev.label(*arc);
+            label.is_hidden() && !label.is_definition() && self.ev.arc_type(*arc) == ArcType::Member
+        };
+        arcs.copied().filter(is_hidden).collect()
+    }
+
     /// Returns true if a field of `v` is the `$depends_on` of a resource that could not be made.
     /// It declares nothing, and a search through it would follow each chain of dependencies.
     pub(crate) fn only_refers(&self, v: VId, field: VId) -> bool {

@@ -55,14 +55,17 @@ pub struct Values {
 }
 
 impl Mocks {
-    /// Returns the key of the mocked instance that takes the place of a node's provider.
-    pub fn key_for(&self, address: &Address, source: &str, provider_key: &str) -> Option<String> {
-        let serves = |mock: &Mock| {
-            mock.providers.include(source, provider_key)
-                && (mock.target.is_none() || Groups::among(&mock.target).contains(address))
-        };
-        let index = self.0.iter().position(serves)?;
-        Some(format!("{KEY_PREFIX}{index} {address}"))
+    /// Returns the mocks in a form that finds the overrides of an address without trying each.
+    pub fn by_target(&self) -> MocksByTarget<'_> {
+        let mut indexes = BTreeMap::<_, Vec<_>>::new();
+        for (index, mock) in self.0.iter().enumerate() {
+            indexes.entry(mock.target.as_ref()).or_default().push(index);
+        }
+        MocksByTarget {
+            mocks: &self.0,
+            groups: Groups::among(indexes.keys().copied().flatten()),
+            indexes,
+        }
     }
 
     /// Returns the mock that a key stands for, and the address of its node. A key of an earlier run
@@ -70,6 +73,25 @@ impl Mocks {
     pub fn find<'k>(&self, key: &'k str) -> Option<(&Mock, &'k str)> {
         let (index, address) = key.strip_prefix(KEY_PREFIX)?.split_once(' ')?;
         Some((self.0.get(index.parse::<usize>().ok()?)?, address))
+    }
+}
+
+/// The result of [`Mocks::by_target`].
+pub struct MocksByTarget<'a> {
+    mocks: &'a [Mock],
+    groups: Groups<'a>,
+    /// The indexes of the mocks with each target, and of those without any.
+    indexes: BTreeMap<Option<&'a Address>, Vec<usize>>,
+}
+
+impl MocksByTarget<'_> {
+    /// Returns the key of the mocked instance that takes the place of a node's provider.
+    pub fn key_for(&self, address: &Address, source: &str, provider_key: &str) -> Option<String> {
+        let targets = self.groups.of(address).into_iter().map(Some).chain([None]);
+        let candidates = targets.filter_map(|it| self.indexes.get(&it)).flatten();
+        let serves = |index: &&usize| self.mocks[**index].providers.include(source, provider_key);
+        let index = candidates.filter(serves).min()?;
+        Some(format!("{KEY_PREFIX}{index} {address}"))
     }
 }
 

@@ -79,6 +79,8 @@ pub struct Evaluation {
     trace: Option<Trace>,
     /// The results that the search for edges can use again.
     found: edges::Found,
+    /// The mistakes that a validation has found, and that OpenTofu's lets pass.
+    doubts: RefCell<Vec<Diagnostic>>,
     /// During an apply, the result of each call such as `uuid()`.
     impure: Option<RefCell<FxHashMap<(Owner, Site), Value>>>,
 }
@@ -137,6 +139,7 @@ impl Evaluation {
             reads_states: false,
             trace: None,
             found: edges::Found::default(),
+            doubts: RefCell::default(),
             impure: None,
         }
     }
@@ -290,6 +293,11 @@ impl Evaluation {
             ROOT,
             item.ok_or_else(|| Error::invalid(format!("there is no output {name}")))?,
         )?;
+
+        // Only a test allows an ephemeral output, and does not record it.
+        if value.all_marks().ephemeral {
+            return Ok((Data::Null, Type::Dynamic));
+        }
         Ok((
             to_plain(&value).map_err(|error| error.about(&format!("output {name}")))?,
             value.kind(),

@@ -58,6 +58,11 @@ pub(crate) trait Scope {
         compute()
     }
 
+    /// Fails with a mistake that OpenTofu finds only once a value is known, or just notes it.
+    fn doubt(&self, error: Error) -> Result<()> {
+        Err(error)
+    }
+
     /// Returns the rules of the dialect.
     fn rules(&self) -> Rules;
 

@@ -3,7 +3,7 @@
 
 use crate::configuration::Configuration;
 use crate::error::{Error, Result};
-use crate::module::resource::{Category, Lifecycle, Repeat};
+use crate::module::resource::{Lifecycle, Repeat};
 use crate::module::statement::{Segment, constant_address};
 use crate::source::Source;
 use crate::syntax::Expression;
@@ -20,7 +20,7 @@ pub struct Moves {
     moved: HashMap<String, Vec<Rule>>,
     /// The value of `destroy` in each `removed` block.
     removed: HashMap<String, bool>,
-    /// The managed resources and the calls.
+    /// The resources, data sources and calls.
     blocks: HashMap<String, Declared>,
 }
 
@@ -66,12 +66,7 @@ impl Moves {
         let mut moves = Self::default();
         for (module, called) in configuration.modules.iter().enumerate() {
             let prefix = called.prefix();
-            for resource in called
-                .text
-                .resources
-                .iter()
-                .filter(|it| it.category == Category::Managed)
-            {
+            for resource in &called.text.resources {
                 let lifecycle = lifecycle_of(configuration, module, &resource.lifecycle);
                 moves.declare(format!("{prefix}{resource}"), &resource.repeat, lifecycle);
             }
@@ -172,6 +167,33 @@ impl Moves {
                 .find(|it| it.from == last.to && it.keeps_key() == rule.keeps_key())
         };
         std::iter::successors(Some(rule), next).any(|it| it.to == rule.from)
+    }
+
+    /// Returns the indexes of the keys in a path, if it leads to a declared block or call.
+    pub fn keys_in(&self, path: &[Step]) -> Option<Vec<usize>> {
+        self.keys_from(path, 0, "")
+    }
+
+    fn keys_from(&self, path: &[Step], start: usize, prefix: &str) -> Option<Vec<usize>> {
+        let word = |at: usize| match path.get(at)? {
+            Step::Field(name) => Some(name.as_str()),
+            Step::Index(_) => None,
+        };
+        let end = start + if word(start)? == "data" { 3 } else { 2 };
+        let words = (start..end).map(word).collect::<Option<Vec<_>>>()?;
+        let block = format!("{prefix}{}", words.join("."));
+
+        let has_keys = matches!(
+            self.blocks.get(&block)?.repetition,
+            Repetition::Count | Repetition::ForEach
+        );
+        let mut keys = Vec::from_iter(Some(end).filter(|it| has_keys && *it < path.len()));
+        let mut next = end + keys.len();
+        next += usize::from(word(next) == Some("$"));
+        if next < path.len() {
+            keys.extend(self.keys_from(path, next, &(block + "."))?);
+        }
+        Some(keys)
     }
 
     /// Returns the future of the resource that is recorded under a name.

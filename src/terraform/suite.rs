@@ -91,7 +91,6 @@ impl Suite {
                 return false;
             };
             match rest.rsplit_once('.') {
-                _ if name.starts_with('.') => false,
                 Some((stem, "tftest")) => !names.contains(&format!("{stem}.tofutest.{format}")),
                 other => other.is_some_and(|(_, kind)| kind == "tofutest"),
             }
@@ -123,11 +122,17 @@ impl Suite {
         };
 
         let mut parsed = self.modules.lock().unwrap_or_else(PoisonError::into_inner);
-        let root = match parsed.get(&directory) {
-            Some(root) => Arc::clone(root),
-            None => self.read_module(&directory)?.into(),
+        let mut module_in = |directory: &str| {
+            let module = match parsed.get(directory) {
+                Some(module) => Arc::clone(module),
+                None => self.read_module(directory)?.into(),
+            };
+            parsed.insert(directory.to_owned(), Arc::clone(&module));
+            Ok::<_, Vec<Diagnostic>>(module)
         };
-        parsed.insert(directory, Arc::clone(&root));
+        let root = module_in(&directory)?;
+        // The runs of the root report its errors.
+        let under_test = helper.and_then(|_| module_in(".").ok());
 
         let scope = TestScope {
             host: Arc::clone(&self.host),
@@ -136,6 +141,7 @@ impl Suite {
             file: Arc::clone(file),
             run,
             module: Arc::clone(&root),
+            root: under_test,
             recorded: recorded.clone(),
         };
         let mut configuration =
@@ -180,6 +186,15 @@ impl Suite {
     ) -> Result<Configuration, Vec<Diagnostic>> {
         let configuration = self.configuration(file, run, recorded, locate)?;
         configuration.require_values()?;
+        let given = configuration.given_secrets();
+        if let Some(name) = recorded.secrets.iter().find(|it| !given.contains(it)) {
+            let error = Error::invalid(format!(
+                "the test had a value for var.{name}, which is not stored"
+            ));
+            return Err(error
+                .with_help("give it again, with -var or TF_VAR_")
+                .into());
+        }
         if let Some(scenario) = &configuration.scenario {
             scenario.errors.check()?;
         }

@@ -31,7 +31,15 @@ impl PlanRun<'_> {
                 .keys()
                 .filter(|node| !node.is_group() && node.is_in(name.as_str()));
             let containers: Vec<_> = self.findings.deciders.near(name).collect();
-            if containers.is_empty() && below.clone().next().is_none() {
+            let has_nodes = |path: &Address| needs.keys().any(|it| it.is_in(path.as_str()));
+            if containers.is_empty()
+                && below.clone().next().is_none()
+                && !self
+                    .context
+                    .graph
+                    .undeclared
+                    .is_empty_block(name, &has_nodes)
+            {
                 return Err(RunError::failed(format!(
                     "{flag} {name}: there is no such resource or data source; \"pravo why\" lists \
                      them"

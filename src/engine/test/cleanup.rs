@@ -6,6 +6,7 @@ use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
 use pravo_actors::{ApplyOptions, Options, Session};
 use pravo_spec::CachedConfig;
+use pravo_spec::suite::TestPhase;
 use pravo_state::mock::is_mock;
 use pravo_state::{Address, Diagnostic, Liveness, Mode};
 use pravo_store::{Locker, MemoryStore, State};
@@ -25,6 +26,13 @@ impl Runner<'_> {
         let locker = self.context.locker(empty);
         for manifest in manifests {
             let path = &manifest.path;
+            if let Some(root) = self.shelf.other_root(&manifest) {
+                cleanup.diagnostics.push(Diagnostic::warning(format!(
+                    "the root {root} has objects of {path}; run \"pravo test -cleanup\" there"
+                )));
+                continue;
+            }
+
             let liveness = manifest
                 .holder()
                 .map_or(Liveness::Unknown, |it| locker.liveness(&it));
@@ -67,7 +75,9 @@ impl Runner<'_> {
         let step = named
             .min_by_key(|it| it.abs_diff(manifest.step))
             .ok_or_else(missing)?;
-        script.prepare(&context, step, &manifest.recorded)
+        let mut prepared = script.prepare(&context, step, &manifest.recorded)?;
+        prepared.options.test.get_or_insert_default().phase = TestPhase::LateCleanup;
+        Ok(prepared)
     }
 
     /// Destroys the objects of one state, and removes it unless some are left.
@@ -102,7 +112,10 @@ impl Runner<'_> {
         }
 
         let mut prepared = prepared?;
-        prepared.options.test.get_or_insert_default().is_cleanup = true;
+        let setup = prepared.options.test.get_or_insert_default();
+        if setup.phase == TestPhase::Run {
+            setup.phase = TestPhase::Cleanup;
+        }
 
         // Without a record, only creating an object again can find it.
         for address in doubtful {

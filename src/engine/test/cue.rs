@@ -5,8 +5,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::run::Run;
 use pravo_plan::Plan;
-use pravo_spec::suite::{self, Test};
+use pravo_spec::suite::{self, Test, UnusedNames};
 use pravo_spec::terraform::Options;
+use pravo_spec::{CachedConfig, Specified};
 use pravo_state::policy::Rule;
 use pravo_state::results::{Point, PointKind};
 use pravo_state::{Diagnostic, Position};
@@ -60,6 +61,29 @@ impl Script for CueTest {
 
     fn is_isolated(&self) -> bool {
         self.test.real.is_empty() && !self.may_run_commands
+    }
+
+    fn check_names(&self, context: &Context) -> Result<(), Error> {
+        let mut unused = UnusedNames::of(&self.test);
+        let mut has_root = false;
+        for step in 0..self.steps.len() {
+            if unused.is_empty() {
+                break;
+            }
+
+            // A run reports its own errors, and may expect them.
+            if let Ok(prepared) = self.prepare(context, step, &Recorded::default())
+                && let Ok(root) = CachedConfig::load(prepared.options, None)
+            {
+                unused.match_with(root.declarations());
+                has_root = true;
+            }
+        }
+
+        if has_root {
+            unused.into_result()?;
+        }
+        Ok(())
     }
 
     fn prepare(&self, context: &Context, step: usize, _: &Recorded) -> Result<Prepared, Error> {

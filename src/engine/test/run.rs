@@ -3,11 +3,14 @@
 use super::script::{Ending, Prepared, Script, Step};
 use super::states::{self, TestState};
 use super::{RunResult, Runner, Status};
+use crate::context::Context;
 use crate::root::Opened;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
 use pravo_actors::{ApplyOptions, Options, Session};
+use pravo_plan::decide::same;
 use pravo_plan::saved::{Inputs, Saved};
+use pravo_plan::{Action, Change, Order, Plan};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_state::mock::{BUILT_IN, is_mock};
 use pravo_state::{Diagnostic, Mode};
@@ -51,8 +54,12 @@ impl Runner<'_> {
             run: None,
             is_planned: false,
         };
-        let ended = script
-            .prepare(&self.context, index, recorded)
+        let checked = match index {
+            0 => script.check_names(&self.context),
+            _ => Ok(()),
+        };
+        let ended = checked
+            .and_then(|()| script.prepare(&self.context, index, recorded))
             .and_then(|it| attempt.converge(&it, state));
 
         let Attempt {
@@ -164,13 +171,42 @@ impl Attempt<'_> {
         }
 
         if state.last_apply.is_some() {
+            refuse_lost_objects(context, run, &plan)?;
             note_apply(state)?;
         }
+
+        // A loop outside of the targets stays undecided.
+        let is_partial = !step.options.targets.is_empty();
+        let has_open_parts = !plan.open.is_empty() && (plan.has_changes() || !is_partial);
         let applied = run.apply(ApplyOptions::default(), plan)?;
-        applied
-            .error
-            .map_or(Ok(applied.left.is_none()), |error| Err(error.into()))
+        match applied.error {
+            Some(error) => Err(error.into()),
+            None => Ok(applied.left.is_none() && !has_open_parts),
+        }
     }
+}
+
+/// Fails if a plan forgets a real object that the test has created. No cleanup would find it.
+fn refuse_lost_objects(context: &Context, run: &Run, plan: &Plan) -> Result<(), Error> {
+    let forgets = |it: &&Change| it.action == Action::Forget || it.order == Order::LeaveOld;
+    for change in plan.changes.iter().filter(forgets) {
+        let record = context.wait(run.locker.state().record(&change.address))?;
+        let is_own = record.is_some_and(|it| {
+            it.mode == Mode::Managed
+                && !is_mock(&it.origin.provider_key)
+                && it.origin.provider != BUILT_IN
+                && !same::is_imported(&it)
+        });
+        if is_own {
+            let error = Diagnostic::error(format!(
+                "this run would forget {}, and nothing would destroy its object",
+                plan.address_of(change)
+            ));
+            let help = "let the run only plan, or mock that resource";
+            return Err(Error::Failed(vec![error.with_help(help)]));
+        }
+    }
+    Ok(())
 }
 
 /// Starts the engine on a state of a test. No interrupt reaches it.

@@ -23,6 +23,11 @@ pub(super) trait Script: Sync {
     /// Returns true if it can't affect another script, because it makes nothing real.
     fn is_isolated(&self) -> bool;
 
+    /// Fails if it names something that none of its runs has.
+    fn check_names(&self, _context: &Context) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Works out how the root is loaded for a run.
     fn prepare(
         &self,

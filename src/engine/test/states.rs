@@ -7,6 +7,7 @@
 use super::script::{Prepared, Script};
 use crate::context::Context;
 use crate::error::Error;
+use crate::platform::git;
 use pravo_spec::CachedConfig;
 use pravo_state::meta::Cloud;
 use pravo_state::mock::is_mock;
@@ -14,6 +15,7 @@ use pravo_state::{Address, BucketLocation, Holder, Lock, Mode, StateLocation, Tr
 use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, Written};
 use pravo_terraform::suite::Recorded;
 use serde::{Deserialize, Serialize};
+use std::path::Path;
 use std::sync::Arc;
 
 const DEFAULT_PLACE: &str = ".pravo/tests";
@@ -32,6 +34,9 @@ pub(super) struct TestState {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub(super) id: String,
+    /// The root, if others may share its shelf. Earlier releases did not name it.
+    #[serde(default)]
+    root: Option<String>,
     /// The path of the script.
     pub(super) path: String,
     /// The name and the index of the run that applied last.
@@ -47,6 +52,8 @@ pub(super) struct Manifest {
 pub(super) struct Shelf {
     context: Context,
     place: StateLocation,
+    /// The name of the root, unless the shelf lies in it.
+    root: Option<String>,
     manifests: Arc<dyn ObjectStore>,
 }
 
@@ -90,7 +97,14 @@ impl Shelf {
             manifests: context.objects(&place)?,
             context: context.clone(),
             place,
+            root: written.map(|_| name_of_root(&context.root)),
         })
+    }
+
+    /// Returns the root of a test, if that is not this one.
+    pub(super) fn other_root<'a>(&self, manifest: &'a Manifest) -> Option<&'a String> {
+        let (own, theirs) = self.root.as_ref().zip(manifest.root.as_ref())?;
+        (own != theirs).then_some(theirs)
     }
 
     pub(super) fn place_of(&self, id: &str) -> StateLocation {
@@ -130,6 +144,7 @@ impl Shelf {
                 .last_apply
                 .as_ref()
                 .map_or_else(new_id, |(it, _)| it.id.clone()),
+            root: self.root.clone(),
             path: script.path(),
             run: script.steps()[step].name.clone(),
             step,
@@ -223,6 +238,13 @@ pub(super) fn follow_mocks(
         }
     }
     Ok(())
+}
+
+/// Returns a name that a root has on every machine: its path in the checkout, or its last part.
+fn name_of_root(root: &Path) -> String {
+    let home = git::home_of(root);
+    let top = git::checkout_of(root).or(home.parent()).unwrap_or(home);
+    format!("./{}", home.strip_prefix(top).unwrap_or(home).display())
 }
 
 fn parse_place(context: &Context, text: &str) -> Result<StateLocation, Error> {

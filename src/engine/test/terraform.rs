@@ -113,6 +113,7 @@ impl Script for File {
             recorded: Recorded {
                 runs: recorded.runs.clone(),
                 variables: configuration.plain_variables(),
+                secrets: configuration.given_secrets(),
             },
             options: LoadOptions {
                 test: Some(Setup {

@@ -29,6 +29,15 @@ pub fn decide(request: &Request<'_>) -> DestroyDecision {
         return Refuse(Objection::Protected);
     }
 
+    // A test destroys only what it has created.
+    if request.is_imported_by_test {
+        return if is_replaced {
+            Refuse(Objection::ImportedByTest)
+        } else {
+            Leave(Objection::ImportedByTest)
+        };
+    }
+
     // In these cases the object stays, so a protection has nothing to refuse.
     if lifecycles.iter().any(|it| it.forget) {
         return Leave(Objection::Kept);
@@ -110,6 +119,8 @@ pub struct Request<'a> {
     pub also_held_by: Option<&'a Address>,
     /// A record that has come to depend on it since the plan was made.
     pub new_dependent: Option<&'a Address>,
+    /// True if it is a real object that a test has imported.
+    pub is_imported_by_test: bool,
 }
 
 /// The decision about the object.
@@ -132,6 +143,8 @@ pub enum Objection {
     Kept,
     /// The object was imported, and no apply has confirmed that.
     UnconfirmedImport,
+    /// A test has imported the object, and not created it.
+    ImportedByTest,
     /// The record at this address holds it too.
     AlsoHeld(Address),
     /// The resource at this address names its record.
@@ -168,6 +181,7 @@ impl std::fmt::Display for Objection {
             Self::Protected => f.write_str("prevent_destroy is set"),
             Self::Kept => f.write_str("its lifecycle says to keep it"),
             Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
+            Self::ImportedByTest => f.write_str("the test has only imported it"),
             Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
             Self::Named(other) => write!(f, "{other} names its record"),
             Self::UnreadProtection(position) => {

@@ -163,7 +163,7 @@ impl Reader {
             setup: Setup {
                 mocks: self.mocks(test, &real)?.into(),
                 root_of: self.field(test, "root").map(|_| name.clone()),
-                is_cleanup: false,
+                ..Setup::default()
             },
             file: file.unwrap_or_default(),
             policies: self.policies.clone(),

@@ -52,7 +52,11 @@ impl Specification {
             .view
             .address(&mismatch.path)
             .filter(|it| !it.as_str().is_empty());
-        let name = address.map_or_else(|| "the root".to_owned(), |it| it.to_string());
+        let name = match address {
+            Some(address) => address.to_string(),
+            None if mismatch.path.iter().any(|it| it.is_hidden()) => self.view.text(&mismatch.path),
+            None => "the root".to_owned(),
+        };
         let mut failure = Diagnostic::error(format!("{name} {}", mismatch.problem))
             .at(mismatch.position.as_ref());
 
@@ -86,6 +90,15 @@ fn compare(
     }
 
     let mut found = Vec::new();
+    for inner in view.hidden_children(wanted) {
+        let label = view.ev.label(inner);
+        let below = [path, &[label]].concat();
+        let mut own = view.hidden_children(actual).into_iter();
+        match own.find(|it| view.ev.label(*it) == label) {
+            Some(value) => found.extend(compare(view, inner, value, &below)?),
+            None => found.push(mismatch(view, inner, &below, "does not exist")),
+        }
+    }
     for inner in view.children(wanted) {
         let label = view.ev.label(inner);
         let below = [path, &[label]].concat();

@@ -197,7 +197,7 @@ impl Configuration {
 
 /// Returns the files of a directory that give values without being named, the weakest first.
 pub(crate) fn automatic_files(host: &dyn crate::Host, directory: &str) -> Result<Vec<Assignment>> {
-    let names = files::names(host, directory)?;
+    let names = files::all_names(host, directory)?;
     let default = names
         .iter()
         .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars");

@@ -259,6 +259,10 @@ impl Scope for Frame<'_> {
         Ok((value, taken + further))
     }
 
+    fn doubt(&self, error: Error) -> Result<()> {
+        self.evaluation.doubt(error)
+    }
+
     fn call_provider(&self, provider: &str, function: &str, arguments: &[Value]) -> Result<Value> {
         let text = self.evaluation.text_of(self.instance);
         super::provider_functions::call(

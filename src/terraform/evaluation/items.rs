@@ -37,8 +37,8 @@ impl Evaluation {
             }
             Item::Given(index) => self.given(instance, index),
             Item::Variable(index) => {
-                for validation in &text.variables[index].validations {
-                    validation.check(&frame)?;
+                if let Err(error) = self.check_variable(instance, index) {
+                    return Err(self.wrong_input_of(instance, index).unwrap_or(error));
                 }
                 self.item(instance, Item::Given(index))
             }
@@ -63,6 +63,29 @@ impl Evaluation {
             Item::Import(index) => super::imports::ids(&text.imports[index], &frame),
             Item::Check(_) => unreachable!("no reference can name a check"),
         }
+    }
+
+    fn check_variable(&self, instance: usize, index: usize) -> Result<()> {
+        let frame = Frame::of_item(self, instance, Item::Variable(index));
+        for validation in &self.text_of(instance).variables[index].validations {
+            validation.check(&frame)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the error of another variable that the rules of this one read. It is the cause.
+    fn wrong_input_of(&self, instance: usize, index: usize) -> Option<crate::error::Error> {
+        let own = self.symbol(instance, Item::Variable(index));
+        let mut read = self.program.graph.uses(own).iter().map(|it| it.symbol);
+        read.find_map(|symbol| match symbol.item {
+            Item::Given(other) | Item::Variable(other)
+                if other != index && symbol.module == own.module =>
+            {
+                let error = self.check_variable(instance, other).err()?;
+                Some(error.inside(|| self.describe(instance, Item::Variable(other))))
+            }
+            _ => None,
+        })
     }
 
     fn given(&self, instance: usize, index: usize) -> Result<Value> {
@@ -101,7 +124,8 @@ impl Evaluation {
 
         let marks = value.all_marks();
         let wrong = |message| output.value.span().invalid(message);
-        if is_in_root && (marks.ephemeral || output.is_ephemeral) {
+        let is_under_test = self.configuration().scenario.is_some();
+        if is_in_root && !is_under_test && (marks.ephemeral || output.is_ephemeral) {
             return Err(wrong(
                 "an output of the root is recorded, so it can't be ephemeral",
             ));
@@ -111,7 +135,7 @@ impl Evaluation {
                 wrong("the value is ephemeral").with_help("add ephemeral = true to the output")
             );
         }
-        if is_in_root && marks.sensitive && !output.is_sensitive {
+        if is_in_root && marks.sensitive && !output.is_sensitive && !output.is_ephemeral {
             return Err(wrong("the value is made from a sensitive one")
                 .with_help("add sensitive = true to the output"));
         }

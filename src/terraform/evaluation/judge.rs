@@ -10,11 +10,13 @@ use crate::expression::unknown_name;
 use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::module::statement::Segment;
+use crate::program::graph::Symbol;
 use crate::suite::{Outputs, Scenario};
 use crate::value::Value;
 use pravo_state::results::{Coverage, Point, PointKind};
 use pravo_state::terraform::checks::Status;
 use pravo_state::{Diagnostic, Step, Type};
+use std::collections::HashSet;
 
 /// The findings about one run.
 #[derive(Default)]
@@ -56,6 +58,8 @@ impl Evaluation {
         let mut violations = self.violations(&scenario, &mut verdict.coverage);
         // A run that has failed did not get to its checks.
         violations.retain(|it| errors.is_empty() || !it.is_undecided);
+        let stopped = self.stopped_by(&violations);
+        violations.retain(|it| !stopped.contains(&self.symbol(it.instance, it.item)));
         let reported = errors.clone();
         for violation in &violations {
             let is_same = |it: &Diagnostic| {
@@ -90,6 +94,31 @@ impl Evaluation {
             self.check_assertions(&scenario, &mut verdict);
         }
         verdict
+    }
+
+    /// Returns the items that depend on one with a false condition, so that no plan gets to them.
+    fn stopped_by(&self, violations: &[Violation]) -> HashSet<Symbol> {
+        let failed = violations
+            .iter()
+            .map(|it| self.symbol(it.instance, it.item));
+        let failed = HashSet::<_>::from_iter(failed);
+
+        let mut stopped = HashSet::new();
+        for symbol in &self.program.graph.order {
+            let stops = |used: Symbol| {
+                // The rules of a variable read the values that the others are given.
+                let checked = match used.item {
+                    Item::Given(index) => Symbol::new(used.module, Item::Variable(index)),
+                    _ => used,
+                };
+                stopped.contains(&used) || checked != *symbol && failed.contains(&checked)
+            };
+            let uses = self.program.graph.uses(*symbol);
+            if uses.iter().any(|it| stops(it.symbol)) {
+                stopped.insert(*symbol);
+            }
+        }
+        stopped
     }
 
     fn check_assertions(&self, scenario: &Scenario, verdict: &mut Verdict) {

@@ -19,6 +19,25 @@ impl Evaluation {
         self.configuration().is_validating
     }
 
+    /// Returns a warning for each mistake that has been found, and that `tofu validate` lets pass.
+    pub fn doubts(&self) -> Vec<pravo_state::Diagnostic> {
+        self.doubts.borrow().clone()
+    }
+
+    /// Turns such a mistake into a warning, unless this is a plan.
+    pub(super) fn doubt(&self, error: crate::error::Error) -> Result<()> {
+        if !self.is_validating() {
+            return Err(error);
+        }
+
+        let warning = error.into_warning();
+        let mut doubts = self.doubts.borrow_mut();
+        if !doubts.contains(&warning) {
+            doubts.push(warning);
+        }
+        Ok(())
+    }
+
     /// Returns `count.index`, `each.key` or `each.value`, if the owner has it.
     pub(super) fn any_key(&self, owner: &Owner, root: &str, name: &str) -> Option<Value> {
         let own = match owner.item {

@@ -41,7 +41,14 @@ impl<'a> Evaluator<'a> {
             }
             _ if self.site.is_tried && scope.rules().lacking_functions.contains(&name) => {
                 let message = format!("the tool of this folder has no function {name}");
-                return Err(Error::invalid(message));
+                let error = Error::invalid(message);
+
+                // OpenTofu takes a type for a wrong reference, which nothing can catch.
+                return Err(if name == "convert" {
+                    error.fatal()
+                } else {
+                    error
+                });
             }
             "convert" if !expands => return self.convert(arguments),
             _ => match name

@@ -33,6 +33,19 @@ impl<'a> Evaluator<'a> {
         Ok(result.marked(out.influence.marks))
     }
 
+    /// Evaluates an interpolation. OpenTofu does not convert an unknown value, whatever its type.
+    fn interpolated(&mut self, expr: &'a pravo_hcl::Expr) -> Result<Value> {
+        let value = self.value(expr)?;
+        let converted = super::require(&value, &Type::String);
+        match (converted.map_err(|it| it.at(self.span(expr))), self.scope) {
+            (Err(error), Some(scope)) if value.is_unknown() && !self.site.is_tried => {
+                scope.doubt(error)?;
+                Ok(Value::unknown(Type::String).marked(value.marks()))
+            }
+            (converted, _) => converted,
+        }
+    }
+
     /// Renders a branch of `%{if}`. One that is not taken gives only its marks.
     fn branch(&mut self, parts: &'a [Part], is_taken: bool, out: &mut Rendered) -> Result<()> {
         if is_taken {
@@ -51,7 +64,7 @@ impl<'a> Evaluator<'a> {
             match part {
                 Part::Text(text) => out.text.push_str(text),
                 Part::Value(expr) => {
-                    let value = self.typed(expr, &Type::String)?;
+                    let value = self.interpolated(expr)?;
                     out.influence.add(&value);
                     out.text.extend(value.as_str());
                 }

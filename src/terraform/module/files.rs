@@ -54,8 +54,15 @@ fn split(name: &str) -> Option<(&str, &str)> {
         .find_map(|ending| Some((name.strip_suffix(ending)?, ending)))
 }
 
-/// Returns the names in a directory.
+/// Returns the names in a directory, without the hidden ones that editors and macOS leave there.
 pub(crate) fn names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>> {
+    let mut names = all_names(host, directory)?;
+    names.retain(|it| !it.starts_with('.'));
+    Ok(names)
+}
+
+/// Like [`names`], with the hidden ones. Both tools read a file such as `.auto.tfvars`.
+pub(crate) fn all_names(host: &dyn Host, directory: &str) -> Result<BTreeSet<String>> {
     let names = host.list(directory).map_err(|error| {
         Error::invalid(format!("cannot read the directory {directory}: {error}"))
     })?;

@@ -9,7 +9,7 @@ use crate::module::statement::{Segment, constant_address};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_state::Mode;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(super) struct MockProvider {
@@ -67,6 +67,7 @@ impl MockProvider {
 impl Override {
     pub(super) fn take(body: &mut Body) -> Result<Vec<Self>> {
         let mut all = Vec::<Self>::new();
+        let mut targets = BTreeSet::new();
         for (name, argument) in [
             ("override_resource", "values"),
             ("override_data", "values"),
@@ -86,7 +87,8 @@ impl Override {
                         .span()
                         .invalid(format!("this target needs {wanted}")));
                 }
-                if all.iter().any(|it| it.target == target) {
+                let steps = target.iter().map(|it| (it.block(), it.key.clone()));
+                if !targets.insert(Vec::from_iter(steps)) {
                     return Err(written.span().invalid("this target is overridden twice"));
                 }
                 all.push(Self {

@@ -5,7 +5,7 @@ use super::scope::{Outputs, TestScope};
 use super::{Run, TestFile};
 use crate::configuration::{Configuration, ROOT};
 use crate::data::to_plain;
-use crate::error::{Errors, Result};
+use crate::error::{Error, Errors, Result};
 use crate::expression::references::Key;
 use crate::module::names::Item;
 use crate::module::provider::{BUILT_IN, LocalName, Provider};
@@ -13,8 +13,10 @@ use crate::module::statement::Segment;
 use crate::value::Value;
 use pravo_state::mock::{Mock, Mocks, Providers, Values};
 use pravo_state::terraform::ProviderName;
-use pravo_state::{Address, Groups, Step};
+use pravo_state::{Address, Mode, Step};
 use std::sync::Arc;
+
+const REMOTE_STATE: &str = "terraform_remote_state";
 
 /// The parts of a run that its evaluation has to know.
 pub(crate) struct Scenario {
@@ -22,8 +24,12 @@ pub(crate) struct Scenario {
     mocks: Mocks,
     /// The overridden calls, each with its outputs. The first that fits counts.
     modules: Vec<(Vec<Segment>, Value)>,
-    /// The overridden resources and data sources, each with its values.
-    resources: Vec<(Address, Value)>,
+    /// The overrides of `terraform_remote_state`, which no provider reads, each with its values.
+    states: Vec<(Address, Value)>,
+    /// The values of all others, if the built-in provider is mocked.
+    mocked_state: Option<Value>,
+    /// The overrides whose targets are not declared.
+    unmatched: Vec<Error>,
     /// True if no provider of the run can reach the world.
     is_all_mocked: bool,
     /// The mistakes in its providers, mocks and overrides.
@@ -54,6 +60,14 @@ impl Configuration {
         texts.find(|it| required.contains_key(&it.source_of(provider)))
     }
 
+    /// Returns the names of the root's variables that were given a secret.
+    pub fn given_secrets(&self) -> Vec<String> {
+        let is_secret = |value: &Value| !value.all_marks().is_empty();
+        let variables = self.text(ROOT).variables.iter().zip(&self.values);
+        let given = variables.filter(|(_, it)| matches!(it, Some(Ok(value)) if is_secret(value)));
+        given.map(|(variable, _)| variable.name.clone()).collect()
+    }
+
     /// Returns the values of the root's variables that are no secrets.
     pub fn plain_variables(&self) -> Outputs {
         let mut plain = Outputs::default();
@@ -80,7 +94,9 @@ impl Scenario {
             scope,
             mocks: Mocks::default(),
             modules: Vec::new(),
-            resources: Vec::new(),
+            states: Vec::new(),
+            mocked_state: None,
+            unmatched: Vec::new(),
             is_all_mocked: false,
             errors: Errors::default(),
         };
@@ -108,9 +124,18 @@ impl Scenario {
             .keep(providers_of(&file, run))
             .unwrap_or_default()
         {
-            let replaced = replace_provider(configuration, name, block, mock.is_some());
+            let built_in = (name.provider == "terraform").then(|| ProviderName {
+                source: BUILT_IN.to_owned(),
+                alias: name.alias.clone(),
+                ..ProviderName::default()
+            });
+            let replaced =
+                replace_provider(configuration, name, block, mock.is_some()).or(built_in);
             if let Some((name, mock)) = replaced.zip(mock.as_ref()) {
                 scenario.add_mock(configuration, mock, Providers::One(name.key()), waits);
+                if name.source == BUILT_IN {
+                    scenario.mock_remote_states(mock, waits);
+                }
                 mocked.push(name);
             }
         }
@@ -118,7 +143,22 @@ impl Scenario {
         scenario.is_all_mocked = all_providers(configuration)
             .iter()
             .all(|it| it.source == BUILT_IN || mocked.contains(it));
+
+        // If its target is misspelt, the real object would be made.
+        for error in std::mem::take(&mut scenario.unmatched) {
+            if run.applies && !scenario.is_all_mocked {
+                scenario.errors.add(error);
+            } else {
+                configuration.warnings.push(error.into_warning());
+            }
+        }
         configuration.scenario = Some(Arc::new(scenario));
+    }
+
+    fn mock_remote_states(&mut self, mock: &MockProvider, waits: bool) {
+        let defaults = mock.defaults.get(&(Mode::Data, REMOTE_STATE.to_owned()));
+        let values = defaults.map(|it| self.values(it, waits).0);
+        self.mocked_state = Some(values.unwrap_or_else(|| Value::object([])));
     }
 
     fn add_mock(
@@ -159,11 +199,9 @@ impl Scenario {
         let Some(group) = group_of(configuration, &written.target) else {
             // The overrides of a file are meant for the root, and not for its helpers.
             if self.run().module.is_none() {
-                let warning = written
-                    .values
-                    .span
-                    .invalid("the target of this override is not declared");
-                configuration.warnings.push(warning.into_warning());
+                let span = &written.values.span;
+                self.unmatched
+                    .push(span.invalid("the target of this override is not declared"));
             }
             return;
         };
@@ -172,7 +210,13 @@ impl Scenario {
         if written.target.last().is_some_and(Segment::is_module) {
             return self.modules.push((written.target.clone(), value));
         }
-        self.resources.push((group.clone(), value));
+        if written
+            .target
+            .iter()
+            .any(|it| it.kind.ends_with(REMOTE_STATE))
+        {
+            self.states.push((group.clone(), value));
+        }
         self.mocks.0.push(Mock {
             providers,
             target: Some(group),
@@ -235,13 +279,14 @@ impl Scenario {
             .map(|(_, outputs)| outputs)
     }
 
-    /// Returns the values of a node, if it is overridden.
+    /// Returns the values of a `terraform_remote_state`, if it is overridden or mocked.
     pub(crate) fn values_of(&self, address: &Address) -> Option<&Value> {
-        let found = self
-            .resources
-            .iter()
-            .find(|(group, _)| Groups::among([group]).contains(address));
-        found.map(|(_, values)| values)
+        let mut overrides = self.states.iter();
+        let found =
+            overrides.find(|(group, _)| pravo_state::Groups::among([group]).contains(address));
+        found
+            .map(|(_, values)| values)
+            .or(self.mocked_state.as_ref())
     }
 }
 

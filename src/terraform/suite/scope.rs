@@ -27,38 +27,47 @@ pub struct Recorded {
     pub runs: BTreeMap<String, Outputs>,
     /// The values of variables, which win over all others.
     pub variables: Outputs,
+    /// The variables that were given a secret. It is not stored, and their defaults won't do.
+    #[serde(default)]
+    pub secrets: Vec<String>,
 }
 
-/// Values by name, each with true if it is sensitive.
+/// Values by name.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Outputs(BTreeMap<String, (Data, bool)>);
+#[serde(transparent)]
+pub struct Outputs {
+    /// Each value, with true if it is sensitive.
+    stored: BTreeMap<String, (Data, bool)>,
+    #[serde(skip)]
+    ephemeral: BTreeMap<String, Data>,
+}
 
 impl Outputs {
     pub(crate) fn insert(&mut self, name: &str, value: &Value) -> Result<()> {
-        let stored = (
-            to_data(value, &Type::Dynamic)?,
-            !value.all_marks().is_empty(),
-        );
-        self.0.insert(name.to_owned(), stored);
+        let (name, data) = (name.to_owned(), to_data(value, &Type::Dynamic)?);
+        let marks = value.all_marks();
+        if marks.ephemeral {
+            self.ephemeral.insert(name, data);
+        } else {
+            self.stored.insert(name, (data, !marks.is_empty()));
+        }
         Ok(())
     }
 
     /// Returns one value. A sensitive one gets the marks `hidden`.
     fn get(&self, name: &str, hidden: Marks) -> Option<Result<Value>> {
-        let (data, is_sensitive) = self.0.get(name)?;
-        let marks = if *is_sensitive {
-            hidden
-        } else {
-            Marks::default()
+        let (data, marks) = match self.stored.get(name) {
+            Some((data, true)) => (data, hidden),
+            Some((data, false)) => (data, Marks::default()),
+            None => (self.ephemeral.get(name)?, Marks::EPHEMERAL),
         };
         Some(from_data(data, &Type::Dynamic).map(|value| value.marked(marks)))
     }
 
     fn object(&self, hidden: Marks) -> Result<Value> {
-        let entries = self
-            .0
-            .keys()
-            .filter_map(|name| Some(self.get(name, hidden)?.map(|it| (name.clone(), it))));
+        let names = self.stored.keys().chain(self.ephemeral.keys());
+        let entries =
+            names.filter_map(|name| Some(self.get(name, hidden)?.map(|it| (name.clone(), it))));
         Ok(Value::object(entries.collect::<Result<Vec<_>>>()?))
     }
 }
@@ -72,6 +81,8 @@ pub(super) struct TestScope {
     pub(super) file: Arc<TestFile>,
     pub(super) run: usize,
     pub(super) module: Arc<Module>,
+    /// The module under test, if the run has another one.
+    pub(super) root: Option<Arc<Module>>,
     pub(super) recorded: Recorded,
 }
 
@@ -154,6 +165,22 @@ impl TestScope {
             .find(|it| it.name == name)
     }
 
+    /// Returns the marks of a variable. A secret of the root stays one in the run of a helper, where
+    /// OpenTofu drops the mark, so a sensitive one causes no error there.
+    fn marks_of(&self, name: &str) -> Marks {
+        let own = self.declaration(name).map(|it| it.marks);
+        let mut of_root = self.root.iter().flat_map(|it| &it.variables);
+        let of_root = of_root.find(|it| it.name == name).map(|it| it.marks);
+
+        match (own, of_root.unwrap_or_default()) {
+            (None, of_root) if of_root.ephemeral => Marks::EPHEMERAL,
+            (own, of_root) => own.unwrap_or_default().union(Marks {
+                suspected: !of_root.is_empty(),
+                ..Marks::default()
+            }),
+        }
+    }
+
     fn outside(&self, name: &str) -> Result<Option<Value>> {
         let variable = format!("TF_VAR_{name}");
         let from_environment = self
@@ -207,11 +234,7 @@ impl Lookup<'_> {
             .filter(|it| !self.unfinished.contains(&(**it, name)))
         {
             if let Some(value) = self.at_level(*level, name)? {
-                let marks = scope
-                    .declaration(name)
-                    .map(|it| it.marks)
-                    .unwrap_or_default();
-                return Ok(Some(value.marked(marks)));
+                return Ok(Some(value.marked(scope.marks_of(name))));
             }
         }
         Ok(None)
