@@ -95,6 +95,7 @@ impl Project {
         .map_err(wrong)?;
         if !only_looks {
             check_complete(&folder, &inputs)?;
+            warn_of_dropped_guards(context);
             refuse_outdated_file(context, options)?;
         }
         let mut recorded = match state_path(&context.root, &folder, options, workspace) {
@@ -150,6 +151,34 @@ impl Project {
             }
         }
         Ok(adoption)
+    }
+}
+
+/// Names the guards of pravo's state in this folder. The adopted root starts without them.
+fn warn_of_dropped_guards(context: &Context) {
+    if !context.is_folder() || generated_sources(&context.schema_directory()).is_empty() {
+        return;
+    }
+    let Ok(state) = context.read_state() else {
+        return;
+    };
+
+    let location = state.location();
+    if state.is_sealed() {
+        context.warn(&format!(
+            "{location} is sealed, and the adopted root gets a new state in the clear; put the \
+             readers file back afterwards, and run \"pravo protect init --encrypt\""
+        ));
+    }
+    let policies = context.wait(state.policies()).unwrap_or_default();
+    let in_force = policies.values().filter(|it| !it.removed);
+    let names = Vec::from_iter(in_force.map(|it| it.addr.as_str()));
+    if !names.is_empty() {
+        context.warn(&format!(
+            "the adopted root has none of the policies of {location}; copy {} from _pravo.cue \
+             into it, and apply",
+            pravo_plan::some_of(&names)
+        ));
     }
 }
 

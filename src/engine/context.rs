@@ -72,6 +72,9 @@ pub(crate) struct Context {
     /// The settings in its `_pravo.cue`, once they are read.
     pub(crate) written: Arc<OnceLock<Option<Settings>>>,
 
+    /// The server that keeps its workspaces, if it has one, once that is known.
+    pub(crate) server: Arc<OnceLock<Option<root::folder::Server>>>,
+
     /// The time at which the operation began.
     pub(crate) began: Time,
     /// The system variables of `-T`, the same for the whole operation.
@@ -128,6 +131,7 @@ impl Context {
             testing: None,
             known_dialect: Arc::default(),
             written: Arc::default(),
+            server: Arc::default(),
 
             began: machine.now(),
             system: options.inject_vars.then(|| project.system_variables()),

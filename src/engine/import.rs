@@ -7,7 +7,9 @@ use crate::context::Context;
 use crate::document::Change;
 use crate::error::Error;
 use crate::project::Project;
+use crate::root::Opened;
 use crate::run::{Run, StartMode, open_state};
+use crate::state::{Door, StateFile};
 use pravo_actors::Options;
 use pravo_plan::Action;
 use pravo_render::plan::PlanKind;
@@ -70,9 +72,13 @@ impl Project {
         if id.trim().is_empty() {
             return Err(Error::failed("the ID of the object is empty"));
         }
-        let run = match file {
-            None => Run::start(context, Options::default(), cancel)?,
-            Some(file) => {
+        context.admit(Door::Import)?;
+
+        let state_file = StateFile::open(context)?;
+        let run = match (file, &state_file) {
+            (None, None) => Run::start(context, Options::default(), cancel)?,
+            (None, Some(edited)) => start_on(context, edited, cancel)?,
+            (Some(file), _) => {
                 if context.is_folder() {
                     return Err(Error::failed(
                         "-generate writes CUE, so it is not for a Terraform folder",
@@ -97,10 +103,15 @@ impl Project {
                 )?
             }
         };
-        run.begin_changes()?;
+        if state_file.is_none() {
+            run.begin_changes()?;
+        }
         let imported =
             run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))?;
 
+        if let Some(edited) = state_file {
+            edited.write(context)?;
+        }
         if let Some(file) = file {
             let (schema, config) = imported
                 .written
@@ -114,6 +125,18 @@ impl Project {
             spelling: run.spelling.clone(),
         })
     }
+}
+
+/// Starts the engine on the contents of a state file.
+fn start_on(context: &Context, file: &StateFile, cancel: &CancelToken) -> Result<Run, Error> {
+    let opened = Opened {
+        state: file.state.clone(),
+        seal: None,
+        is_temporary: true,
+    };
+    let root = context.kind.load(context)?;
+    let options = Options::default();
+    Run::with(context, root, opened, options, StartMode::Whole, cancel)
 }
 
 /// Makes sure that the file can be written before anything is imported.

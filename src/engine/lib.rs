@@ -57,6 +57,8 @@ pub use pravo_state::event::{Outline, OutlinedChange, SavedPart};
 pub use pravo_state::meta::Dialect;
 pub use pravo_state::policy::Demand;
 pub use pravo_state::time::parse_span as parse_duration;
+#[doc(hidden)]
+pub use pravo_state::time::seconds_in_go;
 pub use pravo_state::transaction::Commit;
 pub use pravo_state::{
     Address, Diagnostic, Event, Groups, Help, Label, Mode, Operation, Position, Severity, Step,

@@ -3,7 +3,9 @@
 mod attributes;
 mod check;
 mod copy;
+mod door;
 mod edit;
+mod file;
 mod graph;
 mod lock;
 mod log;
@@ -16,8 +18,9 @@ mod verify;
 pub use crate::root::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
-pub(crate) use edit::require_admin;
+pub(crate) use door::Door;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
+pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
 pub use lock::{Lock, ReleasedLock};
 pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
@@ -55,16 +58,11 @@ impl Project {
     pub fn state(&self) -> Result<State, Error> {
         let context = Context::begin(self);
         let (settings, specification_error) = context.kind.settings(&context)?;
-        let Opened {
-            state,
-            seal,
-            is_temporary,
-        } = context.open_root(&settings, Access::Look, None)?;
+        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
 
         Ok(State {
             state,
             seal,
-            is_temporary,
             recent: TransactionId::bound(context.now(), RECENT),
             locker: OnceLock::new(),
             schemas: Mutex::new(Schemas::new(&context)),
@@ -80,8 +78,6 @@ pub struct State {
     /// The start of the part of the log that a [`Stamp`] covers.
     recent: String,
     seal: Option<Arc<Sealed>>,
-    /// True if it is a state file that was read into memory.
-    is_temporary: bool,
     locker: OnceLock<Locker>,
     schemas: Mutex<Schemas>,
     specification_error: Option<Error>,

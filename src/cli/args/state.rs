@@ -8,6 +8,7 @@ use std::path::PathBuf;
 pub(crate) enum State {
     /// List the addresses of the recorded resources and data sources
     #[command(after_help = "Example:\n  pravo state list -type random_pet web.")]
+    #[command(alias = "ls")]
     List {
         /// Only addresses that start with one of these
         #[arg(value_name = "PREFIX")]
@@ -60,6 +61,7 @@ pub(crate) enum State {
     },
     /// Forget records and leave their objects as they are
     #[command(after_help = "Example:\n  pravo state rm net.web")]
+    #[command(alias = "remove")]
     Rm {
         /// The addresses of the records
         #[arg(required = true, value_name = "ADDRESS")]
@@ -70,6 +72,7 @@ pub(crate) enum State {
     },
     /// Move a record, or all below a path, to the address that its resource has now
     #[command(after_help = "Example:\n  pravo state mv services.web services.shop")]
+    #[command(alias = "move")]
     Mv {
         /// The address of the record, or the path that records lie below
         from: String,

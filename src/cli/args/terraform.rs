@@ -55,6 +55,9 @@ pub(crate) struct FolderFlags {
     pub(crate) variables: Vec<Assignment>,
     pub(crate) workspace: Option<String>,
     pub(crate) state_file: Option<String>,
+    /// The state file into which `state mv` moves, and the file that gets a copy of it before.
+    pub(crate) state_out: Option<String>,
+    pub(crate) backup_out: Option<PathBuf>,
     /// The file that gets a copy of the state before the command.
     pub(crate) backup: Option<PathBuf>,
     /// The time for which an edit of records waits for their locks.
@@ -241,6 +244,7 @@ impl Translator<'_> {
                 flags.variables.push(given);
             }
             "var-file" => flags.variables.push(Assignment::File(text.to_owned())),
+            "backend-config" if text.is_empty() => drop(flags.backend.get_or_insert_default()),
             "backend-config" => {
                 let given = assignment(text).unwrap_or_else(|| Assignment::File(text.to_owned()));
                 flags.backend.get_or_insert_default().push(given);
@@ -252,6 +256,8 @@ impl Translator<'_> {
             "lockfile" => return Err(format!("invalid -lockfile value {text:?}: want readonly")),
             "state" => flags.state_file = (!text.is_empty()).then(|| text.to_owned()),
             "backup" => flags.backup = (!matches!(text, "-" | "")).then(|| text.into()),
+            "state-out" => flags.state_out = (!text.is_empty()).then(|| text.to_owned()),
+            "backup-out" => flags.backup_out = (!matches!(text, "-" | "")).then(|| text.into()),
             "id" => flags.id = Some(text.to_owned()),
             "config" => self.require_root(text)?,
             "lock-timeout" if table::is_edit(self.command) => {
@@ -320,7 +326,7 @@ fn assignment(text: &str) -> Option<Assignment> {
 
 /// Rewrites a duration that only Go can read.
 fn own_duration(text: &str) -> String {
-    match words::seconds(text) {
+    match pravo_engine::seconds_in_go(text) {
         Some(seconds) if parse_duration(text).is_err() => format!("{seconds}s"),
         _ => text.to_owned(),
     }

@@ -173,7 +173,8 @@ fn check_free(project: &Project) -> Result<(), Error> {
     match names.first() {
         None => Ok(()),
         Some(_) if project.is_terraform() => Err(Error::failed(format!(
-            "pravo has been used in this folder; to adopt it, first move these away: {}",
+            "pravo has been used in this folder; the adopted root keeps neither its seal nor its \
+             policies; to adopt it, first move these away: {}",
             names.join(", ")
         ))),
         Some(name) => Err(Error::failed(format!(

@@ -15,6 +15,11 @@ use tempfile::NamedTempFile;
 
 const IDENTITY: &str = "identity.txt";
 
+const IGNORE_FILE: &str = ".pravo/.gitignore";
+
+/// People write the files in `access`, and pravo generates all others.
+const IGNORED: &str = "/*\n!/access/\n";
+
 /// The variable that lets a checkout with a readers file write a clear state.
 const ALLOW_CLEAR: &str = "PRAVO_ALLOW_CLEAR_STATE";
 
@@ -64,7 +69,41 @@ impl Context {
             .platform
             .variable(ALLOW_CLEAR)
             .is_some_and(|value| value == "1");
-        self.root.join(READERS_FILE).exists() && !is_allowed && self.testing.is_none()
+        self.readers_file().exists() && !is_allowed && self.testing.is_none()
+    }
+
+    /// Returns the directory with the files in `.pravo/access`. Terragrunt does not copy them into
+    /// its cache, so the unit around a root counts first.
+    pub(super) fn access_root(&self) -> &Path {
+        let home = platform::git::home_of(&self.root);
+        if home.join(".pravo/access").exists() {
+            home
+        } else {
+            &self.root
+        }
+    }
+
+    fn readers_file(&self) -> PathBuf {
+        self.access_root().join(READERS_FILE)
+    }
+
+    /// Replaces the `.gitignore` with which an earlier release hid the readers file from git.
+    fn uncover_readers_file(&self) {
+        let path = self.access_root().join(IGNORE_FILE);
+        if fs::read(&path).is_ok_and(|it| it == b"*\n") && fs::write(&path, IGNORED).is_ok() {
+            self.warn_once(format!(
+                "{IGNORE_FILE} no longer hides {READERS_FILE} from git; commit that file, or \
+                 other clones write new states in the clear"
+            ));
+        }
+    }
+
+    /// Lets git ignore all that pravo generates in a Terraform folder, and nothing else.
+    pub(crate) fn ignore_generated_files(&self) -> Result<(), Error> {
+        if self.readers_file().exists() {
+            self.uncover_readers_file();
+        }
+        crate::root::folder::init::write(&self.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)
     }
 
     /// Refuses to write an unencrypted state if there is a readers file.
@@ -83,7 +122,7 @@ impl Context {
     /// receive the next secrets.
     fn accept_clear(&self, location: &StateLocation) -> Result<(), Error> {
         let seen = self.seen_file(location).ok().filter(|file| file.exists());
-        match (seen, self.root.join(READERS_FILE).exists()) {
+        match (seen, self.readers_file().exists()) {
             (Some(file), true) => {
                 return Err(Error::failed(format!(
                     "state at {location} was sealed and is not any more; if an admin meant that, \
@@ -107,13 +146,14 @@ impl Context {
     /// Returns this command's keys and trusted readers for a state.
     pub(crate) fn access(&self, location: &StateLocation) -> Result<Access, String> {
         let access = self.access_for(location, Readers::default())?;
-        let readers = read(&self.root.join(READERS_FILE))?.ok_or_else(|| {
+        let readers = read(&self.readers_file())?.ok_or_else(|| {
             format!(
                 "{READERS_FILE} is missing; it holds the last line of each reader's \"pravo id \
                  show\""
             )
         })?;
         let readers = Readers::parse(&readers)?;
+        self.uncover_readers_file();
         Ok(Access { readers, ..access })
     }
 

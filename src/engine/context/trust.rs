@@ -63,7 +63,7 @@ impl Context {
         }
         let mut all = Vec::new();
         for path in paths {
-            all.extend(read_readers(&self.root, &path)?);
+            all.extend(read_readers(self.access_root(), &path)?);
         }
         Ok(all)
     }

@@ -1,6 +1,7 @@
 //! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
 //! state.
 
+mod cloud;
 mod describe;
 mod dialect;
 mod host;
@@ -14,9 +15,10 @@ mod shelter;
 mod survey;
 mod switch;
 pub(crate) mod take_over;
-mod tfstate;
+pub(crate) mod tfstate;
 pub(crate) mod workspace;
 
+pub(crate) use cloud::Server;
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
 
 use super::{RootKind, Variables};

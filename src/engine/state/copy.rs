@@ -5,7 +5,6 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::root::folder::take_over::link;
 use pravo_state::meta::TakeOver;
-use pravo_state::policy::Role;
 use pravo_state::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
 use std::path::{Path, PathBuf};
@@ -77,19 +76,15 @@ impl StateEditor {
         }
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
-            let (state, seal) = context.open_with_seal(&target)?;
-            match seal {
-                // A push writes policies without a plan, and so without approvals.
-                Some(seal) => drop(seal.acting_as(Role::Admin)?),
-                None if source.is_sealed() => {
-                    return Err(state
-                    .unfit(format!(
-                        "is not sealed, and {dir} is; seal it first, or push to an empty location"
-                    ))
-                    .into());
-                }
-                None => {}
+            context.admit(super::Door::Push)?;
+            let state = context.open(&target)?;
+            if source.is_sealed() && !state.is_sealed() {
+                let problem = format!(
+                    "is not sealed, and {dir} is; seal it first, or push to an empty location"
+                );
+                return Err(state.unfit(problem).into());
             }
+
             let locker = context.writer(state)?;
             let copied = context.wait(locker.push(&source, overwrite))?;
             if let Some(theirs) = link(&source) {

@@ -1,16 +1,15 @@
-//! Edits records by hand. Policies do not see these edits, so they may restrict them to admins.
+//! Edits records by hand. Each edit goes through its door in `door.rs`.
 
-use super::{RecordedResource, no_record};
+use super::{Door, RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::project::Project;
-use crate::root::Access;
 use pravo_actors::plugins::Source;
 use pravo_state::diagnostic::{few, shell_word};
-use pravo_state::policy::{Demand, Role};
+use pravo_state::record::Moves;
 use pravo_state::{Address, Mode, Record};
 use pravo_store::recovery::{PutBack, Recovery};
-use pravo_store::{Locker, State, Versioned, moves};
+use pravo_store::{Records, State, Versioned};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
@@ -35,6 +34,8 @@ pub struct StateEditor {
 /// A removal of records that is prepared, so that the user can be asked.
 pub struct Removal {
     records: Vec<Versioned<Record>>,
+    /// True if the records were read from the stored state, and not from a copy in memory.
+    are_stored: bool,
     context: ContextGuard,
 }
 
@@ -78,9 +79,16 @@ impl Removal {
     /// # Errors
     /// Fails if one of them is locked or has changed.
     pub fn run(self) -> Result<(), Error> {
-        let locker = editor(&self.context)?;
-        self.context.wait(locker.remove_records(&self.records))?;
-        Ok(())
+        let context = &*self.context;
+        context.edit(Door::Remove, |edited| {
+            let mut records = self.records.clone();
+            if !self.are_stored {
+                for it in &mut records {
+                    *it = record(context, &edited.state, &it.addr)?;
+                }
+            }
+            context.wait(edited.locker()?.remove_records(&records))
+        })
     }
 }
 
@@ -91,15 +99,19 @@ impl StateEditor {
     /// Fails if an address has no record, or if only an admin may remove records.
     pub fn prepare_removal(&self, addresses: &[Address]) -> Result<Removal, Error> {
         let context = Context::begin(&self.project);
-        prepare(&context, "state rm")?;
-        let state = context.read_state()?;
+        let edited = context.open_for_edit(Door::Remove)?;
+        let (are_stored, state) = (edited.is_stored(), edited.state);
 
         let wanted = BTreeSet::from_iter(context.kind.records_in(&context, &state, addresses));
         let records = wanted
             .iter()
             .map(|address| record(&context, &state, address))
             .collect::<Result<_, _>>()?;
-        Ok(Removal { records, context })
+        Ok(Removal {
+            records,
+            are_stored,
+            context,
+        })
     }
 
     /// Moves a record, or all records below a path. Returns each old address with its new one.
@@ -112,9 +124,64 @@ impl StateEditor {
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let context = &Context::begin(&self.project);
-        let moves = prepare_moves(context, from, to)?;
-        context.wait(editor(context)?.move_records(&moves))?;
-        Ok(addresses_of(moves))
+        context.edit(Door::Move, |edited| {
+            let moves = prepare_moves(context, &edited.state, from, to)?;
+            context.wait(edited.locker()?.move_records(&moves))?;
+            Ok(addresses_of(moves))
+        })
+    }
+
+    /// Like [`StateEditor::move_records`], from a Terraform folder's state into a state file, as
+    /// `-state-out` does. The file is written first, so a failure leaves the records in both.
+    ///
+    /// # Errors
+    /// Fails if a new address is taken in the file, or if pravo has applied beside it.
+    pub fn move_records_out(
+        &self,
+        from: &Address,
+        to: &Address,
+        file: &str,
+        dry_run: bool,
+    ) -> Result<Vec<(Address, Address)>, Error> {
+        let context = &Context::begin(&self.project);
+        let other = self
+            .project
+            .with_options(|options| options.state_file = Some(file.to_owned()));
+        let other = &Context::begin(&other);
+
+        let prepare = |source: &State| {
+            let target = StateFile::open(other)?.ok_or_else(|| {
+                format!("-state-out {file}: pravo has applied beside it; name a pulled copy")
+            })?;
+            let moves = moves_below(context, &context.wait(source.records())?, from, to)?;
+            refuse_taken(&other.wait(target.state.records())?, &moves)?;
+            Ok::<_, Error>((target, moves))
+        };
+        if dry_run {
+            let (_, moves) = prepare(&context.open_for_edit(Door::Move)?.state)?;
+            return Ok(addresses_of(moves));
+        }
+
+        context.edit(Door::Move, |edited| {
+            let (mut target, moves) = prepare(&edited.state)?;
+            let locker = edited.locker()?;
+
+            let renames = Moves::confirmed(addresses_of(moves.clone()));
+            for (record, _) in &moves {
+                other.wait(target.state.put_record(&renames.apply(record), None))?;
+            }
+            target.spell_like(&edited.state);
+            if !edited.is_trial() {
+                target.write(other)?;
+            }
+            if edited.state.is_sealed() {
+                context.warn_once(format!("{file} is not encrypted"));
+            }
+
+            let records = Vec::from_iter(moves.iter().map(|(it, _)| it.clone()));
+            context.wait(locker.remove_records(&records))?;
+            Ok(addresses_of(moves))
+        })
     }
 
     /// Returns the result that [`StateEditor::move_records`] would have, and moves nothing.
@@ -126,7 +193,9 @@ impl StateEditor {
         from: &Address,
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
-        prepare_moves(&Context::begin(&self.project), from, to).map(addresses_of)
+        let context = &Context::begin(&self.project);
+        let state = context.open_for_edit(Door::Move)?.state;
+        prepare_moves(context, &state, from, to).map(addresses_of)
     }
 
     /// Writes the records of a recovery file to the state. Returns the result for each.
@@ -171,15 +240,15 @@ impl StateEditor {
     /// Fails if the record is missing, locked, or that of a data source.
     pub fn taint(&self, address: &Address) -> Result<(), Error> {
         let context = &Context::begin(&self.project);
-        prepare(context, "taint")?;
-
-        let stored = record(context, &context.read_state()?, address)?;
-        if stored.mode == Mode::Data {
-            return Err(Error::failed(format!(
-                "{address} is a data source, and has no object to replace"
-            )));
-        }
-        context.wait(editor(context)?.taint(stored))
+        context.edit(Door::Taint, |edited| {
+            let stored = record(context, &edited.state, address)?;
+            if stored.mode == Mode::Data {
+                return Err(Error::failed(format!(
+                    "{address} is a data source, and has no object to replace"
+                )));
+            }
+            context.wait(edited.locker()?.taint(stored))
+        })
     }
 
     /// Takes the tainted mark off a record, so that its object is no longer replaced.
@@ -188,16 +257,16 @@ impl StateEditor {
     /// Fails if the record is missing, locked or not tainted.
     pub fn untaint(&self, address: &Address) -> Result<(), Error> {
         let context = &Context::begin(&self.project);
-        prepare(context, "untaint")?;
-
-        let stored = record(context, &context.read_state()?, address)?;
-        if !stored.tainted {
-            return Err(Error::failed(format!(
-                "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
-                shell_word(address.as_str())
-            )));
-        }
-        context.wait(editor(context)?.untaint(stored))
+        context.edit(Door::Untaint, |edited| {
+            let stored = record(context, &edited.state, address)?;
+            if !stored.tainted {
+                return Err(Error::failed(format!(
+                    "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
+                    shell_word(address.as_str())
+                )));
+            }
+            context.wait(edited.locker()?.untaint(stored))
+        })
     }
 
     /// Gives all records of one provider source another one.
@@ -206,7 +275,6 @@ impl StateEditor {
     /// Fails if no record has that provider.
     pub fn replace_provider(&self, from: &str, to: &str) -> Result<ProviderReplacement, Error> {
         let context = &Context::begin(&self.project);
-        prepare(context, "state replace-provider")?;
         let (from, to) = (
             Source::parse(from)?.to_string(),
             Source::parse(to)?.to_string(),
@@ -216,42 +284,61 @@ impl StateEditor {
                 "both sources are {to}; name the old one and the new one"
             )));
         }
-        let records = context.wait(context.read_state()?.records())?;
-        let chosen = records
-            .values()
-            .filter(|stored| stored.origin.provider == from);
-        let chosen: Vec<Versioned<Record>> = chosen.map(|stored| stored.as_ref().clone()).collect();
-        if chosen.is_empty() {
-            let sources = records
-                .values()
-                .map(|stored| stored.origin.provider.as_str());
-            let mut text = format!("the state has no record of the provider {from}");
-            if !records.is_empty() {
-                let known = Vec::from_iter(BTreeSet::from_iter(sources)).join(", ");
-                text.push_str(&format!("; it has records of {known}"));
-            }
-            return Err(Error::failed(text));
-        }
-        warn_of_other_declarations(context, &chosen, &to);
-        let locker = editor(context)?;
-        context.wait(locker.replace_provider(&chosen, &to))?;
-        Ok(ProviderReplacement {
-            from,
-            to,
-            records: chosen.into_iter().map(|it| it.value.addr).collect(),
-        })
+
+        let records = context.edit(Door::ReplaceProvider, |edited| {
+            let chosen = records_of_provider(&context.wait(edited.state.records())?, &from)?;
+            warn_of_other_declarations(context, &chosen, &to);
+            context.wait(edited.locker()?.replace_provider(&chosen, &to))?;
+            Ok(chosen.into_iter().map(|it| it.value.addr).collect())
+        })?;
+        Ok(ProviderReplacement { from, to, records })
     }
 }
 
-/// Returns the records at and below a path, each with its new address.
+fn records_of_provider(records: &Records, source: &str) -> Result<Vec<Versioned<Record>>, Error> {
+    let chosen = records.values().filter(|it| it.origin.provider == source);
+    let chosen = Vec::from_iter(chosen.map(|it| it.as_ref().clone()));
+    if !chosen.is_empty() {
+        return Ok(chosen);
+    }
+
+    let mut text = format!("the state has no record of the provider {source}");
+    if !records.is_empty() {
+        let sources = records.values().map(|it| it.origin.provider.as_str());
+        let known = Vec::from_iter(BTreeSet::from_iter(sources)).join(", ");
+        text.push_str(&format!("; it has records of {known}"));
+    }
+    Err(Error::failed(text))
+}
+
+/// A record and its new address.
+type Move = (Versioned<Record>, Address);
+
+/// Returns the moves within one state, after checking their new addresses.
 fn prepare_moves(
     context: &Context,
+    state: &State,
     from: &Address,
     to: &Address,
-) -> Result<Vec<(Versioned<Record>, Address)>, Error> {
-    prepare(context, "state mv")?;
-    let records = context.wait(context.read_state()?.records())?;
+) -> Result<Vec<Move>, Error> {
+    let records = context.wait(state.records())?;
+    let moves = moves_below(context, &records, from, to)?;
+    refuse_taken(&records, &moves)?;
 
+    // A pulled file may be that of any root.
+    if context.options.state_file.is_none() {
+        check_declared(context, &moves)?;
+    }
+    Ok(moves)
+}
+
+/// Returns the records at and below a path, each with its new address.
+fn moves_below(
+    context: &Context,
+    records: &Records,
+    from: &Address,
+    to: &Address,
+) -> Result<Vec<Move>, Error> {
     let (old, new) = (from.steps(), to.steps());
     let mut moves = Vec::new();
     for stored in records.values() {
@@ -265,6 +352,10 @@ fn prepare_moves(
     if moves.is_empty() {
         return Err(no_record(from));
     }
+    Ok(moves)
+}
+
+fn refuse_taken(records: &Records, moves: &[Move]) -> Result<(), Error> {
     if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
         return Err(Error::failed(format!(
             "the state has a record of {taken} already; choose another address, or forget that \
@@ -272,11 +363,10 @@ fn prepare_moves(
             shell_word(taken.as_str())
         )));
     }
-    check_declared(context, &moves)?;
-    Ok(moves)
+    Ok(())
 }
 
-fn addresses_of(moves: Vec<(Versioned<Record>, Address)>) -> Vec<(Address, Address)> {
+fn addresses_of(moves: Vec<Move>) -> Vec<(Address, Address)> {
     let pairs = moves
         .into_iter()
         .map(|(record, to)| (record.value.addr, to));
@@ -312,10 +402,10 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Version
 
 /// Checks that the specification declares the same types at the new addresses, as far as it loads.
 /// Otherwise the next plan would destroy the objects.
-fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> Result<(), Error> {
+fn check_declared(context: &Context, moves: &[Move]) -> Result<(), Error> {
     let addresses = moves.iter().map(|(_, to)| to);
     let Ok(declared) = context.kind.declared_nodes(context) else {
-        context.warn(&format!(
+        context.warn_once(format!(
             "the specification has errors, so it is unknown whether it declares {}",
             few(addresses, MAX_NAMED)
         ));
@@ -341,7 +431,7 @@ fn check_declared(context: &Context, moves: &[(Versioned<Record>, Address)]) -> 
     let missing: Vec<&Address> = addresses.filter(|to| !nodes.contains_key(to)).collect();
     if !missing.is_empty() {
         let them = if missing.len() == 1 { "it" } else { "them" };
-        context.warn(&format!(
+        context.warn_once(format!(
             "the specification does not declare {}: declare {them} there before the next apply, \
              which destroys {them} otherwise",
             few(missing, MAX_NAMED)
@@ -364,61 +454,10 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
         addresses.filter(|address| sources.get(address).is_some_and(|source| **source != to));
     let others: Vec<&Address> = others.collect();
     if !others.is_empty() {
-        context.warn(&format!(
+        context.warn_once(format!(
             "the specification declares {} with another provider than {to}; change its import and \
              run \"pravo init\"",
             few(others, MAX_NAMED)
         ));
     }
-}
-
-/// Checks that the caller may edit records, and finishes the moves of a command that was killed.
-pub(super) fn prepare(context: &Context, command: &str) -> Result<(), Error> {
-    require_admin(context, command)?;
-    let settings = context.settings()?;
-    if settings.backend.is_some() {
-        context.open_root(&settings, Access::Write, None)?;
-    }
-
-    // An edit may be meant to mend a state that can't be read as a whole.
-    let records = context
-        .wait(context.open(&settings.state)?.records())
-        .unwrap_or_default();
-    if let Some((record, _)) = moves::unfinished(&records).next() {
-        context.warn(&format!(
-            "a command was interrupted while it moved {}; cleaning up after it",
-            record.addr
-        ));
-        context.wait(editor(context)?.finish_moves(&records))?;
-    }
-    Ok(())
-}
-
-/// Returns the locker for an edit that is about to be made.
-pub(super) fn editor(context: &Context) -> Result<Locker, Error> {
-    let settings = context.settings()?;
-    let locker = context.writer(Context::existing(context.open(&settings.state)?)?)?;
-    context.begin_changes(settings.backend.as_ref(), locker.state())?;
-    Ok(locker)
-}
-
-/// Refuses a manual edit by a non-admin, if the policies restrict such edits.
-pub(crate) fn require_admin(context: &Context, command: &str) -> Result<(), Error> {
-    let (state, Some(seal)) = context.open_with_seal(&context.settings()?.state)? else {
-        return Ok(());
-    };
-    let member = seal.acting_as(Role::Writer)?;
-    if member.role == Role::Admin {
-        return Ok(());
-    }
-    let Some(demand) = Demand::of_admin(&context.wait(state.policies())?) else {
-        return Ok(());
-    };
-    let text = format!(
-        "{command} needs the role admin while a policy asks for approvals ({}), and {} is a \
-         writer; ask an admin, or make the change in the specification and store a plan",
-        demand.by.join(", "),
-        member.name
-    );
-    Err(Error::refused(text))
 }

@@ -62,7 +62,7 @@ impl StateEditor {
     ) -> Result<TfstateImport, Error> {
         let context = &Context::begin(&self.project);
         if !dry_run {
-            require_admin(context, "state import-tfstate")?;
+            context.admit(Door::ImportTfstate)?;
         }
         let file = Tfstate::parse(&read(context, path)?)
             .map_err(|problem| format!("{} {problem}", path.display()))?;

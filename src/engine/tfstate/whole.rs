@@ -37,6 +37,13 @@ impl Whole {
     /// # Errors
     /// Returns the rest of a sentence that begins with the file's name. It quotes no value.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        let mut whole = Self::parse_as_written(text)?;
+        whole.mark_repeated_secrets();
+        Ok(whole)
+    }
+
+    /// Like [`Whole::parse`], but marks nothing as sensitive that the file does not.
+    pub(crate) fn parse_as_written(text: &str) -> Result<Self, String> {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;
         let mut state = Tfstate::of_file(&file)?;
@@ -110,8 +117,6 @@ impl Whole {
                 whole.records.insert(record.addr.clone(), record);
             }
         }
-
-        whole.mark_repeated_secrets();
         Ok(whole)
     }
 

@@ -7,6 +7,7 @@ mod written;
 
 pub use place::Place;
 pub use tfstate::{SHELTER, Tfstate};
+pub use written::check_names;
 
 use super::Options;
 use crate::{Position, SpecErrors};

@@ -51,8 +51,8 @@ const WITHOUT_LOCKS: &[&str] = &["init", "workspace new", "workspace delete"];
 
 const READS: &[&str] = &["console", "output", "state list", "state show"];
 
-const ONE_STATE: &str = "a command works on one state; move records with \"state pull\" and \
-                         \"state push\"";
+const ONE_STATE: &str = "it writes the state that it reads; copy the file first, and name the \
+                         copy with -state";
 
 const ONLY_PLANS_AND_STATES: &str = "the JSON of a plan has the configuration";
 
@@ -69,7 +69,7 @@ const FLAGS: &[Flag] = &[
     flag("backup", Value, Ignored, &["plan"]),
     flag("backup", Value, Kept, PLANS),
     flag("backup", Value, Kept, EDITS),
-    flag("backup-out", Value, Refused(ONE_STATE), &["state mv"]),
+    flag("backup-out", Value, Kept, &["state mv"]),
     flag("chdir", Value, Kept, ALL),
     flag("check", Switch, Kept, &["fmt"]),
     flag("compact-warnings", Switch, Ignored, ALL),
@@ -156,6 +156,7 @@ const FLAGS: &[Flag] = &[
         Refused("create it, then use \"state push\""),
         &["workspace new"],
     ),
+    flag("state-out", Value, Kept, &["state mv"]),
     flag("state-out", Value, Refused(ONE_STATE), ALL),
     flag("suppress-forget-errors", Switch, Ignored, PLANS),
     flag("target", Value, Kept, ALL),

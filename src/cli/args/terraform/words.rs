@@ -27,7 +27,7 @@ pub(super) fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
 
         let next = if let Some(inner) = command.find_subcommand(&word) {
             command = inner;
-            Word::Command(word)
+            Word::Command(inner.get_name().to_owned())
         } else if !word.starts_with('-') || word == "-" {
             Word::Argument(word)
         } else if let Some((flag, value)) = word.split_once('=') {
@@ -82,36 +82,6 @@ pub(super) fn is_on(value: Option<&str>) -> Option<bool> {
         None | Some("1" | "t" | "T" | "true" | "TRUE" | "True") => Some(true),
         Some("0" | "f" | "F" | "false" | "FALSE" | "False") => Some(false),
         Some(_) => None,
-    }
-}
-
-/// Returns the whole seconds that cover a duration such as `0`, `1.5m` or `2m500ms`.
-pub(super) fn seconds(mut text: &str) -> Option<u64> {
-    if text == "0" {
-        return Some(0);
-    }
-
-    let is_digit = |c: char| c.is_ascii_digit() || c == '.';
-    let mut total = 0.0;
-    loop {
-        let (count, rest) = text.split_at(text.find(|c| !is_digit(c))?);
-        let (unit, rest) = rest.split_at(rest.find(is_digit).unwrap_or(rest.len()));
-        let size = match unit {
-            "ns" => 1e-9,
-            "us" | "µs" => 1e-6,
-            "ms" => 1e-3,
-            "s" => 1.0,
-            "m" => 60.0,
-            "h" => 3600.0,
-            _ => return None,
-        };
-
-        total += count.parse::<f64>().ok()? * size;
-        if rest.is_empty() {
-            let span = std::time::Duration::try_from_secs_f64(f64::ceil(total)).ok()?;
-            return Some(span.as_secs());
-        }
-        text = rest;
     }
 }
 

@@ -82,8 +82,12 @@ pub(super) fn remove(
 pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, Failure> {
     let (from, to) = (address(from)?, address(to)?);
     let editor = context.project.edit_state();
+    let other_file = other_file(context)?;
     if context.global.folder.is_dry_run {
-        let moves = editor.find_moves(&from, &to)?;
+        let moves = match other_file {
+            Some(file) => editor.move_records_out(&from, &to, file, true)?,
+            None => editor.find_moves(&from, &to)?,
+        };
         let lines = moves
             .iter()
             .map(|(from, to)| format!("Would move {from} to {to}\n"));
@@ -91,7 +95,10 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
         return Ok(Code::Done);
     }
 
-    let moves = context.waiting_for_locks(|| editor.move_records(&from, &to))?;
+    let moves = match other_file {
+        Some(file) => editor.move_records_out(&from, &to, file, false)?,
+        None => context.waiting_for_locks(|| editor.move_records(&from, &to))?,
+    };
     let mut document = json!({"moved": {"from": from.as_str(), "to": to.as_str()}});
     let moved = moves.iter().map(|(from, to)| (from.as_str(), to.as_str()));
     document["records"] = moved
@@ -105,6 +112,26 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
         .reporter
         .outcome(Outcome::Moved(moves.len()), &lines, &document);
     Ok(Code::Done)
+}
+
+/// Returns the file of `-state-out`, unless `-state` names it too, and copies it for `-backup-out`.
+fn other_file(context: &Context) -> Result<Option<&str>, Failure> {
+    let flags = &context.global.folder;
+    let Some(file) = flags.state_out.as_deref() else {
+        return Ok(None);
+    };
+    let root = context.project.root();
+    let real = |path: &str| root.join(path).canonicalize().ok();
+    let Some(existing) = real(file) else {
+        return Ok(Some(file));
+    };
+
+    if let Some(backup) = flags.backup_out.as_ref().filter(|_| !flags.is_dry_run) {
+        std::fs::copy(&existing, root.join(backup))
+            .map_err(|error| Failure::new(format!("cannot write {}: {error}", backup.display())))?;
+    }
+    let source = flags.state_file.as_deref().and_then(real);
+    Ok((source != Some(existing)).then_some(file))
 }
 
 /// Retries the writes in a recovery file.

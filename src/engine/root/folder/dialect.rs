@@ -66,7 +66,7 @@ impl Context {
     }
 
     /// Notes in a state file that is about to be imported which tool has written it.
-    pub(super) fn decide_dialect(&self, file: &mut Whole) {
+    pub(crate) fn decide_dialect(&self, file: &mut Whole) {
         file.dialect = self.locked().dialect_of(file.providers.iter());
     }
 

@@ -52,7 +52,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     }
     warn_of_missing_configuration(context);
     let root = read_root(context)?;
-    write(&context.root.join(".pravo/.gitignore"), b"*\n", 0o644)?;
+    context.ignore_generated_files()?;
     super::switch::initialise(context, &root, arguments)?;
 
     // The commands that need the state report its errors.

@@ -112,7 +112,7 @@ impl Switch<'_> {
 
         self.after.own.backend = None;
         if !(flags.is_empty() && self.has_terraform_moved_on()) {
-            self.after.own.backend = Some(saved_settings(self.root, flags)?);
+            self.after.own.backend = Some(saved_settings(self.context, self.root, flags)?);
         }
         Ok(true)
     }
@@ -362,14 +362,22 @@ impl Switch<'_> {
     }
 }
 
-fn saved_settings(root: &Configuration, flags: &[Assignment]) -> Result<SavedSettings, Error> {
+fn saved_settings(
+    context: &Context,
+    root: &Configuration,
+    flags: &[Assignment],
+) -> Result<SavedSettings, Error> {
     let kind = match root.backend().map_err(Error::Specification)? {
         Some(block) => block.kind,
         None if flags.is_empty() => "local".to_owned(),
         None => return Err(Error::failed("-backend-config needs a backend block")),
     };
 
-    let settings = Data::Map(root.backend_flags(flags).map_err(Error::Specification)?);
+    let settings = root.backend_flags(flags).map_err(Error::Specification)?;
+    pravo_spec::terraform::check_names(&kind, &settings, context)
+        .map_err(|problem| format!("-backend-config: {problem}"))?;
+
+    let settings = Data::Map(settings);
     let config = json::to_plain(&settings).map_err(|error| format!("-backend-config: {error}"))?;
     Ok(SavedSettings {
         kind,

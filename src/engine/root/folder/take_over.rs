@@ -9,7 +9,7 @@ use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
 use crate::root::{Access, Opened, Variables};
-use crate::state::{StateEditor, require_admin};
+use crate::state::{Door, StateEditor};
 use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
@@ -67,14 +67,21 @@ impl Context {
         }
 
         if access != Access::Write {
-            return self.in_memory(file);
+            return Ok(Opened {
+                state: self.in_memory(file.as_ref())?,
+                seal: None,
+                is_temporary: true,
+            });
+        }
+
+        if file.is_some() {
+            self.admit(Door::TakeOver)?;
         }
         let locker = self.claim(backend, stored.state)?;
         if let Some(file) = file {
             let is_due = |link: &TakeOver| {
                 link.tfstate.as_ref() != Some(&file.stamp) && supersedes(&file.stamp, link)
             };
-            require_admin(self, "taking over a state file")?;
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
                 self.warn(&format!(
                     "pravo has taken over {} into {}; the file stays as it is",
@@ -182,7 +189,10 @@ impl Context {
                 "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
                      .cue files back"
             ))),
-            None => Ok(TakeOver::default()),
+            None => {
+                self.require_cloud_workspace(place)?;
+                Ok(TakeOver::default())
+            }
         }
     }
 
@@ -199,22 +209,17 @@ impl Context {
         Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
     }
 
-    fn in_memory(&self, file: Option<Whole>) -> Result<Opened, Error> {
-        let state = self.wait(State::open_write(
-            Arc::new(MemoryStore::new()),
-            &*self.clock(),
-        ))?;
+    /// Returns a state in memory with the contents of a file, and the link to it.
+    pub(crate) fn in_memory(&self, file: Option<&Whole>) -> Result<State, Error> {
+        let objects = Arc::new(MemoryStore::new());
+        let open = || self.wait(State::open_write(objects.clone(), &*self.clock()));
         if let Some(file) = file {
             self.wait(
-                self.locker(state.clone())
+                self.locker(open()?)
                     .import_tfstate(file.contents(), |_| true),
             )?;
         }
-        Ok(Opened {
-            state,
-            seal: None,
-            is_temporary: true,
-        })
+        open()
     }
 
     /// Creates a state if needed, and marks it as that of a place.
@@ -331,7 +336,7 @@ impl StateEditor {
             return Ok(file.records.len());
         }
 
-        require_admin(context, "state import-tfstate")?;
+        context.admit(Door::ImportTfstate)?;
         refuse_if_locked(context, backend.place.tfstate.as_ref())?;
         let locker = context.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {

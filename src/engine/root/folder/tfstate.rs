@@ -1,5 +1,4 @@
-//! Reads Terraform's state file, and compares it with pravo's state. pravo never writes, moves or
-//! locks it.
+//! Reads Terraform's state file and its lock, and compares the file with pravo's state.
 
 use crate::context::Context;
 use crate::error::Error;
@@ -29,12 +28,8 @@ pub(super) fn read_beside(
     Ok(context.wait(bucket.get(path))?.map(|object| object.bytes))
 }
 
-/// Returns the state file, unless it is absent or has this version.
-pub(super) fn read_if_changed(
-    context: &Context,
-    place: &Tfstate,
-    known: Option<&Stamp>,
-) -> Result<Option<Whole>, Error> {
+/// Returns the text of the state file, unless it is absent or has no bytes.
+pub(crate) fn read_text(context: &Context, place: &Tfstate) -> Result<Option<String>, Error> {
     let mut bytes = read_beside(context, place, &place.path)?;
     if bytes.take_if(|it| it.is_empty()).is_some() {
         context.warn_once(format!(
@@ -42,7 +37,22 @@ pub(super) fn read_if_changed(
              backup in its place"
         ));
     }
-    let Some(bytes) = bytes else {
+
+    match bytes.map(pravo_spec::decode) {
+        Some(decoded) if decoded.bad.is_some() => Err(Error::failed(format!(
+            "{place} is neither UTF-8 nor UTF-16"
+        ))),
+        decoded => Ok(decoded.map(|it| it.text)),
+    }
+}
+
+/// Returns the state file, unless it is absent or has this version.
+pub(super) fn read_if_changed(
+    context: &Context,
+    place: &Tfstate,
+    known: Option<&Stamp>,
+) -> Result<Option<Whole>, Error> {
+    let Some(text) = read_text(context, place)? else {
         if known.is_some_and(|it| it.sha256.is_empty()) {
             return Err(Error::failed(format!(
                 "{place} is missing, and its import was not finished; put it back"
@@ -51,16 +61,10 @@ pub(super) fn read_if_changed(
         return Ok(None);
     };
 
-    let decoded = pravo_spec::decode(bytes);
-    if decoded.bad.is_some() {
-        return Err(Error::failed(format!(
-            "{place} is neither UTF-8 nor UTF-16"
-        )));
-    }
-    if known.is_some_and(|it| it.sha256 == sha256_hex(decoded.text.as_bytes())) {
+    if known.is_some_and(|it| it.sha256 == sha256_hex(text.as_bytes())) {
         return Ok(None);
     }
-    let mut file = Whole::parse(&decoded.text).map_err(|problem| format!("{place} {problem}"))?;
+    let mut file = Whole::parse(&text).map_err(|problem| format!("{place} {problem}"))?;
     context.decide_dialect(&mut file);
     Ok(Some(file))
 }
@@ -96,7 +100,7 @@ pub(super) fn read_named(
 }
 
 /// Fails while Terraform holds its lock.
-pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Result<(), Error> {
+pub(crate) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Result<(), Error> {
     let Some(place) = place else {
         return Ok(());
     };
@@ -111,7 +115,7 @@ pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
         None
     };
 
-    match way_out {
+    match way_out.map_or_else(|| lock_in_table(context, place), |it| Ok(Some(it)))? {
         None => Ok(()),
         Some(way_out) => Err(Error::locked(format!(
             "Terraform is working on {place}; wait for it, or {way_out} if it was killed"
@@ -119,8 +123,32 @@ pub(super) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
     }
 }
 
+/// Returns the way to release Terraform's lock, if it has one in the backend's DynamoDB table.
+fn lock_in_table(context: &Context, place: &Tfstate) -> Result<Option<String>, Error> {
+    let Some(location) = &place.bucket else {
+        return Ok(None);
+    };
+    let Some(table) = location.settings.get("dynamodb_table") else {
+        return Ok(None);
+    };
+
+    let id = format!("{}/{}", location.bucket, place.path);
+    let bucket = context.new_bucket(location, None)?;
+    let found = context.wait(async { Ok::<_, Error>(bucket.has_lock_item(table, &id).await) })?;
+    match found {
+        Ok(is_held) => Ok(is_held.then(|| format!("delete the item {id} of the table {table}"))),
+        Err(error) if error.is_denial() => {
+            context.warn_once(format!(
+                "pravo can't tell if Terraform is working on {place}: {error}"
+            ));
+            Ok(None)
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
 /// Returns true if importing a version of the file loses nothing that pravo has done.
-pub(super) fn supersedes(file: &Stamp, link: &TakeOver) -> bool {
+pub(crate) fn supersedes(file: &Stamp, link: &TakeOver) -> bool {
     let is_from_export =
         |(lineage, serial): &(String, u64)| file.lineage == *lineage && file.serial >= *serial;
     !link.has_changes || link.exported.as_ref().is_some_and(is_from_export)

@@ -223,6 +223,11 @@ pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
 }
 
 fn selected(context: &Context) -> Result<String, Error> {
+    context.workspace_for(chosen(context)?)
+}
+
+/// Returns the workspace that a flag, the environment or the last selection names.
+fn chosen(context: &Context) -> Result<String, Error> {
     if let Some(name) = overriding(context) {
         return Ok(name);
     }

@@ -1,19 +1,22 @@
 //! Pulls and pushes the state of a Terraform folder as a state file.
 //!
 //! Unlike an export, a pull leaves no trace in the state. Its serial is that of the file that was
-//! taken over, plus the number of transactions. So a push notices whatever was written in between.
+//! taken over, plus the number of transactions once pravo has changed anything. So a push notices
+//! whatever was written in between.
 
 use super::export::Contents;
 use crate::context::Context;
 use crate::error::Error;
 use crate::root::Variables;
 use crate::root::folder::take_over::{edges, link};
-use crate::state::edit::{editor, prepare};
-use crate::state::{State, StateEditor};
+use crate::state::door::Edited;
+use crate::state::{Door, State, StateEditor};
 use crate::tfstate::Whole;
+use pravo_plan::decide::same;
 use pravo_state::terraform::Stamp;
 use pravo_state::{OutputChanges, Record, TransactionId};
 use serde_json::Value;
+use std::collections::HashMap;
 
 impl State {
     /// Returns the text that `terraform state pull` prints, or `None` if there is no state.
@@ -24,7 +27,7 @@ impl State {
         if !self.exists() {
             return Ok(None);
         }
-        let stamp = stamp(&self.context, &self.state, self.is_temporary)?;
+        let stamp = stamp(&self.context, &self.state)?;
         Contents::read(&self.context, &self.state, stamp)?
             .text()
             .map(Some)
@@ -45,53 +48,66 @@ impl StateEditor {
             return Err(Error::failed("the state file is neither UTF-8 nor UTF-16"));
         }
         let mut file = parse(&decoded.text)?;
-
-        prepare(context, "state push")?;
-        let state = context.read_state()?;
-        let stored = context.wait(state.records())?;
-        let stamp = stamp(context, &state, false)?;
-
-        // The state takes the same way as the file, so that only real differences are left.
-        let mut present = parse(&Contents::read(context, &state, stamp)?.text()?)?;
         let declared = context.load_any(Variables::MayBeUnknown).ok();
         let edges = edges(declared.map(|it| it.declarations()).as_ref());
         file.link(&edges);
-        present.link(&edges);
 
-        let differing = file.records.values().filter(|record| {
-            let same = present.records.get(&record.addr);
-            same.is_none_or(|it| as_json(it) != as_json(record))
-        });
-        let generation = TransactionId::make(context.clock().as_ref());
-        let written = Vec::from_iter(differing.map(|record| {
-            let old = stored.get(&record.addr).map(AsRef::as_ref);
-            (
-                in_place_of(record, old.map(|it| &it.value), &generation),
-                old,
-            )
-        }));
-        let removed = stored
-            .values()
-            .filter(|it| !file.records.contains_key(&it.addr));
-        let removed = Vec::from_iter(removed.map(|it| it.as_ref().clone()));
-
-        let count = written.len() + removed.len();
-        if count == 0 && file.outputs == present.outputs {
-            return Ok(0);
-        }
-        let is_empty = stored.is_empty() && present.outputs.0.is_empty();
-        if !force && !is_empty {
-            refuse_unless_newer(&file.stamp, &present.stamp)?;
-        }
-
-        let outputs = OutputChanges {
-            set: file.outputs.0,
-            removed: present.outputs.0.into_keys().collect(),
-        };
-        let written = Vec::from_iter(written.iter().map(|(new, old)| (new, *old)));
-        context.wait(editor(context)?.push_records(&written, &removed, Some(&outputs)))?;
-        Ok(count)
+        context.edit(Door::Push, |edited| {
+            // The state takes the same way as the file, so that only real differences are left.
+            let stamp = stamp(context, &edited.state)?;
+            let mut present = parse(&Contents::read(context, &edited.state, stamp)?.text()?)?;
+            present.link(&edges);
+            push(context, edited, &file, present, force)
+        })
     }
+}
+
+fn push(
+    context: &Context,
+    edited: &Edited<'_>,
+    file: &Whole,
+    present: Whole,
+    force: bool,
+) -> Result<usize, Error> {
+    let stored = context.wait(edited.state.records())?;
+    let removed = stored
+        .values()
+        .filter(|it| !file.records.contains_key(&it.addr));
+    let removed = Vec::from_iter(removed.map(|it| it.as_ref().clone()));
+
+    // An object that the file has at a new address keeps what its old record knew.
+    let identity = |it: &Record| (it.origin.type_name.clone(), same::key(it));
+    let moved = HashMap::<_, _>::from_iter(removed.iter().map(|it| (identity(it), it)));
+
+    let differing = file.records.values().filter(|record| {
+        let same = present.records.get(&record.addr);
+        same.is_none_or(|it| as_json(it) != as_json(record))
+    });
+    let generation = TransactionId::make(context.clock().as_ref());
+    let written = Vec::from_iter(differing.map(|record| {
+        let old = stored.get(&record.addr).map(AsRef::as_ref);
+        let former = old.or_else(|| moved.get(&identity(record)).copied());
+        let new = in_place_of(record, former.map(|it| &it.value), &generation);
+        (new, old)
+    }));
+
+    let count = written.len() + removed.len();
+    if count == 0 && file.outputs == present.outputs {
+        return Ok(0);
+    }
+    let is_empty = stored.is_empty() && present.outputs.0.is_empty();
+    if !force && !is_empty {
+        refuse_unless_newer(&file.stamp, &present.stamp)?;
+    }
+
+    let outputs = OutputChanges {
+        set: file.outputs.0.clone(),
+        removed: present.outputs.0.into_keys().collect(),
+    };
+    let written = Vec::from_iter(written.iter().map(|(new, old)| (new, *old)));
+    let locker = edited.locker()?;
+    context.wait(locker.push_records(&written, &removed, Some(&outputs)))?;
+    Ok(count)
 }
 
 fn parse(text: &str) -> Result<Whole, Error> {
@@ -99,18 +115,14 @@ fn parse(text: &str) -> Result<Whole, Error> {
 }
 
 /// Returns the lineage and the serial that a pull has now.
-fn stamp(
-    context: &Context,
-    state: &pravo_store::State,
-    is_temporary: bool,
-) -> Result<Stamp, Error> {
+fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
     let taken_over = link(state).and_then(|it| it.tfstate.clone());
     let mut stamp = taken_over.unwrap_or_else(|| Stamp {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         ..Stamp::default()
     });
 
-    if !is_temporary {
+    if link(state).is_none_or(|it| it.has_changes) {
         let transactions = context.wait(state.keys("txn/", ".json"))?;
         stamp.serial = stamp.serial.saturating_add(transactions.len() as u64);
     }
@@ -144,10 +156,16 @@ fn as_json(record: &Record) -> Option<Value> {
 
 /// Returns the record to write. It keeps the protections that a state file has no place for.
 fn in_place_of(new: &Record, old: Option<&Record>, generation: &TransactionId) -> Record {
-    Record {
+    let mut record = Record {
         generation: Some(generation.clone()),
         prevent_destroy: old.is_some_and(|it| it.prevent_destroy),
         forget: old.is_some_and(|it| it.forget),
         ..new.clone()
+    };
+
+    // This keeps a delete in the account in which the object was made.
+    if let Some(old) = old.filter(|it| it.origin.provider_key == new.origin.provider_key) {
+        record.extras.provider_config = old.extras.provider_config.clone();
     }
+    record
 }

@@ -150,6 +150,25 @@ pub(super) fn check_supported(
     settings: &Entries,
     host: &dyn Host,
 ) -> Result<(), String> {
+    check_names(kind, settings, host)?;
+
+    let written = Written::new(kind, settings, host);
+    for row in written.rows {
+        if let Purpose::Refused(advice) = row.purpose
+            && let Some((variable, value)) = written.variable(row.name)
+            && !changes_nothing(&value)
+        {
+            return Err(format!("pravo does not support {variable}; {advice}"));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses each setting of a backend that is misspelt, or that pravo would not obey.
+///
+/// # Errors
+/// Returns a sentence that names the first one.
+pub fn check_names(kind: &str, settings: &Entries, host: &dyn Host) -> Result<(), String> {
     if kind != "local" && Cloud::of_backend(kind).is_none() {
         return Ok(());
     }
@@ -167,15 +186,6 @@ pub(super) fn check_supported(
         return Err(format!(
             "pravo does not support the setting {name}; {advice}"
         ));
-    }
-
-    for row in written.rows {
-        if let Purpose::Refused(advice) = row.purpose
-            && let Some((variable, value)) = written.variable(row.name)
-            && !changes_nothing(&value)
-        {
-            return Err(format!("pravo does not support {variable}; {advice}"));
-        }
     }
     Ok(())
 }

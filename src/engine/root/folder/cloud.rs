@@ -1,0 +1,126 @@
+//! Finds the workspace that a `cloud` block names, which is the value of `terraform.workspace`.
+
+use super::take_over::link;
+use crate::context::Context;
+use crate::error::Error;
+use pravo_spec::terraform::{Place, written_settings};
+use pravo_terraform::{Configuration, Inputs, is_configuration_file};
+use std::sync::Arc;
+
+const DEFAULT: &str = "default";
+
+/// The choice of workspaces in a `cloud` block.
+#[derive(Clone)]
+pub(crate) enum Server {
+    /// The block names the only one.
+    Named(String),
+    /// The block has tags, or leaves the choice to the environment.
+    Selected,
+}
+
+impl Context {
+    /// Returns the workspace in which a folder runs while this one is selected.
+    pub(super) fn workspace_for(&self, selected: String) -> Result<String, Error> {
+        let name = match self.server() {
+            Some(Server::Named(name)) if *name != selected => name,
+            _ => return Ok(selected),
+        };
+
+        if self.has_state_of(&selected) {
+            self.warn_once(format!(
+                "terraform.workspace stays {selected:?}, as an earlier release had it for this \
+                 state, although the cloud block names {name:?}"
+            ));
+            return Ok(selected);
+        }
+        if selected != DEFAULT {
+            return Err(Error::failed(format!(
+                "the workspace {selected} is selected, and the cloud block names {name}; unset \
+                 TF_WORKSPACE, or run \"pravo workspace select {name}\""
+            )));
+        }
+        Ok(name.clone())
+    }
+
+    /// Fails if a new state would be that of `default`, which a server does not have.
+    pub(super) fn require_cloud_workspace(&self, place: &Place) -> Result<(), Error> {
+        if place.workspace == DEFAULT && matches!(self.server(), Some(Server::Selected)) {
+            return Err(Error::failed(
+                "the cloud block names no workspace, and none is selected; set TF_WORKSPACE, or \
+                 run \"pravo workspace new NAME\"",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whatever opens the state reports its errors.
+    fn has_state_of(&self, workspace: &str) -> bool {
+        let settings = written_settings(&self.load_options(), self, workspace).ok();
+        let state = settings.and_then(|it| self.open_as_stored(&it.state).ok());
+        state.is_some_and(|it| link(&it).is_some_and(|link| link.workspace == workspace))
+    }
+
+    fn server(&self) -> Option<&Server> {
+        self.server.get_or_init(|| self.read_server()).as_ref()
+    }
+
+    /// Whatever loads the folder reports its errors.
+    fn read_server(&self) -> Option<Server> {
+        // Few folders have such a block, and the others should not be parsed once more.
+        let texts = self.root_texts();
+        if !texts.iter().any(|it| may_name_server(it)) {
+            return None;
+        }
+
+        let inputs = Inputs {
+            assignments: self.options.variables.clone(),
+            ..self.module_inputs()
+        };
+        let root = Configuration::read_root(Arc::new(self.clone()), inputs).ok()?;
+        let block = root.backend().ok()??;
+        let name = block
+            .settings
+            .get("workspaces")
+            .and_then(|it| it.get("name"));
+
+        match (block.kind.as_str(), name.and_then(|it| it.as_str())) {
+            ("cloud", Some(name)) => Some(Server::Named(name.to_owned())),
+            ("cloud", None) => Some(Server::Selected),
+            ("remote", Some(name)) if texts.iter().any(|it| it.contains("terraform.workspace")) => {
+                self.warn_once(format!(
+                    "terraform.workspace is \"default\" here, as in a local run of OpenTofu; if \
+                     the server has run this folder, it may have been {name:?} there"
+                ));
+                None
+            }
+            _ => None,
+        }
+    }
+
+    fn root_texts(&self) -> Vec<String> {
+        let entries = std::fs::read_dir(&self.root)
+            .into_iter()
+            .flatten()
+            .flatten();
+        let is_small = |entry: &std::fs::DirEntry| {
+            let about = entry.path().metadata();
+            about.is_ok_and(|it| it.is_file() && it.len() <= pravo_terraform::MAX_BYTES as u64)
+        };
+        entries
+            .filter(|it| is_configuration_file(&it.file_name().to_string_lossy()) && is_small(it))
+            .filter_map(|it| std::fs::read(it.path()).ok())
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+            .collect()
+    }
+}
+
+/// Returns false if a text has neither a block `cloud` nor a block `remote`.
+fn may_name_server(text: &str) -> bool {
+    let mut rests = ["cloud", "remote"]
+        .into_iter()
+        .flat_map(|word| text.split(word).skip(1));
+    rests.any(|rest| {
+        let after_name = rest.trim_start_matches('"').trim_start();
+        after_name.starts_with(['{', ':', '#']) || after_name.starts_with("/*")
+    })
+}

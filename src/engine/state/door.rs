@@ -1,0 +1,177 @@
+//! The one check that every write without a plan passes, and the frame of an edit by hand.
+//!
+//! The policies judge plans, and can't see these writes. So a command needs one role, whatever its
+//! arguments, and a policy that asks for approvals leaves all of them to the admins.
+
+use super::StateFile;
+use crate::context::Context;
+use crate::error::Error;
+use crate::root::Access;
+use pravo_state::policy::{Demand, Role};
+use pravo_store::{Locker, State, moves};
+
+/// A command that changes records or outputs without a plan.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Door {
+    Import,
+    ImportTfstate,
+    Move,
+    Push,
+    Remove,
+    ReplaceProvider,
+    Taint,
+    TakeOver,
+    Untaint,
+}
+
+/// The state that an edit works on.
+pub(super) struct Edited<'a> {
+    context: &'a Context,
+    pub(super) state: State,
+    home: Home,
+}
+
+enum Home {
+    /// The state of the root.
+    Stored,
+    /// A copy in memory of a state file that has not been taken over. It shows if the edit is
+    /// refused.
+    Trial,
+    /// A copy in memory of the file of `-state`, which is written back.
+    File(Box<StateFile>),
+}
+
+impl Door {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Import => "import",
+            Self::ImportTfstate => "state import-tfstate",
+            Self::Move => "state mv",
+            Self::Push => "state push",
+            Self::Remove => "state rm",
+            Self::ReplaceProvider => "state replace-provider",
+            Self::Taint => "taint",
+            Self::TakeOver => "taking over a state file",
+            Self::Untaint => "untaint",
+        }
+    }
+
+    /// A push can replace all that a state holds.
+    fn least_role(self) -> Role {
+        match self {
+            Self::Push => Role::Admin,
+            _ => Role::Writer,
+        }
+    }
+}
+
+impl Context {
+    /// Fails if the caller may not run a command on the state of the root.
+    pub(crate) fn admit(&self, door: Door) -> Result<(), Error> {
+        let (state, Some(seal)) = self.open_with_seal(&self.settings()?.state)? else {
+            return Ok(());
+        };
+        let member = seal.acting_as(door.least_role())?;
+        if member.role == Role::Admin {
+            return Ok(());
+        }
+
+        let Some(demand) = Demand::of_admin(&self.wait(state.policies())?) else {
+            return Ok(());
+        };
+        Err(Error::refused(format!(
+            "{} needs the role admin while a policy asks for approvals ({}), and {} is a writer; \
+             ask an admin, or make the change in the specification and store a plan",
+            door.name(),
+            demand.by.join(", "),
+            member.name
+        )))
+    }
+
+    /// Runs an edit. Terraform's state is taken over only once the edit has succeeded on a copy, so
+    /// a command that is refused writes nothing.
+    pub(super) fn edit<T>(
+        &self,
+        door: Door,
+        edit: impl Fn(&Edited<'_>) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        let edited = self.open_for_edit(door)?;
+        let result = edit(&edited)?;
+
+        match edited.home {
+            Home::Stored => Ok(result),
+            Home::File(file) => file.write(self).map(|()| result),
+            Home::Trial => {
+                let opened = self.open_root(&self.settings()?, Access::Write, None)?;
+                edit(&Edited {
+                    context: self,
+                    state: opened.state,
+                    home: Home::Stored,
+                })
+            }
+        }
+    }
+
+    /// Checks the caller, and opens the state as an edit would find it.
+    pub(super) fn open_for_edit(&self, door: Door) -> Result<Edited<'_>, Error> {
+        self.admit(door)?;
+        let edited = |state, home| Edited {
+            context: self,
+            state,
+            home,
+        };
+        if let Some(file) = StateFile::open(self)? {
+            return Ok(edited(file.state.clone(), Home::File(file.into())));
+        }
+
+        let settings = self.settings()?;
+        if settings.backend.is_some() {
+            let opened = self.open_root(&settings, Access::Plan, None)?;
+            if opened.is_temporary {
+                return Ok(edited(opened.state, Home::Trial));
+            }
+        }
+
+        let stored = edited(self.open(&settings.state)?, Home::Stored);
+        stored.finish_moves()?;
+        Ok(stored)
+    }
+}
+
+impl Edited<'_> {
+    /// Returns the locker for a change that is about to be made.
+    pub(super) fn locker(&self) -> Result<Locker, Error> {
+        let context = self.context;
+        if !self.is_stored() {
+            return Ok(context.locker(self.state.clone()));
+        }
+
+        let locker = context.writer(Context::existing(self.state.clone())?)?;
+        context.begin_changes(context.settings()?.backend.as_ref(), locker.state())?;
+        Ok(locker)
+    }
+
+    /// Returns true if the state is not a copy in memory.
+    pub(super) fn is_stored(&self) -> bool {
+        matches!(self.home, Home::Stored)
+    }
+
+    /// Returns true if the edit will run once more.
+    pub(super) fn is_trial(&self) -> bool {
+        matches!(self.home, Home::Trial)
+    }
+
+    /// Finishes the moves of a command that was killed.
+    fn finish_moves(&self) -> Result<(), Error> {
+        // An edit may be meant to mend a state that can't be read as a whole.
+        let records = self.context.wait(self.state.records()).unwrap_or_default();
+        if let Some((record, _)) = moves::unfinished(&records).next() {
+            self.context.warn(&format!(
+                "a command was interrupted while it moved {}; cleaning up after it",
+                record.addr
+            ));
+            self.context.wait(self.locker()?.finish_moves(&records))?;
+        }
+        Ok(())
+    }
+}

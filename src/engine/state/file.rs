@@ -1,0 +1,125 @@
+//! Edits the state file that `-state` or `-state-out` names: it is read into memory, and written
+//! back as its next version.
+
+use crate::context::Context;
+use crate::error::Error;
+use crate::root::folder::take_over::link;
+use crate::root::folder::tfstate::{read_text, refuse_if_locked, supersedes};
+use crate::tfstate::{self, Restored, Whole};
+use pravo_spec::terraform::Tfstate;
+use pravo_state::hash::sha256_hex;
+use pravo_state::terraform::Stamp;
+use pravo_state::{TransactionId, json};
+use pravo_store::State;
+use std::collections::HashMap;
+use std::io::{self, Write};
+use std::path::Path;
+use tempfile::NamedTempFile;
+
+/// A state file that is being edited.
+pub(crate) struct StateFile {
+    /// Its contents, in memory.
+    pub(crate) state: State,
+    place: Tfstate,
+    /// Its version, which has no digest if the file is new.
+    restored: Restored,
+}
+
+impl StateFile {
+    /// Reads the file of `-state`. Returns `None` without that flag, or if pravo has applied beside
+    /// the file, so that its own state is the one to edit.
+    pub(crate) fn open(context: &Context) -> Result<Option<Self>, Error> {
+        if context.options.state_file.is_none() {
+            return Ok(None);
+        }
+        let settings = context.settings()?;
+        let Some(place) = settings.backend.and_then(|it| it.place.tfstate) else {
+            return Ok(None);
+        };
+
+        let mut file = match read_text(context, &place)? {
+            Some(text) => {
+                Whole::parse_as_written(&text).map_err(|problem| format!("{place} {problem}"))?
+            }
+            None => empty(context),
+        };
+        let beside = context.open_as_stored(&settings.state)?;
+        if link(&beside).is_some_and(|it| !supersedes(&file.stamp, it)) {
+            context.warn_once(format!(
+                "pravo has applied beside {place}, so that file is out of date and stays as it \
+                 is; the records are in {}",
+                settings.state
+            ));
+            return Ok(None);
+        }
+
+        refuse_if_locked(context, Some(&place))?;
+        context.decide_dialect(&mut file);
+        file.link(&HashMap::new());
+        Ok(Some(Self {
+            state: context.in_memory(Some(&file))?,
+            place,
+            restored: Restored {
+                is_terraform: true,
+                dialect: file.dialect.unwrap_or_default(),
+                stamp: file.stamp,
+            },
+        }))
+    }
+
+    /// Lets the file spell providers as another one does, from which it gets records.
+    pub(super) fn spell_like(&mut self, other: &State) {
+        let stamp = link(other).and_then(|it| it.tfstate.as_ref());
+        for (source, spelt) in stamp.into_iter().flat_map(|it| &it.sources) {
+            let own = self.restored.stamp.sources.entry(source.clone());
+            own.or_insert_with(|| spelt.clone());
+        }
+    }
+
+    /// Replaces the file with what the state holds now.
+    pub(crate) fn write(mut self, context: &Context) -> Result<(), Error> {
+        let records = context.wait(self.state.records())?;
+        let records = Vec::from_iter(records.values().map(|it| &it.value));
+        let outputs = context.wait(self.state.outputs())?.unwrap_or_default();
+        let stamp = &mut self.restored.stamp;
+        stamp.serial = stamp.serial.saturating_add(1);
+        let export = tfstate::export(&records, &outputs, &self.restored)?;
+
+        let place = &self.place;
+        let now = read_text(context, place)?.map(|it| sha256_hex(it.as_bytes()));
+        if now.unwrap_or_default() != self.restored.stamp.sha256 {
+            return Err(Error::stale(format!(
+                "{place} has changed in the meantime; run the command again"
+            )));
+        }
+        replace(
+            &context.provider_dir.join(&place.path),
+            &json::pretty(&export.file),
+        )
+        .map_err(|error| Error::failed(format!("cannot write {place}: {error}")))
+    }
+}
+
+/// Returns the first version of a new file.
+fn empty(context: &Context) -> Whole {
+    let mut file = Whole::default();
+    file.stamp = Stamp {
+        lineage: TransactionId::make(&*context.clock()).to_string(),
+        ..Stamp::default()
+    };
+    file
+}
+
+/// Writes a file in one step. A link stays a link, and only the owner can read a new file.
+fn replace(path: &Path, text: &str) -> io::Result<()> {
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let mut file = NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
+    if let Ok(old) = path.metadata() {
+        file.as_file().set_permissions(old.permissions())?;
+    }
+
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist(&path)?;
+    Ok(())
+}
