@@ -30,7 +30,7 @@ use text::Node;
 const MOST_NAMED: usize = 10;
 
 /// The commits and files in which a branch differs from its base, as git reports them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Origin {
     /// The value of `-base`.
     pub reference: String,

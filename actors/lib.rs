@@ -40,19 +40,20 @@ mod transaction;
 mod trunk;
 mod writes;
 
+pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use graph::{Installed, Skipped, SkippedText};
 pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, Imported, LastCheck, Options};
-pub use planner::Interrupt;
+pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
-pub use trunk::{Ancestry, CommitHeader, Relation, Trunk};
+pub use trunk::{Ancestry, CommitHeader, Relation, Trunk, older_commit};
 pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.

@@ -18,6 +18,8 @@ mod others;
 mod plan_run;
 mod removed;
 
+pub use apply_run::PreviewedTurn;
+
 use crate::evaluator::rounds::Inspect;
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};

@@ -289,7 +289,7 @@ impl<'a> Rank<'a> {
 }
 
 /// Returns the error for an apply that would undo a newer commit.
-pub(crate) fn older_commit(sentence: String) -> RunError {
+pub fn older_commit(sentence: String) -> RunError {
     let help = "apply the newest commit; to go back on purpose, pass -allow-older";
     given_way(
         Diagnostic::error(sentence).with_help(help),

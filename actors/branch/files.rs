@@ -10,7 +10,7 @@ const LONGEST_PATH: usize = 4096;
 
 /// The files of a checkout that differ from those of its base, apart from those of the
 /// specification. All paths are absolute.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Files {
     /// The directory of the repository.
     pub top: PathBuf,

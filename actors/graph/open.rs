@@ -1,7 +1,7 @@
 //! Open containers: parts of a specification that are not decided yet, such as the body of a
 //! condition on an `id`. No record in one is deleted.
 
-mod imports;
+pub(crate) mod imports;
 
 use super::Types;
 use crate::secrets::Secrets;

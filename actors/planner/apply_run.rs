@@ -23,6 +23,8 @@ mod review;
 mod steps;
 mod turn;
 
+pub use turn::PreviewedTurn;
+
 use super::{ApplyPlan, Inbox, others};
 use crate::evaluator::rounds::BeginApply;
 use crate::evaluator::state::{PlanInput, PublishedValue};

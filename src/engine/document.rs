@@ -140,6 +140,11 @@ impl PlanDocument {
         !self.plan().drift.is_empty()
     }
 
+    /// Returns true if the plan brings the whole root to its specification, and not just a part.
+    pub fn is_of_whole_root(&self) -> bool {
+        self.plan().seen.is_whole && !self.is_destroy()
+    }
+
     /// Returns true if this is the plan of a destroy.
     pub fn is_destroy(&self) -> bool {
         self.plan().is_destroy()

@@ -12,10 +12,12 @@
 mod keep;
 mod options;
 mod rounds;
+mod successor;
 
 pub use keep::SaveOptions;
 pub(crate) use options::check_sequence;
 pub use options::{PlanOptions, Purpose};
+pub(crate) use rounds::{Earlier, MOST_ROUNDS};
 
 use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
@@ -26,13 +28,13 @@ use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::{roots, stored};
-use pravo_actors::{ApplyOptions, Trunk};
+use pravo_actors::ApplyOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
 use pravo_state::Event;
 use pravo_state::policy::Approved;
-use rounds::{Earlier, Next, Round};
+use rounds::{Next, Round};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -51,7 +53,11 @@ impl Project {
     }
 
     /// Makes a plan that does not repeat the changes that the command has made.
-    fn plan_after(&self, options: &PlanOptions, earlier: Earlier) -> Result<Planned, Error> {
+    pub(crate) fn plan_after(
+        &self,
+        options: &PlanOptions,
+        earlier: Earlier,
+    ) -> Result<Planned, Error> {
         options.check()?;
         let context = Context::begin_job(self, options.sequence).since(earlier.began);
         let mut planned = Planned::make_after(context, options, earlier)?;
@@ -107,11 +113,7 @@ impl Planned {
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
         let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
             let mut session = options.for_session(time_left, context.wants_seal());
-            session.trunk = (!options.destroy && !options.refresh_only).then(|| Trunk {
-                ancestry: context.ancestry(),
-                is_unattended: options.unattended,
-                allows_older: options.allow_older,
-            });
+            session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);
 
             let run = Run::start_from(&context, options.base.as_deref(), session, cancel)?;

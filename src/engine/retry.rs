@@ -77,7 +77,8 @@ fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry
     }
 }
 
-fn sleep(span: Duration, cancel: &CancelToken) -> Result<(), Error> {
+/// Sleeps, unless the command is cancelled.
+pub(crate) fn sleep(span: Duration, cancel: &CancelToken) -> Result<(), Error> {
     let end = Instant::now() + span;
     while Instant::now() < end {
         if cancel.is_cancelled() {

@@ -3,12 +3,14 @@
 //! Start with [`Project::roots`]. Each root keeps its own state, credentials, policies and locks.
 //! [`Roots::plan`] gives each a *preview*: a read-only plan with the planned outputs of the roots
 //! before it. Those outputs are only shown. [`Previews::apply`] plans each root again with the
-//! recorded ones, and destroys nothing that its preview did not show.
+//! recorded ones, and destroys nothing that its preview did not show. In between, `marks.rs` tells
+//! older jobs that this one has come.
 
 mod apply;
 mod find;
 mod handover;
 mod link;
+mod marks;
 mod preview;
 mod readers;
 mod reasons;

@@ -1,7 +1,7 @@
 //! Finds the records whose objects an import may name, without asking a provider.
 
 use crate::graph::Types;
-use pravo_state::{Address, Record};
+use pravo_state::{Address, Block, Record};
 use pravo_store::Records;
 use std::collections::BTreeSet;
 
@@ -14,11 +14,11 @@ pub(super) fn named_records(
     if ids.is_empty() {
         return BTreeSet::new();
     }
-    let known: Option<BTreeSet<&str>> = ids.iter().map(Option::as_deref).collect();
+    let imports = WaitingImports::new(ids);
     let named = records.values().filter(|record| {
-        known
-            .as_ref()
-            .is_none_or(|ids| is_named(record, ids, types))
+        let origin = &record.origin;
+        let typed = types.get(record.mode, &origin.provider, &origin.type_name);
+        imports.may_name(record, typed.map(|it| &*it.block))
     });
     named
         .flat_map(|record| record.addresses())
@@ -26,19 +26,33 @@ pub(super) fn named_records(
         .collect()
 }
 
+/// The IDs of the imports that wait for an apply, or `None` if one of them is computed.
+pub struct WaitingImports<'a>(Option<BTreeSet<&'a str>>);
+
+impl<'a> WaitingImports<'a> {
+    /// Collects IDs, of which `None` is a computed one.
+    pub fn new(ids: &'a [Option<String>]) -> Self {
+        Self(ids.iter().map(Option::as_deref).collect())
+    }
+
+    /// Returns true if any of them may mean the object of a record.
+    pub fn may_name(&self, record: &Record, schema: Option<&Block>) -> bool {
+        let known = self.0.as_ref();
+        known.is_none_or(|ids| is_named(record, ids, schema))
+    }
+}
+
 /// An object is imported by an ID of which its `id` is a part, or by another attribute, such as its
 /// name. An attribute that may stay unset can't be its name.
-fn is_named(record: &Record, ids: &BTreeSet<&str>, types: &Types) -> bool {
+fn is_named(record: &Record, ids: &BTreeSet<&str>, schema: Option<&Block>) -> bool {
     if let Some(own) = record.attributes.id().filter(|id| !id.is_empty())
         && ids.iter().any(|id| has_part(id, &own))
     {
         return true;
     }
 
-    let origin = &record.origin;
-    let typed = types.get(record.mode, &origin.provider, &origin.type_name);
     let is_always_set = |name: &str| {
-        let attribute = typed.and_then(|typed| typed.schema.block.attribute(name));
+        let attribute = schema.and_then(|block| block.attribute(name));
         attribute.is_none_or(|attribute| attribute.required || attribute.computed)
     };
     let attributes = record.attributes.value();

@@ -4,15 +4,19 @@
 //! and then reads that mark. So of two jobs, either the older one gives way or the newer one sees
 //! it.
 
+mod preview;
+
+pub use preview::PreviewedTurn;
+
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, is_ranked, older_commit};
 use pravo_plan::Plan;
-use pravo_state::policy::PolicyChange;
+use pravo_state::policy::{PolicyChange, Rules};
 use pravo_state::transaction::Renewal;
 use pravo_state::{Address, Newest, Time};
-use pravo_store::{RunningApply, Survey};
+use pravo_store::{Locker, RunningApply, Survey};
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
@@ -39,8 +43,11 @@ impl<'a> Claim<'a> {
         plan: &Plan,
         renewal: Option<&Renewal>,
     ) -> Option<Self> {
-        let rank = context.rank().filter(|it| is_ranked(it.holder))?;
-        Some(Self {
+        Self::new(context.rank()?, plan, renewal)
+    }
+
+    fn new(rank: Rank<'a>, plan: &Plan, renewal: Option<&Renewal>) -> Option<Self> {
+        is_ranked(rank.holder).then(|| Self {
             rank,
             has_edits: others::has_edits(plan, renewal),
             accepted: (!rank.trunk.is_unattended).then(|| plan.seen.newest.clone()),
@@ -58,6 +65,18 @@ impl<'a> Claim<'a> {
             Some(sentence) if self.has_edits && !is_wanted => Err(older_commit(sentence)),
             _ => Ok(()),
         }
+    }
+
+    /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
+    async fn mark(&self, locker: &Locker, now: Time) -> Result<bool, RunError> {
+        let next = |old: &Newest| self.next_mark(old, now);
+        let old = locker.state().update_newest(next).await?;
+
+        // Without `-sequence`, a job takes over only if it is unattended and its commit descends
+        // from the marked one. Any other plan is applied unchanged.
+        let rank = self.rank;
+        let follows = || rank.relation(old.commit.as_deref()) == Relation::Older;
+        Ok(rank.has_number() || rank.trunk.is_unattended && follows())
     }
 
     /// Returns the mark after this job has taken up the whole root.
@@ -112,7 +131,8 @@ pub(super) async fn take(
     let awaited = context.locker.once_begun(awaited).await?;
     let is_overtaken = plan.seen.has_older_applies
         || older > 0
-        || may_have_missed && has_missed(context, plan, survey).await?;
+        || may_have_missed
+            && has_missed(&context.locker, &context.graph.rules, plan, survey).await?;
     if !is_overtaken && awaited.is_empty() {
         return Ok(Turn::Whole);
     }
@@ -136,35 +156,31 @@ pub(super) async fn take(
 /// # Errors
 /// Fails if the mark can't be written.
 pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let Some(rank) = context.rank().filter(|it| is_ranked(it.holder)) else {
-        return Ok(());
-    };
+    match context.rank() {
+        Some(rank) => note_finished(rank, &context.locker, plan).await,
+        None => Ok(()),
+    }
+}
+
+async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
     let seen = &plan.seen;
     let is_complete = seen.is_whole && plan.open.is_empty() && plan.held.is_empty();
     let is_noted = seen.is_settled && rank.finish(&seen.newest) == seen.newest;
-    if !is_complete || is_noted {
+    if !is_ranked(rank.holder) || !is_complete || is_noted {
         return Ok(());
     }
 
     let next = |old: &Newest| Ok::<_, RunError>(rank.finish(old));
-    context.locker.state().update_newest(next).await.map(drop)
+    locker.state().update_newest(next).await.map(drop)
 }
 
 /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
 async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
     let renewal = others::renewal(&context.graph, plan);
-    let Some(claim) = Claim::of(context, plan, renewal.as_ref()) else {
-        return Ok(false);
-    };
-    let state = context.locker.state();
-    let now = context.nodes.clock.now();
-    let old = state.update_newest(|old| claim.next_mark(old, now)).await?;
-
-    // Without `-sequence`, a job takes over only if it is unattended and its commit descends from
-    // the marked one. Any other plan is applied unchanged.
-    let rank = claim.rank;
-    let follows = || rank.relation(old.commit.as_deref()) == Relation::Older;
-    Ok(rank.has_number() || rank.trunk.is_unattended && follows())
+    match Claim::of(context, plan, renewal.as_ref()) {
+        Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
+        None => Ok(false),
+    }
 }
 
 /// Returns the number of older jobs that are at work, and all applies that this one has to wait
@@ -194,16 +210,19 @@ fn find_awaited(
 }
 
 /// Returns true if an apply has ended or stopped since the plan read the state.
-async fn has_missed(context: &RunContext, plan: &Plan, survey: Survey) -> Result<bool, RunError> {
+async fn has_missed(
+    locker: &Locker,
+    rules: &Rules,
+    plan: &Plan,
+    survey: Survey,
+) -> Result<bool, RunError> {
     let locks = survey.read.into_whole()?;
-    let mut stopped = locks
-        .iter()
-        .filter_map(|it| context.locker.stopped_apply_of(it));
+    let mut stopped = locks.iter().filter_map(|it| locker.stopped_apply_of(it));
     if stopped.any(|txn| !plan.stopped.contains(txn)) {
         return Ok(true);
     }
 
-    let state = context.locker.state();
+    let state = locker.state();
     let (records, outputs, policies) =
         tokio::try_join!(state.records(), state.outputs(), state.policies())?;
 
@@ -212,7 +231,7 @@ async fn has_missed(context: &RunContext, plan: &Plan, survey: Survey) -> Result
         plan.policies.iter().all(|it| it.addr != change.addr)
             && (change.after.is_some() || plan.open.is_empty())
     };
-    let policy_changes = PolicyChange::between(&policies, &context.graph.rules);
+    let policy_changes = PolicyChange::between(&policies, rules);
 
     let records = records.values().map(|stored| &stored.value);
     let digest = others::digest(plan, records, outputs.as_ref());

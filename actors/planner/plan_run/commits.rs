@@ -34,7 +34,8 @@ impl PlanRun<'_> {
 
         plan.seen.newest = self.newest.clone();
         plan.seen.is_settled = self.is_read_in_order && rank.is_marked(&self.newest);
-        let may_compare = self.options.apply_follows && is_ranked(rank.holder);
+        let is_of_job = self.options.apply_follows || rank.trunk.is_unattended || rank.has_number();
+        let may_compare = is_of_job && is_ranked(rank.holder);
         if plan.seen.is_whole && (self.options.save || may_compare && !plan.seen.is_settled) {
             let records = self.findings.records.sorted().map(|stored| &stored.value);
             let digest = others::digest(plan, records, self.findings.outputs.as_ref());

@@ -77,7 +77,7 @@ impl PlanRun<'_> {
     /// Returns the running applies of older jobs, if this job plans again after them.
     pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
         match self.context.rank() {
-            Some(rank) if self.options.apply_follows && rank.splits(self.options.lock_timeout) => {
+            Some(rank) if rank.splits(self.options.lock_timeout) => {
                 rank.split_older(self.running.clone()).0
             }
             _ => Vec::new(),

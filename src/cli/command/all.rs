@@ -192,6 +192,8 @@ pub(super) fn apply(context: &Context, arguments: &args::Apply) -> Result<Code, 
     let mut options = arguments
         .scope
         .options(&context.project, &arguments.doing.planning);
+    options.sequence =
+        super::apply::sequence(arguments, || Ok(!options.destroy && !options.refresh_only))?;
     options.allow_older = arguments.allow_older;
     preview_and_apply(context, &arguments.roots, &arguments.doing, options)
 }

@@ -11,7 +11,13 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
 use crate::voice::Voice;
-use pravo_engine::{Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose};
+use pravo_engine::{
+    Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose, Selection,
+};
+use std::time::Duration;
+
+/// The variable that stands in for `-sequence`.
+const SEQUENCE: &str = "PRAVO_SEQUENCE";
 
 /// The variables that make Terragrunt read state files itself.
 const FETCH_VARIABLES: [&str; 3] = [
@@ -27,12 +33,18 @@ const FETCH_EXPERIMENT: &str = "dependency-fetch-output-from-state";
 pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Failure> {
     let project = &context.project;
     let mut planning = arguments.scope.options(project, &arguments.doing.planning);
-    planning.sequence = arguments.sequence;
     planning.allow_older = arguments.allow_older;
+    let is_whole = matches!(planning.selection, Selection::All)
+        && planning.base.is_none()
+        && !planning.destroy
+        && !planning.refresh_only;
     let plan = match &arguments.file {
         Some(file_or_id) => PlanRef::parse(project, file_or_id),
         None if arguments.stored => PlanRef::Stored(project.stored_plans()?.for_checkout()?),
-        None => return plan_and_apply(context, &arguments.doing, planning),
+        None => {
+            planning.sequence = sequence(arguments, || Ok(is_whole))?;
+            return plan_and_apply(context, &arguments.doing, planning);
+        }
     };
 
     refuse_mock_outputs(context)?;
@@ -45,7 +57,9 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let mut options = ApplyOptions::default();
     options.selection = planning.selection;
     options.lock_timeout = planning.lock_timeout;
-    options.sequence = planning.sequence;
+    options.sequence = sequence(arguments, || {
+        Ok(is_whole && plan.read(project)?.as_document().is_of_whole_root())
+    })?;
     options.allow_older = planning.allow_older;
     options.policies = arguments.doing.policy.clone();
     options.cancel = context.cancel.clone();
@@ -54,9 +68,27 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     match project.apply(&plan, &options) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
-        Ok(applied) => succeeded(context, &applied, options.sequence),
+        Ok(applied) => succeeded(context, &applied, options.sequence, options.lock_timeout),
         Err(error) => failed(context, error),
     }
+}
+
+/// Returns the number of the job. That of the environment counts only if the apply `is_whole`.
+pub(super) fn sequence(
+    arguments: &args::Apply,
+    is_whole: impl FnOnce() -> Result<bool, Error>,
+) -> Result<Option<u64>, Failure> {
+    let text = match system::variable(SEQUENCE) {
+        Some(text) if arguments.sequence.is_none() && is_whole()? => text,
+        _ => return Ok(arguments.sequence),
+    };
+    let number = text.trim().parse();
+    let wrong = |_| {
+        Failure::new(format!(
+            "{SEQUENCE} is {text:?}; want the number of the pipeline"
+        ))
+    };
+    number.map(Some).map_err(wrong)
 }
 
 /// Runs `destroy`.
@@ -137,7 +169,7 @@ fn plan_and_apply(
     let options = prepare(context, arguments, options)?;
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
-        Ok(Some(applied)) => succeeded(context, &applied, options.sequence),
+        Ok(Some(applied)) => succeeded(context, &applied, options.sequence, options.lock_timeout),
         Ok(None) if context.global.voice == Voice::OpenTofu => {
             Err(Failure::new("the apply is cancelled; nothing was changed"))
         }
@@ -151,7 +183,21 @@ fn plan_and_apply(
 
 /// Reports an apply without errors. The caller of a numbered job, or of `tofu`, takes a success to
 /// mean that all is done, so there it fails if it has left work.
-fn succeeded(context: &Context, applied: &Applied, sequence: Option<u64>) -> Result<Code, Failure> {
+fn succeeded(
+    context: &Context,
+    applied: &Applied,
+    sequence: Option<u64>,
+    timeout: Duration,
+) -> Result<Code, Failure> {
+    // Terragrunt goes on to read the outputs, so those have to be the newer job's.
+    if let Some(own) = sequence.filter(|_| applied.superseded.is_some())
+        && context.global.voice == Voice::OpenTofu
+    {
+        context
+            .project
+            .wait_for_newer_job(own, timeout, &context.cancel)?;
+    }
+
     let must_be_done = sequence.is_some() || context.global.voice == Voice::OpenTofu;
     if must_be_done && applied.needs_another_apply {
         let names = applied.left.as_ref().map(|names| format!(": {names}"));

@@ -83,7 +83,8 @@ impl ManyRoots {
     /// Prints the outcome of one more root.
     pub(crate) fn count_done(&self, root: &Root, outcome: &str) {
         let mut progress = self.progress();
-        progress.done += 1;
+        // A further round previews all roots again.
+        progress.done = progress.done % progress.total.max(1) + 1;
         self.line(
             root,
             &format!("{} of {}: {outcome}", progress.done, progress.total),
@@ -153,7 +154,8 @@ impl ManyRoots {
             self.emit(&root.root, [events::root_status("apply", root)]);
         }
 
-        if report.has_work() || report.roots.iter().any(|it| it.applied.is_some()) {
+        let has_news = |it: &RootReport| it.status != pravo_engine::roots::Status::Unchanged;
+        if report.roots.iter().any(has_news) {
             self.ui.say(&format!("\n{}", report.overview()));
         }
         if report.has_work() {

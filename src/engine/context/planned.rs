@@ -4,6 +4,7 @@
 //! could not read after the apply.
 
 use super::{Context, Unreadable, Upstream};
+use crate::platform::git::Bases;
 use crate::root::folder::remote_state;
 use crate::roots::{Next, NextOutput};
 use pravo_spec::RemoteRead;
@@ -33,6 +34,20 @@ impl Context {
             }
         }
         Ok(published)
+    }
+
+    /// Returns this context with the recorded outputs of other roots, in place of any planned ones.
+    pub(crate) fn without_planned_outputs(&self) -> Self {
+        let mut context = self.clone();
+        if context.link.take().is_some() {
+            context.upstream = Default::default();
+        }
+        context
+    }
+
+    /// Returns the bases of branches that the roots of this command share.
+    pub(crate) fn shared_bases(&self) -> Option<&Bases> {
+        Some(self.link.as_ref()?.bases())
     }
 
     /// Returns the planned outputs that a read names.

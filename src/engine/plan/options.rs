@@ -1,8 +1,9 @@
 //! The options of a plan, and the options of the actors that follow from them.
 
 use crate::cancel::CancelToken;
+use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::{Options, Writes};
+use pravo_actors::{Options, Trunk, Writes};
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
 use pravo_state::Address;
@@ -108,6 +109,15 @@ impl PlanOptions {
             ));
         }
         check_sequence(self.sequence, self.destroy, &self.selection)
+    }
+
+    /// Returns the way in which the plan gets along with other jobs, if it is that of a commit.
+    pub(crate) fn trunk(&self, context: &Context) -> Option<Trunk> {
+        (!self.destroy && !self.refresh_only).then(|| Trunk {
+            ancestry: context.ancestry(),
+            is_unattended: self.unattended,
+            allows_older: self.allow_older,
+        })
     }
 
     /// Returns true if the command makes further rounds for the work that an apply leaves.

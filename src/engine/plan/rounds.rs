@@ -15,12 +15,12 @@ use std::sync::Arc;
 use std::time::Instant;
 
 /// The maximum number of applies of one command that each leave work for another.
-const MOST_ROUNDS: usize = 10;
+pub(crate) const MOST_ROUNDS: usize = 10;
 
 /// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
 /// judge all of it together.
 #[derive(Clone, Default)]
-pub(super) struct Earlier {
+pub(crate) struct Earlier {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
     pub(super) began: Option<Time>,
     /// The nodes that were applied, with their revisions.
@@ -62,10 +62,20 @@ impl Project {
     pub fn plan_and_apply(
         &self,
         options: &PlanOptions,
+        approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
+    ) -> Result<Option<Applied>, Error> {
+        self.plan_and_apply_after(options, &mut Earlier::default(), approve)
+    }
+
+    /// Like [`Project::plan_and_apply`], for a command that has done some work here. The work of
+    /// this call is added to that.
+    pub(crate) fn plan_and_apply_after(
+        &self,
+        options: &PlanOptions,
+        earlier: &mut Earlier,
         mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
         let mut total = Applied::default();
-        let mut earlier = Earlier::default();
         let mut is_first = true;
         let mut timeout = options.lock_timeout;
         let mut rounds = 0;
@@ -94,7 +104,7 @@ impl Project {
             };
             let has_worked = round.applied.transaction.is_some();
             total = total.followed_by(Ok(round.applied))?;
-            earlier = round.work;
+            *earlier = round.work;
 
             match round.next {
                 Next::PlanAfterWait => {}

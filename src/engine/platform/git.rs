@@ -5,7 +5,7 @@ mod history;
 mod range;
 mod snapshot;
 
-pub(crate) use base::Base;
+pub(crate) use base::{Base, Bases};
 pub(crate) use history::History;
 pub(crate) use range::{Range, Step};
 pub(crate) use snapshot::Snapshot;

@@ -1,11 +1,13 @@
 //! Applies the roots in their order. Each is planned again, and compared with its preview.
 //!
 //! Nothing is rolled back, and the states are the only record of progress. So after a failure or a
-//! kill, the same command goes on with what is left.
+//! kill, the same command goes on with what is left. A job whose previews have been overtaken makes
+//! new ones itself, in a further round.
 
 use super::handover::Objects;
 use super::link::{Exchange, NextOutputs};
-use super::preview::{Previews, needs_apply};
+use super::marks::Mark;
+use super::preview::{Preview, Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
 use super::schedule::{self, Ending};
 use super::{Root, RootEvent};
@@ -13,11 +15,13 @@ use crate::applied::Applied;
 use crate::context::Context;
 use crate::document::PlanDocument;
 use crate::error::Error;
-use crate::plan::{PlanOptions, Planned, Purpose};
+use crate::plan::{Earlier, MOST_ROUNDS, PlanOptions, Planned, Purpose};
+use pravo_actors::codes;
 use pravo_plan::cover::{self, Unshown};
 use pravo_plan::some_of;
 use pravo_state::Published;
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 type Approve<'a> = dyn Fn(&Root, &PlanDocument) -> bool + Sync + 'a;
@@ -38,42 +42,73 @@ impl Previews<'_> {
         approve: impl Fn(&Root, &PlanDocument) -> bool + Sync,
     ) -> Result<Report, Error> {
         self.check_applicable()?;
-        let applier = Applier {
-            previews: &self,
-            exchange: Exchange::new(&self.writers, self.all.len(), self.options.destroy),
-            progress: self.all.iter().map(|_| Mutex::default()).collect(),
-            approve: &approve,
-        };
+        let roots = self.roots;
+        let progress = Vec::from_iter(self.all.iter().map(|_| Mutex::default()));
 
-        let mut awaited = self.awaited(&self.edges);
-        let cancel = &self.options.cancel;
-        let mut results =
-            schedule::run(&mut awaited, self.roots.options.parallel, cancel, |index| {
-                applier.run(index)
-            });
+        let mut previews = self;
+        for round in 1.. {
+            let applier = Applier {
+                marks: previews.mark_all(),
+                previews: &previews,
+                exchange: Exchange::new(
+                    &previews.writers,
+                    progress.len(),
+                    previews.options.destroy,
+                ),
+                progress: &progress,
+                approve: &approve,
+                is_last_round: round == MOST_ROUNDS,
+                wants_round: AtomicBool::new(false),
+            };
+            let mut report = applier.run_all();
+            if !applier.wants_round.into_inner() || report.exit_code() != 0 {
+                return Ok(report);
+            }
 
-        // An apply may have found further edges, and a destroy can't.
-        let edges = if self.options.destroy {
-            &self.edges
-        } else {
-            &awaited
-        };
-        let mut report = self.report_of(edges, |index| {
-            results[index]
-                .take()
-                .unwrap_or_else(|| applier.report(index, Status::Blocked))
-        });
-        report.error = if cancel.is_cancelled() {
-            Some(Error::failed(
-                "interrupted; the states record what was done",
-            ))
-        } else {
-            self.roots.refuse_circles(edges).err()
-        };
-        Ok(report)
+            let earlier = Vec::from_iter(progress.iter().map(|it| lock(it).earlier.clone()));
+            previews = match roots.plan_after(&previews.options, &earlier) {
+                Ok(next) => next,
+                Err(error) => {
+                    report.error = Some(error);
+                    return Ok(report);
+                }
+            };
+            if !previews.may_go_on(&approve, &mut report) {
+                return Ok(report);
+            }
+        }
+        unreachable!("the last round asks for no other")
+    }
+
+    /// Shows the previews of a further round, and returns true if they may be applied. Otherwise the
+    /// report of the last round gets the reasons.
+    fn may_go_on(&self, approve: &Approve<'_>, last: &mut Report) -> bool {
+        for (index, Preview { report, .. }) in self.all.iter().enumerate() {
+            let plan = report
+                .plan
+                .as_ref()
+                .filter(|_| report.status == Status::Changes);
+            let is_declined = plan.is_some_and(|it| !approve(&report.root, it));
+            let error = report.error.clone().or(is_declined.then(declined));
+
+            let own = last
+                .roots
+                .iter_mut()
+                .find(|it| it.root.dir == report.root.dir);
+            if let Some((own, error)) = own.zip(error) {
+                own.fail(error);
+                self.roots.emit(index, RootEvent::Applied(own));
+            }
+        }
+        last.exit_code() == 0
     }
 
     fn check_applicable(&self) -> Result<(), Error> {
+        if self.options.base.is_some() {
+            return Err(Error::failed(
+                "-base goes with -all only in a plan; apply the roots of a branch one at a time",
+            ));
+        }
         if !self.options.purpose.can_be_applied() || self.options.read_only {
             return Err(Error::failed("these previews were made only to be shown"));
         }
@@ -84,17 +119,23 @@ impl Previews<'_> {
     }
 }
 
+/// One round of applies.
 struct Applier<'a> {
     previews: &'a Previews<'a>,
+    marks: Vec<Mark>,
     exchange: Arc<Exchange>,
-    progress: Vec<Mutex<Progress>>,
+    progress: &'a [Mutex<Progress>],
     approve: &'a Approve<'a>,
+    is_last_round: bool,
+    /// Set once a root has stopped for new previews.
+    wants_round: AtomicBool,
 }
 
-/// The work that one root has done in all its attempts.
+/// The work that one root has done in all its attempts and rounds.
 #[derive(Default)]
 struct Progress {
     applied: Option<Applied>,
+    earlier: Earlier,
     /// The names of the outputs that its plans change.
     changed_outputs: BTreeSet<String>,
     /// The outputs that its last plan leaves for the next apply.
@@ -104,14 +145,83 @@ struct Progress {
 }
 
 impl Applier<'_> {
-    fn run(&self, index: usize) -> Ending<RootReport> {
+    fn run_all(&self) -> Report {
         let Previews { roots, options, .. } = self.previews;
-        let link = self.exchange.link(index);
-        if !self.has_to_run(index) {
-            link.hand_on(NextOutputs::default());
-            return Ending::Done(self.report(index, Status::Unchanged));
+        let mut awaited = self.previews.awaited(&self.previews.edges);
+        let may_start = |mark: &Mark| match mark {
+            Mark::Failed(error) => error.has_code(codes::SUPERSEDED),
+            _ => true,
+        };
+        let may_start = self.marks.iter().all(may_start);
+
+        let run = |index: usize| match &self.marks[index] {
+            _ if may_start => self.run(index),
+            Mark::Failed(error) => self.stop(index, error.clone()),
+            _ => Ending::Done(self.report(index, Status::Blocked)),
+        };
+        let results = schedule::run(&mut awaited, roots.options.parallel, &options.cancel, run);
+        let or_blocked = |(index, result): (usize, Option<RootReport>)| {
+            result.unwrap_or_else(|| self.report(index, Status::Blocked))
+        };
+        let mut reports = Vec::from_iter(results.into_iter().enumerate().map(or_blocked));
+
+        // An apply may have found further edges, and a destroy can't.
+        let edges = if options.destroy {
+            &self.previews.edges
+        } else {
+            &awaited
+        };
+        for index in self.previews.settle_readers(edges, &mut reports) {
+            roots.emit(index, RootEvent::Applied(&reports[index]));
         }
 
+        let mut report = self.previews.report_of(edges, |it| reports[it].clone());
+        report.error = if options.cancel.is_cancelled() {
+            Some(Error::failed(
+                "interrupted; the states record what was done",
+            ))
+        } else {
+            roots.refuse_circles(edges).err()
+        };
+        report
+    }
+
+    fn run(&self, index: usize) -> Ending<RootReport> {
+        if self.previews.all[index].report.status == Status::Superseded {
+            return Ending::Blocking(self.report(index, Status::Superseded));
+        }
+        if let Mark::Failed(error) = &self.marks[index] {
+            return self.stop(index, error.clone());
+        }
+        if self.has_to_run(index) {
+            return self.apply(index);
+        }
+
+        if let Mark::Own = self.marks[index]
+            && let Err(error) = self.previews.finish_unchanged(index)
+        {
+            return self.stop(index, error);
+        }
+        self.exchange.link(index).hand_on(NextOutputs::default());
+        let has_applied = self.progress(index).applied.is_some();
+        let status = if has_applied {
+            Status::Applied
+        } else {
+            Status::Unchanged
+        };
+        Ending::Done(self.report(index, status))
+    }
+
+    fn stop(&self, index: usize, error: Error) -> Ending<RootReport> {
+        let mut report = self.report(index, Status::Failed);
+        report.fail(error);
+        self.previews.roots.emit(index, RootEvent::Applied(&report));
+        Ending::Blocking(report)
+    }
+
+    fn apply(&self, index: usize) -> Ending<RootReport> {
+        let Previews { roots, options, .. } = self.previews;
+        let link = self.exchange.link(index);
         roots.emit(index, RootEvent::Applying);
         let project = roots.members[index].linked(&link);
         let options = PlanOptions {
@@ -119,22 +229,40 @@ impl Applier<'_> {
             until_done: true,
             ..roots.plan_options(index, options)
         };
-        let result = project.plan_and_apply(&options, |planned| {
-            Ok(link.awaited().is_none() && self.review(index, planned)?)
+        let mut earlier = self.progress(index).earlier.clone();
+        let mut is_put_off = false;
+        let result = project.plan_and_apply_after(&options, &mut earlier, |planned| {
+            // As an error, this ends the attempt with the counts of its earlier parts.
+            if link.awaited().is_some() {
+                return Err(declined());
+            }
+            is_put_off = self.review(index, planned)? == Verdict::NewPreview;
+            if is_put_off {
+                Err(declined())
+            } else {
+                Ok(true)
+            }
         });
 
-        let declined = || Error::failed("the new plan was declined");
-        let error = self
-            .progress(index)
-            .add(result.and_then(|it| it.ok_or_else(declined)));
+        self.progress(index).earlier = earlier;
+        let result = result.and_then(|it| it.ok_or_else(declined));
+        let error = self.progress(index).add(result);
         if let Some(awaited) = link.awaited() {
             return Ending::Again(awaited);
         }
+        if is_put_off {
+            self.wants_round.store(true, Ordering::Relaxed);
+            return Ending::Blocking(self.report(index, Status::Blocked));
+        }
 
         let mut report = self.report(index, Status::Applied);
+        let is_superseded = report.applied.iter().any(|it| it.superseded.is_some());
         let held = self.progress(index).held_back();
         let ending = if let Some(error) = error {
             report.fail(error);
+            Ending::Blocking
+        } else if is_superseded {
+            report.status = Status::Superseded;
             Ending::Blocking
         } else if let Some(held) = held {
             if self.has_readers(index) {
@@ -160,23 +288,35 @@ impl Applier<'_> {
         let has_changed_input = preview.reads.states.iter().any(|(id, read)| {
             let writer = self.previews.writers.get(id);
             writer.is_some_and(|it| {
-                self.progress(*it)
-                    .changed_outputs
-                    .iter()
-                    .any(|name| read.names.contains(name))
+                let changed = &self.progress(*it).changed_outputs;
+                self.is_overtaken(*it) || changed.iter().any(|name| read.names.contains(name))
             })
         });
         // A reader fails on a state that no apply has written, even if it has no outputs.
         let lacks_state = !plan.output_facts.are_recorded && self.has_readers(index);
-        needs_apply(plan) || has_changed_input || lacks_state
+        needs_apply(plan) || has_changed_input || lacks_state || self.is_overtaken(index)
+    }
+
+    fn is_overtaken(&self, index: usize) -> bool {
+        matches!(self.marks[index], Mark::Overtaken)
+    }
+
+    /// Returns true if the previews could not show all that the job has to destroy, because of an
+    /// older job or of parts that only an apply decides.
+    fn may_have_further_round(&self) -> bool {
+        let mut plans = self.previews.all.iter().flat_map(|it| &it.report.plan);
+        let has_open_parts = self.previews.options.sequence.is_some()
+            && plans.any(|it| !it.plan().open.is_empty() || !it.plan().summary.left.is_empty());
+        let is_overtaken = (0..self.marks.len()).any(|it| self.is_overtaken(it));
+        !self.is_last_round && (has_open_parts || is_overtaken)
     }
 
     fn has_readers(&self, index: usize) -> bool {
         self.previews.edges.iter().any(|read| read.contains(&index))
     }
 
-    /// Returns true if the new plan of a root is to be applied.
-    fn review(&self, index: usize, planned: &mut Planned) -> Result<bool, Error> {
+    /// Decides about the new plan of a root.
+    fn review(&self, index: usize, planned: &mut Planned) -> Result<Verdict, Error> {
         let shown = &self.previews.all[index].report;
         let preview = shown
             .plan
@@ -187,8 +327,11 @@ impl Applier<'_> {
         planned.check_apply()?;
         self.progress(index).note(planned.as_document());
         match cover::compare(preview.plan(), planned.as_document().plan()) {
-            Unshown::Nothing => return Ok(true),
+            Unshown::Nothing => return Ok(Verdict::Apply),
             Unshown::Changes => {}
+            Unshown::Losses(_) if is_unattended && self.may_have_further_round() => {
+                return Ok(Verdict::NewPreview);
+            }
             Unshown::Losses(lost) if is_unattended => {
                 return Err(Error::stale(format!(
                     "the new plan destroys or forgets what the preview did not show: {}; the same \
@@ -204,7 +347,11 @@ impl Applier<'_> {
         if !is_unattended {
             planned.pause();
         }
-        Ok((self.approve)(&shown.root, planned.as_document()))
+        if (self.approve)(&shown.root, planned.as_document()) {
+            Ok(Verdict::Apply)
+        } else {
+            Err(declined())
+        }
     }
 
     fn report(&self, index: usize, status: Status) -> RootReport {
@@ -217,17 +364,31 @@ impl Applier<'_> {
     }
 
     fn progress(&self, index: usize) -> MutexGuard<'_, Progress> {
-        self.progress[index]
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        lock(&self.progress[index])
     }
+}
+
+/// The decision about a new plan that does not end its root with an error.
+#[derive(PartialEq)]
+enum Verdict {
+    Apply,
+    /// It destroys what has not been shown, so all roots get new previews first.
+    NewPreview,
+}
+
+fn lock(progress: &Mutex<Progress>) -> MutexGuard<'_, Progress> {
+    progress.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn declined() -> Error {
+    Error::failed("the new plan was declined")
 }
 
 impl Progress {
     fn note(&mut self, document: &PlanDocument) {
         let plan = document.plan();
         self.changed_outputs
-            .extend(plan.outputs.keys().map(|it| Published::name_of(it)));
+            .extend(plan.outputs_to_write().map(|it| Published::name_of(it)));
         self.held_outputs = plan.output_facts.held.keys().cloned().collect();
         self.leaves_work = !plan.open.is_empty();
     }

@@ -1,6 +1,6 @@
 //! Finds the roots below a directory, and gives each the inputs that it declares.
 //!
-//! A root is a folder or a package that holds a state. So is one that names a state, unless another
+//! A root is a folder or a package that holds a state. So is one that names a state, unless a root
 //! calls or imports it.
 
 use super::{PassedOver, RootsOptions, relative};
@@ -102,31 +102,42 @@ fn holds_state(directory: &Path) -> bool {
 
 /// Returns the roots. Notes each other candidate that no root uses, with the reason.
 fn sort_out(candidates: Candidates, passed_over: &mut BTreeMap<PathBuf, String>) -> Vec<Candidate> {
-    let called = BTreeSet::from_iter(candidates.values().flat_map(|it| it.sketch.uses.clone()));
-    let (roots, mut others): (Candidates, Candidates) =
-        candidates.into_iter().partition(|(directory, it)| {
-            holds_state(directory) || it.sketch.names_state && !called.contains(directory)
-        });
+    let is_stateful =
+        |(directory, it): &(&PathBuf, &Candidate)| holds_state(directory) || it.sketch.names_state;
+    let stateful = candidates.iter().filter(is_stateful).map(|(it, _)| it);
+    let stateful = BTreeSet::from_iter(stateful.cloned());
 
-    let mut used = Vec::from_iter(roots.values().flat_map(|it| it.sketch.uses.clone()));
-    while let Some(directory) = used.pop() {
-        used.extend(
-            others
-                .remove(&directory)
-                .into_iter()
-                .flat_map(|it| it.sketch.uses),
-        );
-    }
+    let called = used_by(&candidates, &stateful);
+    let is_certain = |it: &&PathBuf| holds_state(it) || !called.contains(*it);
+    let mut roots = BTreeSet::from_iter(stateful.iter().filter(is_certain).cloned());
 
-    for (directory, candidate) in others {
-        let reason = if candidate.sketch.names_state {
-            "another directory calls or imports it"
-        } else {
-            "it names no state"
-        };
-        passed_over.insert(directory, reason.to_owned());
+    // Those that only call each other are roots too, so that their errors show.
+    let modules = used_by(&candidates, &roots);
+    roots.extend(stateful.difference(&modules).cloned());
+
+    let mut found = Vec::new();
+    for (directory, candidate) in candidates {
+        if roots.contains(&directory) {
+            found.push(candidate);
+        } else if !modules.contains(&directory) {
+            passed_over.insert(directory, "it names no state".to_owned());
+        }
     }
-    roots.into_values().collect()
+    found
+}
+
+/// Returns the directories that some others call or import, also through further ones.
+fn used_by(candidates: &Candidates, users: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
+    let mut used = BTreeSet::new();
+    let mut open = Vec::from_iter(users);
+    while let Some(user) = open.pop() {
+        for directory in candidates.get(user).iter().flat_map(|it| &it.sketch.uses) {
+            if used.insert(directory.clone()) {
+                open.push(directory);
+            }
+        }
+    }
+    used
 }
 
 impl Candidate {
@@ -155,6 +166,13 @@ impl Candidate {
             .kind
             .sketch(&context)
             .map_err(|error| error.to_string())?;
+
+        // If a stray file hides a folder with a backend, its plan has to fail and say so.
+        if is_cue && !sketch.names_state && has_configuration_file(directory) {
+            let folder = project.with_options(|it| it.is_terraform = Some(true));
+            let context = Context::begin(&folder);
+            sketch.names_state = context.kind.sketch(&context).is_ok_and(|it| it.names_state);
+        }
 
         let real_paths = sketch.uses.iter().filter_map(|it| it.canonicalize().ok());
         sketch.uses = real_paths.filter(|it| it != directory).collect();

@@ -1,4 +1,4 @@
-//! Keeps one root from destroying an object that another imports.
+//! Keeps one root from destroying an object that another imports, or creates under the same name.
 //!
 //! Within a state the planner sees both records. Across states only the previews together do.
 
@@ -7,19 +7,30 @@ use crate::plan::Planned;
 use pravo_actors::codes;
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::{Block, Data, Diagnostic, Mode, Name, Record, Syntax};
+use pravo_state::{Block, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-/// The objects that one root destroys, and those that it has from an import.
+/// The objects that one root destroys, and those that it takes.
 #[derive(Default)]
 pub(super) struct Objects {
     syntax: Syntax,
     destroyed: Vec<Object>,
     /// The imports that no apply has confirmed yet.
     new_imports: Vec<Object>,
+    /// The IDs of the imports that wait for an apply. One that is computed is `None`.
+    waiting_imports: Vec<Option<String>>,
+    /// The objects that it creates, by their type and their name.
+    created: HashMap<(Name, String), Created>,
     /// The records of earlier imports, by [`same::key`].
     earlier_imports: HashMap<String, Vec<Record>>,
+}
+
+/// An object that a root creates.
+struct Created {
+    address: String,
+    /// The configuration of its provider, if another record of that instance shows it.
+    provider_config: Option<ProviderConfig>,
 }
 
 /// The present object of a change.
@@ -46,12 +57,34 @@ impl Objects {
             syntax: plan.header.syntax,
             ..Self::default()
         };
+        if !plan.open.is_empty() {
+            objects.waiting_imports = run.call(|it| it.inspect(|root, _| root.import_ids()))?;
+        }
+
+        let by_instance = records
+            .values()
+            .map(|it| (&it.origin.provider_key, &it.extras.provider_config));
+        let configs = HashMap::<_, _>::from_iter(by_instance);
         let mut given_up = BTreeSet::new();
         for change in plan.changes.iter().filter(|it| it.mode == Mode::Managed) {
             let record = records.get(change.moved_from().unwrap_or(&change.address));
             let object = || Object::of(plan, change, record.map(|it| &it.value));
             if change.destroys_object() {
                 objects.destroyed.extend(object());
+            }
+            if let Some(after) = change
+                .after
+                .as_ref()
+                .filter(|_| change.action == Action::Create)
+                && let Some(name) = same::object_name(&change.schema, after)
+            {
+                let created = Created {
+                    address: plan.address_of(change),
+                    provider_config: configs.get(&change.provider).copied().cloned(),
+                };
+                objects
+                    .created
+                    .insert((change.type_name.clone(), name), created);
             }
             if matches!(change.action, Action::Delete | Action::Forget) {
                 given_up.insert(&change.address);
@@ -72,20 +105,50 @@ impl Objects {
         Ok(objects)
     }
 
-    /// Returns an error for each object that this root destroys, and the root in `dir` imports.
+    /// Returns an error for each object that this root destroys, and the root in `dir` takes.
     pub(super) fn conflicts_with(&self, other: &Self, dir: &str) -> Vec<Diagnostic> {
+        const FORGET: &str = "have this root forget the object: with a removed block that says \
+                              destroy = false, or with \"pravo state rm\"";
+        const ALONE: &str = "if the object is to go, apply this root first, with -only";
+
         let conflict = |doomed: &Object| {
-            let importer = other.importer_of(doomed)?;
-            let error = Diagnostic::error(format!(
-                "{}: would be destroyed, but {dir} imports its object as {importer}",
-                doomed.address
-            ));
-            Some(error.with_code(codes::PROTECTED).with_help(
-                "have this root forget the object: with a removed block that says destroy = false, \
-                 or with \"pravo state rm\"",
-            ))
+            let (reason, help) = if let Some(importer) = other.importer_of(doomed) {
+                (format!("imports its object as {importer}"), &[FORGET][..])
+            } else if other.may_import_later(doomed) {
+                (
+                    "has an import that waits, and may mean its object".into(),
+                    &[FORGET, ALONE][..],
+                )
+            } else {
+                let namesake = other.namesake_of(doomed)?;
+                (
+                    format!("creates {namesake} with the same name"),
+                    &[FORGET, ALONE][..],
+                )
+            };
+
+            let summary = format!("{}: would be destroyed, but {dir} {reason}", doomed.address);
+            let error = Diagnostic::error(summary).with_code(codes::PROTECTED);
+            Some(help.iter().fold(error, |error, it| error.with_help(*it)))
         };
         self.destroyed.iter().filter_map(conflict).collect()
+    }
+
+    fn may_import_later(&self, doomed: &Object) -> bool {
+        let imports = pravo_actors::WaitingImports::new(&self.waiting_imports);
+        let record = doomed.record.as_ref().filter(|_| doomed.is_deleted);
+        record.is_some_and(|it| imports.may_name(it, Some(&doomed.schema)))
+    }
+
+    /// Returns the resource that gets the name of an object, unless it lies in another account.
+    fn namesake_of(&self, doomed: &Object) -> Option<&String> {
+        let name = same::object_name(&doomed.schema, &doomed.values)?;
+        let created = self.created.get(&(doomed.type_name.clone(), name))?;
+
+        let configs = created.provider_config.as_ref().zip(doomed.record.as_ref());
+        let is_elsewhere =
+            configs.is_some_and(|(new, old)| new.digest != old.extras.provider_config.digest);
+        (doomed.is_deleted && !is_elsewhere).then_some(&created.address)
     }
 
     fn importer_of(&self, doomed: &Object) -> Option<String> {

@@ -5,6 +5,7 @@
 
 use super::survey::Writers;
 use crate::context::StateId;
+use crate::platform::git::Bases;
 use pravo_plan::ChangedOutput;
 use pravo_state::Data;
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,6 +46,7 @@ pub(super) struct Exchange {
     writers: Writers,
     /// The outputs of each root, once it is done.
     done: Vec<OnceLock<NextOutputs>>,
+    bases: Bases,
 }
 
 /// The connection of one attempt at a root to the other roots.
@@ -66,6 +68,7 @@ impl Exchange {
                 writers.clone()
             },
             done: (0..count).map(|_| OnceLock::new()).collect(),
+            bases: Bases::default(),
         })
     }
 
@@ -103,6 +106,10 @@ impl Link {
         self.has_given_changes
             .fetch_or(!next.changed.is_empty(), Ordering::Relaxed);
         Ok(Some(next))
+    }
+
+    pub(crate) fn bases(&self) -> &Bases {
+        &self.exchange.bases
     }
 
     /// Returns true if the root has been given any planned output.

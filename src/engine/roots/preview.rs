@@ -7,12 +7,13 @@ mod one;
 use super::Roots;
 use super::handover::Objects;
 use super::link::Exchange;
+use super::marks::Markable;
 use super::readers::{self, AtRisk};
 use super::report::{Report, RootReport, Status};
 use super::schedule::{self, Edges};
 use super::survey::{Reads, Writers, Written};
 use crate::error::Error;
-use crate::plan::PlanOptions;
+use crate::plan::{Earlier, PlanOptions};
 use crate::platform::git::checkout_of;
 use one::Previewer;
 use pravo_plan::saved::Selection;
@@ -34,6 +35,7 @@ pub struct Previews<'a> {
 pub(super) struct Preview {
     pub(super) report: RootReport,
     pub(super) reads: Reads,
+    pub(super) markable: Option<Markable>,
     objects: Objects,
 }
 
@@ -47,6 +49,15 @@ impl Roots {
     /// Fails if two roots write one state, or if some read each other in a circle. The errors of
     /// single roots are in [`Previews::report`].
     pub fn plan(&self, options: &PlanOptions) -> Result<Previews<'_>, Error> {
+        self.plan_after(options, &vec![Earlier::default(); self.members.len()])
+    }
+
+    /// Like [`Roots::plan`], for a command that has done this work in each root.
+    pub(super) fn plan_after(
+        &self,
+        options: &PlanOptions,
+        earlier: &[Earlier],
+    ) -> Result<Previews<'_>, Error> {
         check(options)?;
         let (written, surveyed) = self.survey();
         let writers = self.writers(&written)?;
@@ -73,6 +84,7 @@ impl Roots {
                     index,
                     options,
                     written: &written[index],
+                    earlier: &earlier[index],
                     link: exchange.link(index),
                 };
                 previewer.run(self.blocked(index, &surveyed[index]))
@@ -93,6 +105,7 @@ impl Roots {
             all: results.into_iter().enumerate().map(or_blocked).collect(),
         };
         previews.complete_edges()?;
+        previews.settle_blocked();
         previews.list_outside_states(&written);
         previews.refuse_destroyed_imports();
         previews.warn_of_readers(&written);
@@ -104,6 +117,7 @@ impl Roots {
         Preview {
             report: RootReport::blocked(self.members[index].root.clone()),
             reads: reads.clone(),
+            markable: None,
             objects: Objects::default(),
         }
     }
@@ -119,9 +133,9 @@ pub(super) fn needs_apply(preview: &Plan) -> bool {
 fn check(options: &PlanOptions) -> Result<(), Error> {
     let names_resources =
         !options.replace.is_empty() || !matches!(options.selection, Selection::All);
-    if names_resources || options.base.is_some() || options.sequence.is_some() {
+    if names_resources {
         return Err(Error::failed(
-            "-replace, -base, -sequence and a selection of resources are for one root",
+            "-replace and a selection of resources are for one root",
         ));
     }
     options.check()
@@ -171,6 +185,15 @@ impl Previews<'_> {
         self.roots.refuse_circles(&self.edges)
     }
 
+    /// Gives the readers of superseded roots their status.
+    fn settle_blocked(&mut self) {
+        let mut reports = Vec::from_iter(self.all.iter().map(|it| it.report.clone()));
+        self.settle_readers(&self.edges, &mut reports);
+        for (preview, report) in self.all.iter_mut().zip(reports) {
+            preview.report = report;
+        }
+    }
+
     /// Lists the states that no selected root writes, and warns of those that one nearly does.
     fn list_outside_states(&mut self, written: &[Written]) {
         for (index, Preview { report, reads, .. }) in self.all.iter_mut().enumerate() {
@@ -212,7 +235,7 @@ impl Previews<'_> {
         }
     }
 
-    /// Fails if a root destroys an object that another imports.
+    /// Fails if a root destroys an object that another takes.
     pub(super) fn check_destroyed(&self, index: usize, own: &Objects) -> Result<(), Error> {
         let others = self
             .all

@@ -60,6 +60,8 @@ pub enum Status {
     Failed,
     /// A root that it waits for has not finished.
     Blocked,
+    /// A job with a higher number has taken it over.
+    Superseded,
 }
 
 /// The counts of all roots together.
@@ -97,6 +99,7 @@ impl Status {
             Self::Refused => "refused",
             Self::Failed => "failed",
             Self::Blocked => "blocked",
+            Self::Superseded => "superseded",
         }
     }
 }
@@ -118,7 +121,7 @@ impl Report {
     /// Returns true if a preview has work, or if an apply has left some.
     pub fn has_work(&self) -> bool {
         self.roots.iter().any(|root| match root.status {
-            Status::Unchanged => false,
+            Status::Unchanged | Status::Superseded => false,
             Status::Applied => root
                 .applied
                 .as_ref()
@@ -242,7 +245,13 @@ impl RootReport {
         }
     }
 
+    /// Notes the error that has ended the work on the root. To be superseded is no failure.
     pub(super) fn fail(&mut self, error: Error) {
+        if error.has_code(pravo_actors::codes::SUPERSEDED) {
+            self.status = Status::Superseded;
+            return;
+        }
+
         self.status = match error {
             Error::Refused(_) | Error::MissingApprovals(_) => Status::Refused,
             _ => Status::Failed,

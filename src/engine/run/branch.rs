@@ -52,7 +52,9 @@ pub(super) fn compare(
     };
     let own = read(context, context.cached_config()?)?;
 
-    let of_base = context.for_snapshot(Arc::clone(&base.snapshot));
+    // What a planned output of another root reaches then differs between the two texts.
+    let recorded = context.without_planned_outputs();
+    let of_base = recorded.for_snapshot(Arc::clone(&base.snapshot));
     let was = commits::load(&of_base).and_then(|specification| match specification {
         Some(specification) => read(&of_base, specification),
         None => Ok(Text::default()),
@@ -75,7 +77,10 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
     commits::refuse_cached_root(context).map_err(with_advice)?;
 
     let git = Git::new(&context.root, &context.platform);
-    let base = Base::find(&git, &context.root, reference)?;
+    let base = match context.shared_bases() {
+        Some(bases) => bases.find(&git, &context.root, reference)?,
+        None => Base::find(&git, &context.root, reference)?,
+    };
     commits::refuse_generated_sources(context, root, &base.snapshot).map_err(with_advice)?;
     Ok(base)
 }

@@ -1,7 +1,7 @@
 //! The one check that every write without a plan passes, and the frame of an edit by hand.
 //!
 //! The policies judge plans, and can't see these writes. So a command needs one role, whatever its
-//! arguments, and a policy that asks for approvals leaves all of them to the admins.
+//! arguments, and a policy that asks for approvals leaves the edits to the admins.
 
 use super::StateFile;
 use crate::context::Context;
@@ -10,17 +10,19 @@ use crate::root::Access;
 use pravo_state::policy::{Demand, Role};
 use pravo_store::{Locker, State, moves};
 
-/// A command that changes records or outputs without a plan.
+/// A command that changes records, outputs or locks without a plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Door {
     Import,
     ImportTfstate,
     Move,
     Push,
+    Recover,
     Remove,
     ReplaceProvider,
     Taint,
     TakeOver,
+    Unlock,
     Untaint,
 }
 
@@ -48,12 +50,19 @@ impl Door {
             Self::ImportTfstate => "state import-tfstate",
             Self::Move => "state mv",
             Self::Push => "state push",
+            Self::Recover => "state recover",
+            Self::Unlock => "state unlock",
             Self::Remove => "state rm",
             Self::ReplaceProvider => "state replace-provider",
             Self::Taint => "taint",
             Self::TakeOver => "taking over a state file",
             Self::Untaint => "untaint",
         }
+    }
+
+    /// Returns true if it only cleans up after an apply, which has had its approvals.
+    fn follows_apply(self) -> bool {
+        matches!(self, Self::Recover | Self::Unlock)
     }
 
     /// A push can replace all that a state holds.
@@ -72,7 +81,7 @@ impl Context {
             return Ok(());
         };
         let member = seal.acting_as(door.least_role())?;
-        if member.role == Role::Admin {
+        if member.role == Role::Admin || door.follows_apply() {
             return Ok(());
         }
 

@@ -204,6 +204,8 @@ impl StateEditor {
     /// Fails if the file belongs to another state.
     pub fn recover(&self, file: &Path) -> Result<Vec<(Address, Recovered)>, Error> {
         let context = &Context::begin(&self.project);
+        context.admit(Door::Recover)?;
+
         let shown = file.display();
         let bytes = std::fs::read(context.root.join(file))
             .map_err(|error| format!("cannot read {shown}: {error}"))?;

@@ -112,6 +112,7 @@ impl StateEditor {
         force: bool,
     ) -> Result<Vec<ReleasedLock>, Error> {
         let context = &Context::begin(&self.project);
+        context.admit(super::Door::Unlock)?;
         let locker = context.writing_locker()?;
         let released = match address {
             Some(address) => vec![one(context, &locker, address, force)?],

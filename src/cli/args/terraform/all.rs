@@ -7,15 +7,13 @@ use std::path::PathBuf;
 const COMMANDS: [&str; 5] = ["init", "plan", "why", "apply", "destroy"];
 
 /// The flags that are for a single root.
-const REFUSED: [&str; 15] = [
+const REFUSED: [&str; 13] = [
     "backup",
-    "base",
     "exclude",
     "exclude-file",
     "out",
     "replace",
     "reserve",
-    "sequence",
     "show-sensitive",
     "state",
     "store",
@@ -56,6 +54,11 @@ impl RootNames {
             let follows_refresh =
                 matches!(rest.last(), Some(Word::Flag(flag, None)) if flag.ends_with("-refresh"));
             match &word {
+                Word::Flag(flag, _)
+                    if command == "apply" && flag.trim_start_matches('-') == "base" =>
+                {
+                    return Err(refusal("apply -base"));
+                }
                 Word::Flag(flag, value) if self.take_flag(flag, value.as_deref())? => {}
                 Word::Argument(text) if follows_refresh || text == "--" => rest.push(word),
                 Word::Argument(text) if command == "why" => self.asked.push(text.clone()),

@@ -99,6 +99,10 @@ pub(super) fn push(context: &Context, path: &Path, force: bool) -> Result<Code, 
     };
 
     let editor = context.project.edit_state();
+    if path != Path::new("-") {
+        let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        editor.refuse_outdated_tfstate(&absolute.to_string_lossy())?;
+    }
     let count = context.waiting_for_locks(|| editor.push_tfstate(&bytes, force))?;
     let text = format!(
         "Pushed the state file: {} changed.\n",

@@ -3,16 +3,36 @@
 use super::{Git, Snapshot, is_source, parse_time};
 use pravo_actors::branch::{Files, Origin};
 use pravo_state::Time;
-use std::path::Path;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The merge base of a checkout and another branch.
+#[derive(Clone)]
 pub(crate) struct Base {
     pub(crate) commit: String,
     pub(crate) origin: Origin,
     /// The time of the branch's oldest commit, if it has any.
     pub(crate) began: Option<Time>,
     pub(crate) snapshot: Arc<Snapshot>,
+}
+
+/// The bases that the roots of one command share, by the top directory of each checkout.
+#[derive(Default)]
+pub(crate) struct Bases(Mutex<BTreeMap<PathBuf, Base>>);
+
+impl Bases {
+    /// Like [`Base::find`], but writes the files of a checkout's base only once.
+    pub(crate) fn find(&self, git: &Git, root: &Path, reference: &str) -> Result<Base, String> {
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut base = match known.entry(git.at_top()?.directory) {
+            Entry::Occupied(entry) => entry.get().clone(),
+            Entry::Vacant(entry) => entry.insert(Base::find(git, root, reference)?).clone(),
+        };
+        root.clone_into(&mut base.origin.files.root);
+        Ok(base)
+    }
 }
 
 impl Base {

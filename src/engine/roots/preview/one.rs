@@ -3,12 +3,14 @@
 use super::{Preview, needs_apply};
 use crate::context::Context;
 use crate::error::Error;
-use crate::plan::{PlanOptions, Planned, Purpose};
+use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::project::Project;
+use crate::retry::{self, Attempt};
 use crate::root::Access;
 use crate::root::folder::workspace;
 use crate::roots::handover::Objects;
 use crate::roots::link::NextOutputs;
+use crate::roots::marks::Markable;
 use crate::roots::reasons::Origins;
 use crate::roots::schedule::Ending;
 use crate::roots::survey::{Reads, Written};
@@ -23,6 +25,7 @@ pub(super) struct Previewer<'a> {
     pub(super) index: usize,
     pub(super) options: &'a PlanOptions,
     pub(super) written: &'a Written,
+    pub(super) earlier: &'a Earlier,
     pub(super) link: Arc<Link>,
 }
 
@@ -59,11 +62,8 @@ impl Previewer<'_> {
             return Ok(NextOutputs::default());
         }
 
-        let mut planned = project.plan(&PlanOptions {
-            read_only: true,
-            purpose: Purpose::Show,
-            ..self.roots.plan_options(self.index, self.options)
-        })?;
+        let mut planned = self.plan_as_job(&project)?;
+        preview.markable = Some(Markable::of(&planned));
         self.complete_reads(&planned, &mut preview.reads)?;
         preview.objects = Objects::of(&planned)?;
         let origins = Origins::of(&planned)?;
@@ -95,6 +95,27 @@ impl Previewer<'_> {
         Ok(outputs)
     }
 
+    /// Plans with the rank of the job. Beside an older job an error may come from work that is half
+    /// done, so that plan is made again once the older job has ended.
+    fn plan_as_job(&self, project: &Project) -> Result<Planned, Error> {
+        let options = self.roots.plan_options(self.index, self.options);
+        let (timeout, cancel) = (options.lock_timeout, &options.cancel);
+        let planned = retry::within(timeout, cancel, Attempt::PlanAndApply, |lock_timeout| {
+            let options = PlanOptions {
+                read_only: true,
+                purpose: Purpose::Show,
+                lock_timeout,
+                ..options.clone()
+            };
+            project.plan_after(&options, self.earlier.clone())
+        })?;
+
+        match planned.as_document().plan().seen.undone.clone() {
+            Some(sentence) => Err(pravo_actors::older_commit(sentence).into()),
+            None => Ok(planned),
+        }
+    }
+
     /// Returns the reason why the policies do not let the plan pass, if they have one.
     fn refusal(&self, planned: &mut Planned) -> Result<Option<Error>, Error> {
         let plan = planned.as_document().plan();
@@ -114,6 +135,10 @@ impl Previewer<'_> {
         let Some(settings) = &self.written.settings else {
             return Ok(false);
         };
+        // The state of a folder that a stray file hides is another one.
+        if pravo_spec::terraform::hiding_file(&project.root).is_some() {
+            return Ok(false);
+        }
 
         let context = Context::begin(project);
         let state = context.open_root(settings, Access::Plan, None)?.state;

@@ -35,6 +35,32 @@ impl State {
 }
 
 impl StateEditor {
+    /// Fails if `apply -state` has written beside a state file, so that the file lacks those changes.
+    ///
+    /// # Errors
+    /// Also fails if the file can't be read.
+    #[doc(hidden)]
+    pub fn refuse_outdated_tfstate(&self, path: &str) -> Result<(), Error> {
+        let own = Context::begin(&self.project).settings()?.state;
+        let project = self
+            .project
+            .with_options(|options| options.state_file = Some(path.to_owned()));
+        let context = Context::begin(&project);
+        let beside = context.settings()?.state;
+
+        let has_changes = || {
+            let state = context.open_as_stored(&beside)?;
+            Ok::<_, Error>(link(&state).is_some_and(|it| it.has_changes && it.exported.is_none()))
+        };
+        if context.state_id(&beside) != context.state_id(&own) && has_changes()? {
+            return Err(Error::failed(format!(
+                "{path} lacks what pravo has applied beside it, in {beside}; push that directory \
+                 instead, or delete it"
+            )));
+        }
+        Ok(())
+    }
+
     /// Makes the records and outputs of a Terraform folder equal to those of a state file, in one
     /// transaction. Returns the number of records that were written or removed.
     ///

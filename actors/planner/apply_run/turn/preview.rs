@@ -1,0 +1,59 @@
+//! Marks a root for a job of many roots. Its preview has ended, so it has no actors any more.
+
+use super::{Claim, has_missed, note_finished};
+use crate::run::RunError;
+use crate::trunk::{Rank, Trunk};
+use pravo_plan::Plan;
+use pravo_state::Time;
+use pravo_state::policy::Rules;
+use pravo_store::Locker;
+
+/// The turn of a job in one root that it has previewed.
+pub struct PreviewedTurn<'a> {
+    /// The way in which the job gets along with others.
+    pub trunk: &'a Trunk,
+    /// The state, and the job as the holder of its locks.
+    pub locker: &'a Locker,
+    /// The preview.
+    pub preview: &'a Plan,
+}
+
+impl PreviewedTurn<'_> {
+    /// Marks the job as the newest. Returns true if an older one is at work, or has been since the
+    /// preview, so that the root has to be planned again. `rules` are the declared policies.
+    ///
+    /// # Errors
+    /// Fails if a newer job has come, or if the state can't be read or written.
+    pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
+        let Self {
+            locker, preview, ..
+        } = self;
+        let Some(claim) = Claim::new(self.rank(), preview, None) else {
+            return Ok(false);
+        };
+        if !claim.mark(locker, now).await? {
+            return Ok(false);
+        }
+
+        // The locks come first, so that an apply which ends in between shows in the records.
+        let survey = locker.survey().await?;
+        let running = locker.running_applies(&survey).await;
+        let (older, _) = self.rank().split_older(running);
+        Ok(!older.is_empty() || has_missed(locker, rules, preview, survey).await?)
+    }
+
+    /// Notes that the job has nothing to do in this root.
+    ///
+    /// # Errors
+    /// Fails if the mark can't be written.
+    pub async fn finish(&self) -> Result<(), RunError> {
+        note_finished(self.rank(), self.locker, self.preview).await
+    }
+
+    fn rank(&self) -> Rank<'_> {
+        Rank {
+            trunk: self.trunk,
+            holder: self.locker.holder(),
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Waits for the job that has superseded this one.
+
+use crate::cancel::CancelToken;
+use crate::context::Context;
+use crate::error::Error;
+use crate::project::Project;
+use crate::retry;
+use pravo_state::Event;
+use std::time::{Duration, Instant};
+
+const PAUSE: Duration = Duration::from_secs(1);
+
+impl Project {
+    /// Waits until a job with a higher number than `sequence` has applied all of its commit. It is
+    /// for a superseded job whose caller goes on to read the outputs. It takes no lock.
+    ///
+    /// # Errors
+    /// Returns [`Error::Locked`] if the timeout comes first.
+    pub fn wait_for_newer_job(
+        &self,
+        sequence: u64,
+        timeout: Duration,
+        cancel: &CancelToken,
+    ) -> Result<(), Error> {
+        let context = Context::begin(self);
+        let state = context.read_state()?;
+        let started = Instant::now();
+        let mut has_waited = false;
+
+        loop {
+            let newest = context.wait(state.newest())?;
+            let newer = newest.sequence.as_ref().map_or(sequence, |it| it.number);
+            if newest.last_finished().and_then(|it| it.number) > Some(sequence) {
+                return Ok(());
+            }
+
+            let left = timeout.saturating_sub(started.elapsed());
+            if left.is_zero() {
+                return Err(Error::locked(format!(
+                    "job {sequence} is superseded by job {newer}, which has not finished, so the \
+                     outputs are not ready; -lock-timeout says how long to wait for that, and a \
+                     job that has failed has to be run again"
+                )));
+            }
+            if !std::mem::replace(&mut has_waited, true) {
+                let message = format!("Waiting for job {newer}, which has superseded this one.");
+                context.emit(&Event::Waiting { message });
+            }
+            retry::sleep(PAUSE.min(left), cancel)?;
+        }
+    }
+}

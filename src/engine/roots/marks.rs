@@ -1,0 +1,185 @@
+//! Marks every root for a job, so that the promise of jobs on one state holds for each.
+//!
+//! There is no lock across roots. Readers are marked before the roots that they read, so an older
+//! job that finds a root superseded finds its readers superseded too.
+
+use super::preview::{Previews, needs_apply};
+use super::report::{RootReport, Status};
+use super::schedule::{self, Edges, Ending};
+use crate::context::{Context, ContextGuard};
+use crate::error::Error;
+use crate::plan::Planned;
+use crate::root::{Access, Variables};
+use pravo_actors::{PreviewedTurn, codes};
+use pravo_state::policy::Rules;
+use pravo_state::{Diagnostic, StateLocation};
+use pravo_store::{Locker, State};
+
+/// The facts about a root that its mark needs, and that its preview has found.
+pub(super) struct Markable {
+    location: StateLocation,
+    /// True if its Terraform folder has not been taken over.
+    is_temporary: bool,
+    rules: Rules,
+}
+
+/// The result of marking one root.
+#[derive(Clone)]
+pub(super) enum Mark {
+    /// The job has neither a commit nor a number, or may leave this root without a mark.
+    None,
+    /// The preview still holds.
+    Own,
+    /// An older job has been at work since the preview, or still is.
+    Overtaken,
+    /// The root can't be marked, for example because a newer job has come.
+    Failed(Error),
+}
+
+impl Markable {
+    pub(super) fn of(planned: &Planned) -> Self {
+        Self {
+            location: planned.run.location.clone(),
+            is_temporary: planned.run.is_temporary,
+            rules: planned.run.session().rules().clone(),
+        }
+    }
+}
+
+impl Previews<'_> {
+    /// Marks all roots that have a preview. One whose reader can't be marked is left as it is.
+    pub(super) fn mark_all(&self) -> Vec<Mark> {
+        let mut readers = schedule::reversed(&self.edges);
+        let parallel = self.roots.options.parallel;
+        let marks = schedule::run(
+            &mut readers,
+            parallel,
+            &self.options.cancel,
+            |index| match self.mark(index) {
+                Ok(mark) => Ending::Done(mark),
+                Err(error) if error.has_code(codes::SUPERSEDED) => {
+                    Ending::Done(Mark::Failed(error))
+                }
+                Err(error) => Ending::Blocking(Mark::Failed(error)),
+            },
+        );
+        marks
+            .into_iter()
+            .map(|it| it.unwrap_or(Mark::None))
+            .collect()
+    }
+
+    fn mark(&self, index: usize) -> Result<Mark, Error> {
+        let context = &self.context_of(index);
+        let preview = &self.all[index];
+        let (Some(root), Some(document)) = (&preview.markable, &preview.report.plan) else {
+            return Ok(Mark::None);
+        };
+        let is_ranked = self.options.sequence.is_some() || context.holder().commit.is_some();
+        let Some(trunk) = self.options.trunk(context).filter(|_| is_ranked) else {
+            return Ok(Mark::None);
+        };
+
+        let claim = |locker: Locker| {
+            let turn = PreviewedTurn {
+                trunk: &trunk,
+                locker: &locker,
+                preview: document.plan(),
+            };
+            context.wait(turn.claim(&root.rules, context.now()))
+        };
+        let claimed = open_for_mark(context, root)
+            .and_then(|state| context.writer(state))
+            .and_then(claim);
+
+        // Without a number, a root that is only read has never needed the right to write.
+        let is_optional = self.options.sequence.is_none() && !needs_apply(document.plan());
+        match claimed {
+            Ok(true) => Ok(Mark::Overtaken),
+            Ok(false) => Ok(Mark::Own),
+            Err(error) if is_optional && !error.has_code(codes::OLDER_COMMIT) => {
+                let text = "an older commit could undo this one here, since its mark is missing";
+                context.warn_of_errors(text, error.diagnostics());
+                Ok(Mark::None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Notes in the mark of a root that the job has nothing to do there.
+    pub(super) fn finish_unchanged(&self, index: usize) -> Result<(), Error> {
+        let context = &self.context_of(index);
+        let preview = &self.all[index];
+        let (Some(root), Some(document), Some(trunk)) = (
+            &preview.markable,
+            &preview.report.plan,
+            self.options.trunk(context),
+        ) else {
+            return Ok(());
+        };
+
+        let turn = PreviewedTurn {
+            trunk: &trunk,
+            locker: &context.writer(context.open(&root.location)?)?,
+            preview: document.plan(),
+        };
+        context.wait(turn.finish())
+    }
+
+    /// Decides about the roots that have not started because a root before them is superseded. The
+    /// newer job has taken over such a root too, unless it has selected less. Returns the
+    /// roots whose status has changed.
+    pub(super) fn settle_readers(&self, edges: &Edges, reports: &mut [RootReport]) -> Vec<usize> {
+        let mut settled = Vec::new();
+        let Some(own) = self.options.sequence else {
+            return settled;
+        };
+
+        let mut is_cut_off = vec![false; reports.len()];
+        for index in schedule::order(edges) {
+            let first = edges[index].iter().find(|it| is_cut_off[**it]);
+            if let Some(first) = first.filter(|_| reports[index].status == Status::Blocked) {
+                match self.number_in_mark(index) {
+                    Ok(Some(number)) if number > own => reports[index].status = Status::Superseded,
+                    Ok(_) => reports[index].fail(left_behind(own, self.roots.dir(*first))),
+                    Err(error) => reports[index].fail(error),
+                }
+                is_cut_off[index] = true;
+                settled.push(index);
+            }
+            is_cut_off[index] |= reports[index].status == Status::Superseded;
+        }
+        settled
+    }
+
+    fn number_in_mark(&self, index: usize) -> Result<Option<u64>, Error> {
+        let context = self.context_of(index);
+        let settings = context.kind.early_settings(&context)?;
+        let newest = context.wait(context.open(&settings.state)?.newest())?;
+        Ok(newest.sequence.map(|it| it.number))
+    }
+
+    fn context_of(&self, index: usize) -> ContextGuard {
+        Context::begin_job(&self.roots.members[index].project, self.options.sequence)
+    }
+}
+
+/// Opens a state, and takes over that of Terraform first if that is due.
+fn open_for_mark(context: &Context, root: &Markable) -> Result<State, Error> {
+    if !root.is_temporary {
+        return context.open(&root.location);
+    }
+
+    let folder = context.load_any(Variables::MayBeUnknown).ok();
+    let declared = folder.map(|it| it.declarations());
+    let opened = context.open_root(&context.settings()?, Access::Write, declared.as_ref())?;
+    Ok(opened.state)
+}
+
+fn left_behind(own: u64, upstream: &str) -> Error {
+    let summary = format!(
+        "a newer job has taken over {upstream} from job {own}, but not this root, which reads it"
+    );
+    let help = "run \"pravo apply -all\" for the newest commit, with all roots";
+    Error::Stale(vec![Diagnostic::error(summary).with_help(help)])
+}
