@@ -46,6 +46,23 @@ fn blocks(page: &str) -> Vec<Block> {
     found
 }
 
+/// Returns the block of YAML whose first line names a file.
+pub(crate) fn yaml_in(world: &World, page: &str, name: &str) -> serde_json::Value {
+    let page = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap();
+    let is_named = |block: &Block| {
+        block
+            .text
+            .lines()
+            .next()
+            .is_some_and(|it| it.ends_with(name))
+    };
+    world.write(
+        "block.yaml",
+        blocks(&page).into_iter().find(is_named).unwrap().text,
+    );
+    serde_json::from_str(&world.ok(&["cue", "export", "block.yaml"])).unwrap()
+}
+
 /// The name of the file that a block is.
 fn file_name(text: &str) -> Option<&str> {
     let name = text.lines().next()?.strip_prefix("// ")?;

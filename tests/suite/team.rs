@@ -11,6 +11,7 @@ mod clouds;
 mod copies;
 mod cost;
 mod crowd;
+mod doors;
 mod earlier;
 mod faults;
 mod format;

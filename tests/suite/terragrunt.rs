@@ -1,6 +1,9 @@
 //! The real Terragrunt drives pravo through a link named `tofu`.
 
+use crate::plans::wait_until;
 use crate::world::{PRAVO, World, has, text};
+use std::fs::File;
+use std::process::{Child, Stdio};
 
 const NET: &str = r#"
 variable "name" {}
@@ -55,6 +58,102 @@ fn run_all(world: &World, code: i32, line: &str) -> String {
 fn name_net(world: &World, name: &str) {
     let unit = format!("{INCLUDE}\ninputs = {{ name = {name:?} }}\n");
     world.write("net/terragrunt.hcl", unit);
+}
+
+/// A unit that passes on a version. Its change waits while a file says so.
+const SLOW: &str = r#"
+variable "version_of" {}
+variable "top" {}
+variable "unit" {}
+resource "terraform_data" "it" {
+  triggers_replace = var.version_of
+  provisioner "local-exec" {
+    command = "cd ${var.top}; echo ${var.unit} ${var.version_of} >> applied; while [ -e hold-${var.unit}-${var.version_of} ]; do sleep 0.1; done"
+  }
+}
+output "version_of" { value = terraform_data.it.triggers_replace }
+"#;
+
+/// Writes the checkout of a job, and starts the commands of the manual's workflow there.
+fn start_job(world: &World, number: u32) -> Child {
+    let top = world.dir.display();
+    for (unit, read) in [("net", None), ("db", Some("net")), ("app", Some("db"))] {
+        let (dependency, version) = match read {
+            Some(read) => (
+                format!("dependency \"up\" {{ config_path = \"../{read}\" }}"),
+                "dependency.up.outputs.version_of".to_owned(),
+            ),
+            None => (String::new(), number.to_string()),
+        };
+        let state = ROOT.replace(
+            "${get_terragrunt_dir()}/terraform",
+            &format!("{top}/{unit}"),
+        );
+        let inputs = format!("version_of = {version}, top = \"{top}\", unit = \"{unit}\"");
+        let directory = format!("job{number}/live/{unit}");
+        world.write(&format!("{directory}/main.tf"), SLOW);
+        world.write(
+            &format!("{directory}/terragrunt.hcl"),
+            format!("{state}\n{dependency}\ninputs = {{ {inputs} }}\n"),
+        );
+    }
+
+    let workflow = crate::manual::yaml_in(world, "docs/guides/tofu.md", "terragrunt.yml");
+    let step = &workflow["jobs"]["apply"]["steps"][1];
+    let mut command = world.command("sh");
+    for (name, value) in step["env"].as_object().unwrap() {
+        let value = value.as_str().unwrap();
+        command.env(
+            name,
+            value.replace("${{ github.run_number }}", &number.to_string()),
+        );
+    }
+    command
+        .args(["-ec", step["run"].as_str().unwrap()])
+        .current_dir(world.dir.join(format!("job{number}")))
+        .env("TG_TF_PATH", world.dir.join("tofu"))
+        .env("PRAVO_ALLOW_LOCAL_EXEC", "1")
+        .stdout(Stdio::null())
+        .stderr(File::create(world.dir.join(format!("log{number}"))).unwrap())
+        .spawn()
+        .unwrap()
+}
+
+#[test]
+#[ignore = "needs terragrunt"]
+fn jobs_that_overlap_on_a_stack_end_at_the_newest() {
+    let world = World::new("terragrunt-jobs");
+    std::os::unix::fs::symlink(PRAVO, world.dir.join("tofu")).unwrap();
+    world.write("applied", "");
+    let wait_for = |line: &str| wait_until(|| world.read("applied").contains(line));
+
+    // The first job is held in the middle of the stack, and the last at its start.
+    world.write("hold-db-1", "");
+    world.write("hold-net-4", "");
+    let mut jobs = vec![(1, start_job(&world, 1))];
+    wait_for("db 1");
+    jobs.push((2, start_job(&world, 2)));
+    wait_for("net 2");
+    jobs.push((4, start_job(&world, 4)));
+    wait_for("net 4");
+    jobs.push((3, start_job(&world, 3)));
+    std::fs::remove_file(world.dir.join("hold-db-1")).unwrap();
+    wait_until(|| world.read("log3").contains("Waiting for job 4"));
+    std::fs::remove_file(world.dir.join("hold-net-4")).unwrap();
+
+    for (number, mut job) in jobs {
+        assert!(
+            job.wait().unwrap().success(),
+            "{}",
+            world.read(&format!("log{number}"))
+        );
+    }
+    let applied = world.read("applied");
+    for unit in ["net", "db", "app"] {
+        let versions = Vec::from_iter(applied.lines().filter(|it| it.starts_with(unit)));
+        assert!(versions.is_sorted(), "{applied}");
+        assert_eq!(versions.last(), Some(&&*format!("{unit} 4")), "{applied}");
+    }
 }
 
 #[test]

@@ -28,7 +28,7 @@ impl Runner<'_> {
             let path = &manifest.path;
             if let Some(root) = self.shelf.other_root(&manifest) {
                 cleanup.diagnostics.push(Diagnostic::warning(format!(
-                    "the root {root} has objects of {path}; run \"pravo test -cleanup\" there"
+                    "the root {root} has objects of {path}, which only a cleanup in that root destroys"
                 )));
                 continue;
             }

@@ -250,6 +250,88 @@ fn a_trunk_on_gitlab_ends_at_its_newest_commit() {
     apply_a_trunk(".gitlab-ci.yml");
 }
 
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn many_roots_end_at_their_newest_commit() {
+    let mut project = Project::new(".github/workflows/pravo.yml");
+    project.workflow = super::yaml_in(&project.world, "docs/guides/roots.md", "pravo.yml");
+    let text = project.world.read("repo/infra/main.tf");
+    let (backend, _) = text.split_once("resource").unwrap();
+    let (_, config) = backend.split_once("\"s3\" ").unwrap();
+    let reader = format!(
+        "{}data \"terraform_remote_state\" \"infra\" {{\nbackend = \"s3\"\nconfig = {config}\
+         resource \"terraform_data\" \"reader\" {{ input = data.terraform_remote_state.infra.outputs.r1 }}
+         resource \"terraform_data\" \"own\" {{ input = \"own-old\" }}\n",
+        backend.replace("\"infra\"", "\"app\"")
+    );
+    project.world.write("repo/app/main.tf", reader);
+    project.world.write(
+        "repo/infra/out.tf",
+        "output \"r1\" { value = terraform_data.r1.input }",
+    );
+    project.shell(
+        0,
+        "cd repo; git add -A; git commit -qm app; git branch b0",
+        &[],
+    );
+    project.job(0, "apply", "b0");
+
+    // A pull request does not show what the trunk has applied since it branched off.
+    project.branch("request", "main", "sed -i s/r1-old/mine/ main.tf");
+    project.branch("b2", "main", "sed -i s/own-old/b2/ ../app/main.tf");
+    project.shell(0, "git -C repo merge -q b2", &[]);
+    project.job(0, "apply", "b2");
+    project.job(0, "plan", "request");
+    has(
+        &project.world.read("posted"),
+        "2 with changes. In all: 0 to add, 2 to change",
+    );
+
+    let mut commits = vec!["b2".to_owned()];
+    for number in 3..7 {
+        let name = format!("b{number}");
+        let edit = format!("sed -i 's/\"r1-[a-z0-9]*/\"r1-{name}/' main.tf");
+        project.branch(&name, commits.last().unwrap(), &edit);
+        commits.push(name);
+    }
+    project.jobs("apply", &commits);
+    project.shell(0, "cd repo; git merge -q b6; pravo init -all", &[]);
+    has(
+        &project.shell(0, "pravo -C repo/app state show terraform_data.reader", &[]),
+        "r1-b6",
+    );
+    project.shell(0, "pravo -C repo/app plan -detailed-exitcode", &[]);
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn atlantis_applies_branches_that_are_behind() {
+    let project = Project::new(".github/workflows/pravo.yml");
+    let workflows = super::yaml_in(&project.world, "docs/guides/tofu.md", "repos.yaml");
+    let branches = [1, 2].map(|number| project.edit_resource(number, "main"));
+    let stage = |name: &str, branch: &str| {
+        let steps = workflows["workflows"]["pravo"][name]["steps"]
+            .as_array()
+            .unwrap();
+        let commands = texts(steps.iter().map(|step| &step["run"])).join("\n");
+        let script = format!(
+            "test -d {branch} || git clone -q --depth=1 --single-branch -b {branch} \"file://$PWD/repo\" {branch}
+            cd {branch}/infra; BASE_BRANCH_NAME=main PLANFILE=$PWD/default.tfplan
+            {commands}"
+        );
+        project.shell(0, &script, &[])
+    };
+
+    stage("plan", &branches[0]);
+    stage("apply", &branches[0]);
+    stage("plan", &branches[1]);
+    has(
+        &stage("apply", &branches[1]),
+        "0 added, 1 changed, 0 destroyed",
+    );
+    has(&project.by("ann", "state show terraform_data.r1"), "b1");
+}
+
 /// Plans, approves and applies branches that each edit another resource of one file.
 fn apply_branches(workflow: &str, count: usize) {
     let project = Project::new(workflow);

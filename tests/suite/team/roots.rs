@@ -1,7 +1,9 @@
 //! Many roots that read each other, with `-all`. The scripts in `tests/commands/roots` have more.
 
 mod asking;
+mod jobs;
 mod random;
+mod types;
 
 use super::{CAREFUL, READERS, SEAL, TEAM, readers, shell, state_at};
 use crate::estate::{Estate, PROVIDER_BLOCKS};
