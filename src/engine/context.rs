@@ -17,6 +17,7 @@ mod seen;
 mod specification;
 mod state;
 mod state_id;
+mod terraform;
 mod trust;
 mod upstream;
 
@@ -33,8 +34,6 @@ use crate::roots::Link;
 use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
-use pravo_spec::Settings;
-use pravo_state::meta::Dialect;
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
@@ -67,13 +66,8 @@ pub(crate) struct Context {
     /// The plugins that all runs share, if the operation is a test.
     pub(crate) testing: Option<Arc<crate::test::SharedPlugins>>,
 
-    /// The dialect of a Terraform folder, once its state was asked.
-    pub(crate) known_dialect: Arc<OnceLock<Dialect>>,
-    /// The settings in its `_pravo.cue`, once they are read.
-    pub(crate) written: Arc<OnceLock<Option<Settings>>>,
-
-    /// The server that keeps its workspaces, if it has one, once that is known.
-    pub(crate) server: Arc<OnceLock<Option<root::folder::Server>>>,
+    /// The facts that were found out about a Terraform folder.
+    pub(crate) folder_facts: Arc<root::folder::Facts>,
 
     /// The time at which the operation began.
     pub(crate) began: Time,
@@ -129,9 +123,7 @@ impl Context {
             snapshot: None,
             early_plugins: Weak::new(),
             testing: None,
-            known_dialect: Arc::default(),
-            written: Arc::default(),
-            server: Arc::default(),
+            folder_facts: Arc::default(),
 
             began: machine.now(),
             system: options.inject_vars.then(|| project.system_variables()),
@@ -160,8 +152,7 @@ impl Context {
             tags: header.tags.clone(),
             inject_vars: header.inject_vars,
             planned: inputs.terraform.clone(),
-            known_dialect: Arc::default(),
-            written: Arc::default(),
+            folder_facts: Arc::default(),
             system: inputs.system.clone(),
             pinned_variables: Arc::new(inputs.environment.clone()),
             upstream: Arc::new(upstream::Reads::of_plan(inputs).into()),

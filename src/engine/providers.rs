@@ -1,6 +1,7 @@
 //! Decides which provider plugins an operation needs, and where to search for them.
 
 use crate::context::Context;
+use crate::root::folder::{lock_file, plugin_dirs};
 use pravo_actors::Installer;
 use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
 use pravo_spec::{CachedConfig, ProviderDecl, Specified};
@@ -100,7 +101,7 @@ fn configuration(context: &Context) -> ConfigLocations {
         named: path("TF_CLI_CONFIG_FILE"),
         home: path("HOME"),
         xdg_config: path("XDG_CONFIG_HOME"),
-        plugin_dirs: context.plugin_dirs(),
+        plugin_dirs: plugin_dirs(context),
     }
 }
 
@@ -123,7 +124,7 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         bundled: bundled.collect(),
         reattach: platform.variable("TF_REATTACH_PROVIDERS"),
         root: context.root.clone(),
-        lock_file: context.lock_file(),
+        lock_file: lock_file(context),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
     };
     let mut launch = LaunchOptions::new(&context.provider_dir, platform.public_variables());

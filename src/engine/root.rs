@@ -1,7 +1,7 @@
 //! The kinds of root, and the opening of a root's state.
 //!
-//! [`Context::begin`] finds the kind once. Whatever the engine does differently for CUE and for a
-//! Terraform folder is a method of [`RootKind`], so a further kind is one more file in `root/`.
+//! [`Context::begin`] finds the kind once. A step that CUE and a Terraform folder do differently is
+//! a method of [`RootKind`]. A step that only a folder has is a method of [`Folder`].
 
 mod cue;
 pub(crate) mod folder;
@@ -11,6 +11,7 @@ pub(crate) use pravo_spec::terraform::Variables;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
+use folder::Folder;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform::Surroundings;
 use pravo_seal::Sealed;
@@ -144,6 +145,11 @@ impl Context {
         self.kind.syntax() == Syntax::Terraform
     }
 
+    /// Returns the root as a Terraform folder, or `None` if it is in CUE.
+    pub(crate) fn folder(&self) -> Option<Folder<'_>> {
+        self.is_folder().then(|| Folder::of(self))
+    }
+
     /// Returns the directory in which `init` keeps the schemas of providers.
     pub(crate) fn schema_directory(&self) -> PathBuf {
         self.kind.schema_directory(&self.root)
@@ -162,8 +168,10 @@ impl Context {
             seal,
             is_temporary: false,
         };
-        match &settings.backend {
-            Some(backend) => self.take_over_if_due(stored, backend, settings, access, declared),
+        match self.folder().zip(settings.backend.as_ref()) {
+            Some((folder, backend)) => {
+                folder.take_over_if_due(stored, backend, settings, access, declared)
+            }
             None => cue::refuse_other_language(self, stored, access),
         }
     }

@@ -23,6 +23,7 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::providers::{installer, sources, used_types};
+use crate::root::folder::Folder;
 use crate::root::{Access, Opened};
 use crate::validate;
 use checkout::why_stale;
@@ -346,9 +347,8 @@ impl Run {
         if plan.has_changes() || moves_or_imports || !drift.is_empty() {
             self.begin_changes()?;
         }
-        if !self.is_temporary {
-            self.context
-                .note_place(self.backend.as_ref(), self.locker.state())?;
+        if let Some((folder, backend)) = self.folder().filter(|_| !self.is_temporary) {
+            folder.note_place(backend, self.locker.state())?;
         }
 
         let mut applied = self.call(|session| session.apply_under(options, plan))?;
@@ -378,8 +378,15 @@ impl Run {
         if self.is_temporary {
             return Err(Error::failed("the state has not been taken over"));
         }
-        self.context
-            .begin_changes(self.backend.as_ref(), self.locker.state())
+        match self.folder() {
+            Some((folder, backend)) => folder.begin_changes(backend, self.locker.state()),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the root with its backend, if it is a Terraform folder that has one.
+    fn folder(&self) -> Option<(Folder<'_>, &Backend)> {
+        self.context.folder().zip(self.backend.as_ref())
     }
 
     /// Delivers the events that have arrived.

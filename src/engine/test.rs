@@ -144,8 +144,8 @@ impl Runner<'_> {
 
     fn chosen_scripts(&self) -> Result<Vec<Box<dyn Script>>, Error> {
         let mut scripts = Vec::new();
-        if self.context.is_folder() {
-            scripts = terraform::scripts(&self.context, self.options)?;
+        if let Some(folder) = self.context.folder() {
+            scripts = terraform::scripts(folder, self.options)?;
         }
         scripts.extend(cue::scripts(&self.context)?);
 

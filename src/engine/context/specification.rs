@@ -36,7 +36,9 @@ impl Context {
         });
 
         let specification = self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?;
-        self.check_place(specification.settings())?;
+        if let Some(folder) = self.folder() {
+            folder.check_place(specification.settings())?;
+        }
         Ok(specification)
     }
 

@@ -7,7 +7,7 @@ use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_state::meta::Cloud;
 use pravo_state::time::brief_span;
 use pravo_state::{BucketLocation, Event, StateLocation};
-use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, State};
+use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -208,6 +208,10 @@ impl Context {
     /// Opens the state of the root for a manual edit. It fails if there is none.
     pub(crate) fn writing_locker(&self) -> Result<Locker, Error> {
         self.writer(Self::existing(self.read_state()?)?)
+    }
+
+    pub(crate) fn has_records(&self, state: &State) -> Result<bool, Error> {
+        Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
     }
 
     /// Refuses a state that no command has written yet.

@@ -18,35 +18,30 @@ pub(crate) mod take_over;
 pub(crate) mod tfstate;
 pub(crate) mod workspace;
 
-pub(crate) use cloud::Server;
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
+pub(crate) use dialect::dialect_for_export;
+pub(crate) use plugins::{lock_file, plugin_dirs};
 
 use super::{RootKind, Variables};
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
+use cloud::Server;
 use initialised::Initialised;
 use installation::Installed;
-use pravo_actors::LocalExec;
 use pravo_actors::plugins::{Constraint, Version};
-use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform::Surroundings;
-use pravo_spec::modules::Loader;
 use pravo_spec::terraform::Options;
-use pravo_spec::{
-    CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specified,
-};
+use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_state::meta::Dialect;
 use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
-use std::collections::BTreeMap;
-use std::io::ErrorKind;
-use std::ops::RangeInclusive;
+use std::ops::{Deref, RangeInclusive};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
 const LANGUAGES: RangeInclusive<u32> = 11..=15;
@@ -81,7 +76,7 @@ impl RootKind for TerraformFolder {
     }
 
     fn default_refresh(&self, context: &Context) -> Refresh {
-        match context.written_settings() {
+        match Folder::of(context).written_settings() {
             Some(settings) if settings.is_refresh_set => Refresh::default(),
             _ => Refresh::Expired,
         }
@@ -93,27 +88,27 @@ impl RootKind for TerraformFolder {
 
     fn load_options(&self, context: &Context, variables: Variables) -> Result<LoadOptions, Error> {
         Ok(LoadOptions {
-            terraform: Some(context.folder_options(variables)?),
+            terraform: Some(Folder::of(context).options(variables)?),
             ..context.load_options()
         })
     }
 
     fn load(&self, context: &Context) -> Result<CachedConfig, Error> {
-        context.find_dialect()?;
+        Folder::of(context).find_dialect()?;
         context.load_cached(self.load_options(context, Variables::Required)?)
     }
 
     fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error> {
-        let own = context.folder_options(Variables::MayBeUnknown)?;
+        let own = Folder::of(context).options(Variables::MayBeUnknown)?;
         let settings = pravo_spec::terraform::settings(&context.load_options(), &own)?;
-        context.check_place(&settings)?;
+        Folder::of(context).check_place(&settings)?;
         Ok((settings, None))
     }
 
     fn sketch(&self, context: &Context) -> Result<Sketch, Error> {
         // A wrong workspace is reported when the root runs.
-        let inputs = context
-            .folder_inputs()
+        let inputs = Folder::of(context)
+            .inputs()
             .unwrap_or_else(|_| context.module_inputs());
         Ok(Sketch::of_folder(Arc::new(context.clone()), inputs)?)
     }
@@ -174,20 +169,52 @@ impl RootKind for TerraformFolder {
     }
 }
 
-impl Context {
-    pub(crate) fn folder_options(&self, variables: Variables) -> Result<Options, Error> {
-        self.folder_options_with(&Initialised::read(self)?, variables)
+/// The context of an operation in a Terraform folder. It has the methods that only a folder can
+/// run. Code for any kind of root gets it from [`Context::folder`].
+#[derive(Clone, Copy)]
+pub(crate) struct Folder<'a> {
+    context: &'a Context,
+}
+
+/// The facts about a folder that an operation finds out once.
+#[derive(Default)]
+pub(crate) struct Facts {
+    /// The dialect, once the state was asked.
+    dialect: OnceLock<Dialect>,
+    /// The settings in `_pravo.cue`.
+    settings: OnceLock<Option<Settings>>,
+    /// The server that keeps the workspaces, if there is one.
+    server: OnceLock<Option<Server>>,
+}
+
+impl Deref for Folder<'_> {
+    type Target = Context;
+
+    fn deref(&self) -> &Context {
+        self.context
+    }
+}
+
+impl<'a> Folder<'a> {
+    /// Takes a root for a folder. The caller knows that it is one.
+    pub(super) fn of(context: &'a Context) -> Self {
+        Self { context }
     }
 
-    fn folder_options_with(
-        &self,
-        files: &Initialised,
-        variables: Variables,
-    ) -> Result<Options, Error> {
+    /// Returns the files and variables of this machine, for the evaluator.
+    fn host(&self) -> Arc<Context> {
+        Arc::new(self.context.clone())
+    }
+
+    fn options(&self, variables: Variables) -> Result<Options, Error> {
+        self.options_with(&Initialised::read(self)?, variables)
+    }
+
+    fn options_with(&self, files: &Initialised, variables: Variables) -> Result<Options, Error> {
         Ok(Options {
-            host: Arc::new(self.clone()),
+            host: self.host(),
             installation: Arc::new(Installed::new(self)),
-            inputs: self.folder_inputs()?,
+            inputs: self.inputs()?,
             completion: files.completion(),
             state_file: self.options.state_file.clone(),
             variables,
@@ -198,9 +225,9 @@ impl Context {
 
     /// Returns the options for the tests of a folder. They have no backend, and the default
     /// workspace.
-    pub(crate) fn folder_options_for_tests(&self) -> Options {
+    pub(crate) fn options_for_tests(&self) -> Options {
         Options {
-            host: Arc::new(self.clone()),
+            host: self.host(),
             installation: Arc::new(Installed::new(self)),
             inputs: Inputs {
                 assignments: self.options.variables.clone(),
@@ -215,7 +242,7 @@ impl Context {
         }
     }
 
-    fn folder_inputs(&self) -> Result<Inputs, Error> {
+    pub(crate) fn inputs(&self) -> Result<Inputs, Error> {
         Ok(Inputs {
             assignments: self.options.variables.clone(),
             planned_values: self.planned.as_ref().map(|it| it.variables.clone()),
@@ -223,83 +250,6 @@ impl Context {
             dialect: self.dialect(),
             ..self.module_inputs()
         })
-    }
-
-    /// Returns the loader of the Terraform modules that a root in CUE calls.
-    pub(crate) fn module_loader(&self) -> Loader {
-        Loader::new(
-            Arc::new(self.clone()),
-            Arc::new(Installed::new(self)),
-            self.module_inputs(),
-        )
-    }
-
-    /// Returns the permission to run the commands of provisioners, if the user has given it.
-    pub(crate) fn local_exec(&self) -> Option<LocalExec> {
-        let by_variable = self
-            .platform
-            .variable("PRAVO_ALLOW_LOCAL_EXEC")
-            .is_some_and(|it| it == "1");
-        (self.options.allow_local_exec || by_variable).then(|| LocalExec {
-            directory: self.provider_dir.clone(),
-            environment: self.platform.public_variables(),
-        })
-    }
-
-    fn module_inputs(&self) -> Inputs {
-        Inputs {
-            assignments: Vec::new(),
-            planned_values: None,
-            workspace: "default".to_owned(),
-            dialect: Dialect::default(),
-            plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
-        }
-    }
-
-    /// Returns the inputs that a saved plan has to keep, if any part of the root is in Terraform's
-    /// language.
-    pub(crate) fn terraform_inputs(
-        &self,
-        root: &mut CachedConfig,
-    ) -> Result<Option<TerraformInputs>, Error> {
-        let has_calls = root.declarations().module_providers.is_some();
-        let (inputs, variables) = match root.folder() {
-            Some(folder) => (
-                self.folder_inputs()?,
-                folder
-                    .evaluation()
-                    .configuration()
-                    .given_values()
-                    .map_err(Error::Specification)?,
-            ),
-            None if has_calls => (self.module_inputs(), BTreeMap::new()),
-            None => return Ok(None),
-        };
-        Ok(Some(TerraformInputs {
-            variables,
-            workspace: inputs.workspace,
-            time: inputs.plan_time,
-            dialect: inputs.dialect,
-        }))
-    }
-
-    /// Returns the directory in which Terraform keeps its own files, from the root.
-    pub(crate) fn data_directory(&self) -> String {
-        self.platform
-            .variable("TF_DATA_DIR")
-            .unwrap_or_else(|| ".terraform".to_owned())
-    }
-
-    /// Reads a file of the root that need not exist.
-    pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
-        match std::fs::read(self.provider_dir.join(path)) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(pravo_store::Error::Io {
-                what: format!("read {path}"),
-                source,
-            }),
-        }
     }
 }
 

@@ -156,7 +156,9 @@ impl Edited<'_> {
         }
 
         let locker = context.writer(Context::existing(self.state.clone())?)?;
-        context.begin_changes(context.settings()?.backend.as_ref(), locker.state())?;
+        if let Some((folder, backend)) = context.folder().zip(context.settings()?.backend) {
+            folder.begin_changes(&backend, locker.state())?;
+        }
         Ok(locker)
     }
 

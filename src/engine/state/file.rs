@@ -33,7 +33,8 @@ impl StateFile {
             return Ok(None);
         }
         let settings = context.settings()?;
-        let Some(place) = settings.backend.and_then(|it| it.place.tfstate) else {
+        let place = settings.backend.and_then(|it| it.place.tfstate);
+        let Some((folder, place)) = context.folder().zip(place) else {
             return Ok(None);
         };
 
@@ -54,10 +55,10 @@ impl StateFile {
         }
 
         refuse_if_locked(context, Some(&place))?;
-        context.decide_dialect(&mut file);
+        folder.decide_dialect(&mut file);
         file.link(&HashMap::new());
         Ok(Some(Self {
-            state: context.in_memory(Some(&file))?,
+            state: folder.in_memory(Some(&file))?,
             place,
             restored: Restored {
                 is_terraform: true,

@@ -67,7 +67,7 @@ impl Runner<'_> {
                 .find(|it| it.path() == *path)
                 .ok_or_else(missing)?
         } else {
-            terraform::script(&context, path)?
+            terraform::script(context.folder().ok_or_else(missing)?, path)?
         };
 
         // Runs may have been added or removed since.

@@ -3,6 +3,7 @@
 use super::script::{Ending, Prepared, Script, Step};
 use crate::context::Context;
 use crate::error::Error;
+use crate::root::folder::Folder;
 use crate::run::Run;
 use pravo_plan::Plan;
 use pravo_spec::suite::{self, Test, UnusedNames};
@@ -91,8 +92,8 @@ impl Script for CueTest {
         let mut context = context.for_test_run(&run.environment);
 
         let folder = context
-            .is_folder()
-            .then(|| folder_for(&context, run))
+            .folder()
+            .map(|folder| folder_for(folder, run))
             .transpose()?;
         if folder.is_none() {
             context.tags.retain(|tag| {
@@ -221,8 +222,8 @@ impl Script for CueTest {
 }
 
 /// Reads a Terraform folder with the tags of a run as its variables.
-fn folder_for(context: &Context, run: &suite::Run) -> Result<Options, Error> {
-    let mut folder = context.folder_options_for_tests();
+fn folder_for(context: Folder<'_>, run: &suite::Run) -> Result<Options, Error> {
+    let mut folder = context.options_for_tests();
     let tags = run
         .tags
         .iter()

@@ -4,6 +4,7 @@ use super::TestOptions;
 use super::script::{Ending, Prepared, Script, Step};
 use crate::context::Context;
 use crate::error::Error;
+use crate::root::folder::Folder;
 use pravo_spec::LoadOptions;
 use pravo_spec::suite::Setup;
 use pravo_spec::terraform::Options;
@@ -21,7 +22,7 @@ struct File {
 
 /// Reads all test files of a folder.
 pub(super) fn scripts(
-    context: &Context,
+    context: Folder<'_>,
     options: &TestOptions,
 ) -> Result<Vec<Box<dyn Script>>, Error> {
     if let Some(directory) = options
@@ -34,7 +35,7 @@ pub(super) fn scripts(
         ));
     }
 
-    let folder = context.folder_options_for_tests();
+    let folder = context.options_for_tests();
     let mut suite = Suite::new(Arc::clone(&folder.host), folder.inputs.clone());
     suite.mocks_wait_for_apply = options.mocks_wait_for_apply;
 
@@ -49,8 +50,8 @@ pub(super) fn scripts(
 }
 
 /// Reads one test file.
-pub(super) fn script(context: &Context, path: &str) -> Result<Box<dyn Script>, Error> {
-    let folder = context.folder_options_for_tests();
+pub(super) fn script(context: Folder<'_>, path: &str) -> Result<Box<dyn Script>, Error> {
+    let folder = context.options_for_tests();
     let suite = Suite::new(Arc::clone(&folder.host), folder.inputs.clone());
     let file = suite.file(path).map_err(Error::Specification)?;
     Ok(script_of(suite.into(), folder, file))

@@ -1,24 +1,22 @@
 //! Finds the workspace that a `cloud` block names, which is the value of `terraform.workspace`.
 
+use super::Folder;
 use super::take_over::link;
-use crate::context::Context;
 use crate::error::Error;
 use pravo_spec::terraform::{Place, written_settings};
 use pravo_terraform::{Configuration, Inputs, is_configuration_file};
-use std::sync::Arc;
 
 const DEFAULT: &str = "default";
 
 /// The choice of workspaces in a `cloud` block.
-#[derive(Clone)]
-pub(crate) enum Server {
+pub(super) enum Server {
     /// The block names the only one.
     Named(String),
     /// The block has tags, or leaves the choice to the environment.
     Selected,
 }
 
-impl Context {
+impl Folder<'_> {
     /// Returns the workspace in which a folder runs while this one is selected.
     pub(super) fn workspace_for(&self, selected: String) -> Result<String, Error> {
         let name = match self.server() {
@@ -55,13 +53,14 @@ impl Context {
 
     /// Whatever opens the state reports its errors.
     fn has_state_of(&self, workspace: &str) -> bool {
-        let settings = written_settings(&self.load_options(), self, workspace).ok();
+        let settings = written_settings(&self.load_options(), self.context, workspace).ok();
         let state = settings.and_then(|it| self.open_as_stored(&it.state).ok());
         state.is_some_and(|it| link(&it).is_some_and(|link| link.workspace == workspace))
     }
 
     fn server(&self) -> Option<&Server> {
-        self.server.get_or_init(|| self.read_server()).as_ref()
+        let server = &self.folder_facts.server;
+        server.get_or_init(|| self.read_server()).as_ref()
     }
 
     /// Whatever loads the folder reports its errors.
@@ -76,7 +75,7 @@ impl Context {
             assignments: self.options.variables.clone(),
             ..self.module_inputs()
         };
-        let root = Configuration::read_root(Arc::new(self.clone()), inputs).ok()?;
+        let root = Configuration::read_root(self.host(), inputs).ok()?;
         let block = root.backend().ok()??;
         let name = block
             .settings

@@ -1,6 +1,8 @@
 //! Answers the questions that other programs ask about a Terraform folder. None needs its state.
 
+use super::Folder;
 use super::init::with_installed_modules;
+use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
@@ -27,7 +29,7 @@ impl Project {
     /// # Errors
     /// Fails if the lock file is wrong.
     pub fn locked_providers(&self) -> Result<BTreeMap<String, String>, Error> {
-        let lock = Context::begin(self).read_lock()?;
+        let lock = read_lock(&Context::begin(self))?;
         let versions = lock
             .sources()
             .filter_map(|source| Some((source.to_string(), lock.get(source)?.version.to_string())));
@@ -48,7 +50,7 @@ impl Project {
                 module.modules.entry(call.clone()).or_default()
             });
             for (source, requirement) in requirements {
-                let source = context.dialect().spell(&source);
+                let source = Folder::of(context).dialect().spell(&source);
                 module.providers.insert(source, requirement.constraint());
             }
         }
@@ -70,7 +72,7 @@ impl Project {
                 format!("cannot read the schema of {source}: {error}; run \"pravo init\"")
             })?;
             all.insert(
-                context.dialect().spell(&source),
+                Folder::of(context).dialect().spell(&source),
                 read_schema(&bytes)?.schema,
             );
         }

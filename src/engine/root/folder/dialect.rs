@@ -6,6 +6,7 @@
 //! The state can be found only by reading the folder. So what merely finds or shows the state
 //! reads it in the dialect that this machine knows.
 
+use super::Folder;
 use super::initialised::Initialised;
 use super::take_over::link;
 use super::tfstate::{read_if_changed, supersedes};
@@ -27,24 +28,26 @@ struct Locked {
     is_of_opentofu: bool,
 }
 
-impl Context {
-    /// Asks the state for the dialect of a folder. [`Context::dialect`] has the answer afterwards.
+impl Folder<'_> {
+    /// Asks the state for the dialect of a folder. [`Folder::dialect`] has the answer afterwards.
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub(crate) fn find_dialect(&self) -> Result<(), Error> {
-        if self.known_dialect.get().is_none() && self.given_dialect().is_none() {
+    pub(super) fn find_dialect(&self) -> Result<(), Error> {
+        let known = &self.folder_facts.dialect;
+        if known.get().is_none() && self.given_dialect().is_none() {
             let found = self.dialect_of_state(&self.settings()?)?;
             let dialect = found.unwrap_or_else(|| self.dialect());
-            self.known_dialect.get_or_init(|| dialect);
+            known.get_or_init(|| dialect);
         }
         Ok(())
     }
 
     /// Returns the dialect of a folder, as far as it is known.
-    pub(crate) fn dialect(&self) -> Dialect {
+    pub(super) fn dialect(&self) -> Dialect {
         let remembered = || Initialised::read(self).ok()?.own.dialect;
-        self.known_dialect
+        self.folder_facts
+            .dialect
             .get()
             .copied()
             .or_else(|| self.given_dialect())
@@ -57,30 +60,18 @@ impl Context {
     }
 
     /// Returns the settings in `_pravo.cue`. Whatever loads the folder reports their errors.
-    pub(crate) fn written_settings(&self) -> Option<&Settings> {
+    pub(super) fn written_settings(&self) -> Option<&Settings> {
         let read = || {
             let workspace = workspace::of(self).ok()?;
-            pravo_spec::terraform::written_settings(&self.load_options(), self, &workspace).ok()
+            pravo_spec::terraform::written_settings(&self.load_options(), self.context, &workspace)
+                .ok()
         };
-        self.written.get_or_init(read).as_ref()
+        self.folder_facts.settings.get_or_init(read).as_ref()
     }
 
     /// Notes in a state file that is about to be imported which tool has written it.
     pub(crate) fn decide_dialect(&self, file: &mut Whole) {
         file.dialect = self.locked().dialect_of(file.providers.iter());
-    }
-
-    /// Returns the tool that an export is for. An earlier release may have applied a folder of
-    /// Terraform's in the other dialect, so its file counts here too.
-    pub(crate) fn dialect_for_export(&self, link: &TakeOver) -> Dialect {
-        let of_terraform = || {
-            self.dialect_of_stamp(link)
-                .filter(|it| *it == Dialect::Terraform)
-        };
-        self.given_dialect()
-            .or_else(of_terraform)
-            .or(link.dialect)
-            .unwrap_or_default()
     }
 
     fn given_dialect(&self) -> Option<Dialect> {
@@ -138,6 +129,24 @@ impl Context {
                 .is_some_and(|it| it.contains("tofu init")),
         }
     }
+}
+
+/// Returns the tool that an export of a folder's state is for. An earlier release may have applied
+/// a folder of Terraform's in the other dialect, so its file counts here too.
+///
+/// The link shows that the root is a folder, even while a stray `.cue` file hides that.
+pub(crate) fn dialect_for_export(context: &Context, link: &TakeOver) -> Dialect {
+    let folder = Folder::of(context);
+    let of_terraform = || {
+        folder
+            .dialect_of_stamp(link)
+            .filter(|it| *it == Dialect::Terraform)
+    };
+    folder
+        .given_dialect()
+        .or_else(of_terraform)
+        .or(link.dialect)
+        .unwrap_or_default()
 }
 
 impl Locked {

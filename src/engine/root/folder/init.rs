@@ -3,7 +3,9 @@
 //! A backend is contacted only if it has changed. Terraform's lock file is written only if the
 //! folder shares it.
 
+use super::Folder;
 use super::installation::{Installed, wanted};
+use super::plugins::{lock_file, read_lock};
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
@@ -57,12 +59,12 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
 
     // The commands that need the state report its errors.
     if local_settings(context).is_some() {
-        context.find_dialect().ok();
+        Folder::of(context).find_dialect().ok();
     }
     if let Some(directories) = &arguments.plugin_dirs {
-        context.remember_plugin_dirs(directories)?;
+        Folder::of(context).remember_plugin_dirs(directories)?;
     }
-    let terraform_lock = match context.lock_file() {
+    let terraform_lock = match lock_file(context) {
         LockFile::Own => seed_lock_file(context)?,
         LockFile::Shared => Lock::default(),
     };
@@ -130,8 +132,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             ));
         }
     }
-    if context.lock_file() == LockFile::Shared {
-        context.finish_shared_init(arguments.is_lock_file_readonly)?;
+    if lock_file(context) == LockFile::Shared {
+        Folder::of(context).finish_shared_init(arguments.is_lock_file_readonly)?;
     }
 
     Ok(InitReport {
@@ -140,12 +142,12 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         wrote: Vec::new(),
         was_incomplete: false,
         loads: true,
-        dialect: Some(context.dialect()),
+        dialect: Some(Folder::of(context).dialect()),
     })
 }
 
 fn read_root(context: &Context) -> Result<Configuration, Error> {
-    Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
+    Configuration::read_root(Arc::new(context.clone()), Folder::of(context).inputs()?)
         .map_err(Error::Specification)
 }
 
@@ -156,7 +158,7 @@ fn test_requirements(
     arguments: &InitOptions,
     locate: &mut dyn FnMut(&RemoteModule) -> Result<String, String>,
 ) -> Requirements {
-    let options = context.folder_options_for_tests();
+    let options = Folder::of(context).options_for_tests();
     let suite = Suite::new(options.host, options.inputs);
 
     let mut all = Requirements::new();
@@ -260,8 +262,8 @@ fn install(
 ) -> Result<(Found, String), Error> {
     // The two public registries build their packages apart, so the locked checksums fit only one of
     // them.
-    let lock = context.read_lock()?;
-    let spelt = Source::parse(&context.dialect().spell(source))?;
+    let lock = read_lock(context)?;
+    let spelt = Source::parse(&Folder::of(context).dialect().spell(source))?;
     let taken = installer.install(&lock.spelling(&spelt).to_string(), &constraint)?;
     let found = store_schema(context, source, constraint)?;
     let origin = origin(taken, &found);

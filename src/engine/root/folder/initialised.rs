@@ -5,6 +5,7 @@
 //!
 //! Read next: `switch.rs`, which lets `init` change the place.
 
+use super::Folder;
 use super::init::write;
 use super::take_over::link;
 use super::tfstate::read_beside;
@@ -168,7 +169,7 @@ impl Initialised {
         let Some(old) = &implied.tfstate else {
             return Ok(false);
         };
-        let has_own_records = context.has_records_at(&old.state_beside(context))?;
+        let has_own_records = Folder::of(context).has_records_at(&old.state_beside(context))?;
         let has_file = self.terraform.is_none() && file_has_resources(context, implied)?;
         if !has_own_records && !has_file {
             return Ok(false);
@@ -241,7 +242,7 @@ impl Initialised {
         place: &Place,
     ) -> Result<Option<String>, Error> {
         for location in self.locations_of(context, place) {
-            if context.has_records_at(&location)? {
+            if Folder::of(context).has_records_at(&location)? {
                 return Ok(Some(format!("{location} has records")));
             }
         }
@@ -255,7 +256,7 @@ impl Initialised {
     }
 }
 
-impl Context {
+impl Folder<'_> {
     /// Fails if a folder names another place than the one that it was initialised for.
     pub(crate) fn check_place(&self, settings: &Settings) -> Result<(), Error> {
         let Some(Backend {

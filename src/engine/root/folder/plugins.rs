@@ -1,6 +1,7 @@
 //! Remembers the choices of a folder's `init` that later commands need to find its plugins: the
 //! lock file, and the values of `-plugin-dir`.
 
+use super::Folder;
 use super::init::write;
 use crate::context::Context;
 use crate::error::Error;
@@ -14,29 +15,30 @@ const SHARED_LOCK: &str = ".pravo/shared-lock";
 /// The file with the values of `-plugin-dir`, one a line.
 const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
 
-impl Context {
-    /// Returns the file that locks the providers.
-    pub(crate) fn lock_file(&self) -> LockFile {
-        let was_shared =
-            self.root.join(SHARED_LOCK).exists() && !self.root.join(LOCK_FILE).exists();
-        if self.is_folder() && (self.options.shares_lock_file || was_shared) {
-            LockFile::Shared
-        } else {
-            LockFile::Own
-        }
+/// Returns the file that locks the providers of a root.
+pub(crate) fn lock_file(context: &Context) -> LockFile {
+    let root = &context.root;
+    let was_shared = root.join(SHARED_LOCK).exists() && !root.join(LOCK_FILE).exists();
+    if context.is_folder() && (context.options.shares_lock_file || was_shared) {
+        LockFile::Shared
+    } else {
+        LockFile::Own
     }
+}
 
-    pub(super) fn read_lock(&self) -> Result<Lock, Error> {
-        Lock::read(&self.root, self.lock_file()).map_err(|error| Error::failed(error.to_string()))
-    }
+pub(super) fn read_lock(context: &Context) -> Result<Lock, Error> {
+    Lock::read(&context.root, lock_file(context)).map_err(|error| Error::failed(error.to_string()))
+}
 
-    /// Returns the directories that `init` was told to take providers from.
-    pub(crate) fn plugin_dirs(&self) -> Vec<PathBuf> {
-        let text = fs::read_to_string(self.root.join(PLUGIN_DIRS)).unwrap_or_default();
-        let lines = text.lines().filter(|line| !line.is_empty());
-        lines.map(PathBuf::from).collect()
-    }
+/// Returns the directories that `init` was told to take providers from. They also hold for the CUE
+/// that `pravo adopt` makes of the folder.
+pub(crate) fn plugin_dirs(context: &Context) -> Vec<PathBuf> {
+    let text = fs::read_to_string(context.root.join(PLUGIN_DIRS)).unwrap_or_default();
+    let lines = text.lines().filter(|line| !line.is_empty());
+    lines.map(PathBuf::from).collect()
+}
 
+impl Folder<'_> {
     pub(super) fn remember_plugin_dirs(&self, directories: &[PathBuf]) -> Result<(), Error> {
         let lines = directories.iter().map(|it| format!("{}\n", it.display()));
         write(
@@ -52,7 +54,7 @@ impl Context {
         write(&self.root.join(SHARED_LOCK), b"", 0o644)?;
 
         if !is_lock_file_readonly && !self.root.join(TERRAFORM_LOCK_FILE).exists() {
-            let written = LockFile::Shared.write(&self.root, &self.read_lock()?);
+            let written = LockFile::Shared.write(&self.root, &read_lock(self)?);
             written.map_err(|error| format!("cannot write {TERRAFORM_LOCK_FILE}: {error}"))?;
         }
         for name in ["providers", "modules"] {

@@ -22,11 +22,11 @@ pub(crate) fn with_records(
     context: &Context,
     records: &Records,
 ) -> Result<Box<dyn Language>, Error> {
-    context.find_dialect()?;
+    super::Folder::of(context).find_dialect()?;
 
     let mut options = context.load_options();
     options.environment = options.environment.without_outputs();
-    let mut own = context.folder_options(Variables::MayBeUnknown)?;
+    let mut own = super::Folder::of(context).options(Variables::MayBeUnknown)?;
     own.is_lenient = true;
     let folder = Folder::load(&options, &own)?;
 

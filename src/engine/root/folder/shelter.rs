@@ -3,8 +3,8 @@
 //! That command removes the directory of a workspace whose own file has no resources. So pravo's
 //! state moves into a directory beside it, and leaves a link where earlier releases look for it.
 
+use super::Folder;
 use super::init::write;
-use crate::context::Context;
 use pravo_spec::terraform::{Backend, SHELTER};
 use pravo_state::StateLocation;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -16,7 +16,7 @@ use std::{fs, io};
 /// has this text.
 const NOTICE: &str = "This is no workspace. It holds pravo's states of the other ones.\n";
 
-impl Context {
+impl Folder<'_> {
     /// Moves the state of a local workspace to its shelter, unless it is there.
     pub(super) fn shelter_state(&self, backend: &Backend) {
         let tfstate = backend.place.tfstate.as_ref();

@@ -1,5 +1,6 @@
 //! Finds the states that a folder reads and writes, even if it is broken or not initialised.
 
+use super::Folder;
 use super::initialised::Initialised;
 use super::installation::Installed;
 use super::workspace;
@@ -30,7 +31,7 @@ pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>
 
 fn constant_blocks(context: &Context) -> Result<RemoteBlocks, Error> {
     let installed = Installed::new(context);
-    Configuration::read_root(Arc::new(context.clone()), context.folder_inputs()?)
+    Configuration::read_root(Arc::new(context.clone()), Folder::of(context).inputs()?)
         .and_then(|root| root.remote_blocks(&mut |it| installed.module_directory(it)))
         .map_err(Error::Specification)
 }

@@ -3,6 +3,7 @@
 //! Another place is taken only with `-reconfigure` or `-migrate-state`. pravo's file is written
 //! last, so the folder keeps its old place until every state has been copied.
 
+use super::Folder;
 use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
@@ -260,6 +261,7 @@ impl Switch<'_> {
 
     fn carry_out(&self, migration: Migration) -> Result<(), Error> {
         let context = self.context;
+        let folder = Folder::of(context);
         let Migration {
             old,
             source,
@@ -280,14 +282,14 @@ impl Switch<'_> {
             }
             Source::File(mut file) => {
                 let state = context.open(&target)?;
-                if link(&state).is_some_and(|it| it.has_changes) || context.is_of_cue(&state)? {
+                if link(&state).is_some_and(|it| it.has_changes) || folder.is_of_cue(&state)? {
                     return Err(Error::failed(format!(
                         "{target} is in use, so {old} is not taken there; choose an empty place"
                     )));
                 }
 
                 file.link(&HashMap::new());
-                let locker = context.claim(&backend, state)?;
+                let locker = folder.claim(&backend, state)?;
                 context.wait(locker.import_tfstate(file.contents(), |_| true))?;
                 context.warn(&format!(
                     "pravo has taken over {old} into {target}; the file stays as it is"
@@ -295,7 +297,7 @@ impl Switch<'_> {
             }
         }
 
-        context.shelter_state(&backend);
+        folder.shelter_state(&backend);
         self.bind(&target, Some(&old), &backend.place)
     }
 
@@ -357,8 +359,7 @@ impl Switch<'_> {
     }
 
     fn options(&self, files: &Initialised) -> Result<Options, Error> {
-        self.context
-            .folder_options_with(files, Variables::MayBeUnknown)
+        Folder::of(self.context).options_with(files, Variables::MayBeUnknown)
     }
 }
 

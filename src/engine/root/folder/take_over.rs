@@ -4,6 +4,7 @@
 //! memory. From then on each command compares the file with the version that was imported. If it
 //! has changed, it is imported again, unless pravo has changed something too.
 
+use super::Folder;
 use super::initialised::Initialised;
 use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
@@ -15,7 +16,7 @@ use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::{Dialect, TakeOver};
 use pravo_state::{Address, Diagnostic, Severity, StateLocation};
-use pravo_store::{Locker, MemoryStore, RECORDS, State};
+use pravo_store::{Locker, MemoryStore, State};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -29,7 +30,7 @@ pub enum Prefer {
     Pravo,
 }
 
-impl Context {
+impl Folder<'_> {
     /// Returns the state that an operation uses in place of the `stored` one. `declared` spares an
     /// import most edges between large blocks.
     pub(crate) fn take_over_if_due(
@@ -205,10 +206,6 @@ impl Context {
         Ok(link(&self.wait(State::open_read(Arc::clone(state.objects())))?).is_none())
     }
 
-    pub(crate) fn has_records(&self, state: &State) -> Result<bool, Error> {
-        Ok(!self.wait(state.keys(RECORDS, ".json"))?.is_empty())
-    }
-
     /// Returns a state in memory with the contents of a file, and the link to it.
     pub(crate) fn in_memory(&self, file: Option<&Whole>) -> Result<State, Error> {
         let objects = Arc::new(MemoryStore::new());
@@ -242,9 +239,9 @@ impl Context {
 
     /// Gives the link of a state the digest of its place, if an earlier release left that out or
     /// the state was moved by hand.
-    pub(crate) fn note_place(&self, backend: Option<&Backend>, state: &State) -> Result<(), Error> {
-        let digest = backend.map(|it| it.place.digest());
-        if digest.is_some() && link(state).is_some_and(|link| link.place != digest) {
+    pub(crate) fn note_place(&self, backend: &Backend, state: &State) -> Result<(), Error> {
+        let digest = Some(backend.place.digest());
+        if link(state).is_some_and(|link| link.place != digest) {
             self.wait(state.change_link(|link| {
                 link.place.clone_from(&digest);
                 true
@@ -256,14 +253,7 @@ impl Context {
     /// Has to be called before pravo changes the objects or records of a folder. It checks that
     /// Terraform has not worked since `state` was opened, and from then on keeps the state file
     /// from replacing these changes.
-    pub(crate) fn begin_changes(
-        &self,
-        backend: Option<&Backend>,
-        state: &State,
-    ) -> Result<(), Error> {
-        let Some(backend) = backend else {
-            return Ok(());
-        };
+    pub(crate) fn begin_changes(&self, backend: &Backend, state: &State) -> Result<(), Error> {
         let opened =
             link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
         let outdated = || {
@@ -317,12 +307,11 @@ impl StateEditor {
     ) -> Result<usize, Error> {
         let context = &Context::begin(&self.project);
         let settings = context.settings()?;
-        let backend = settings
-            .backend
-            .as_ref()
-            .ok_or_else(|| Error::failed("-prefer is for a Terraform folder"))?;
+        let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref()) else {
+            return Err(Error::failed("-prefer is for a Terraform folder"));
+        };
         let state = context.open(&settings.state)?;
-        let link = context.checked_link(backend, &state)?;
+        let link = folder.checked_link(backend, &state)?;
 
         let mut file = super::tfstate::read_named(context, backend, path)?;
         if prefer.is_none() && !supersedes(&file.stamp, &link) {
@@ -338,11 +327,11 @@ impl StateEditor {
 
         context.admit(Door::ImportTfstate)?;
         refuse_if_locked(context, backend.place.tfstate.as_ref())?;
-        let locker = context.claim(backend, state)?;
+        let locker = folder.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
             context.wait(locker.state().change_link(|link| {
                 link.tfstate = Some(file.stamp.clone());
-                link.dialect = context.dialect_of_link(link).or(file.dialect);
+                link.dialect = folder.dialect_of_link(link).or(file.dialect);
                 link.has_changes = true;
                 true
             }))?;
@@ -357,7 +346,7 @@ impl StateEditor {
             ));
             context.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }
-        context.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
+        folder.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
         Ok(file.records.len())
     }
 }

@@ -1,5 +1,6 @@
 //! Reads Terraform's state file and its lock, and compares the file with pravo's state.
 
+use super::Folder;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::Whole;
@@ -65,7 +66,7 @@ pub(super) fn read_if_changed(
         return Ok(None);
     }
     let mut file = Whole::parse(&text).map_err(|problem| format!("{place} {problem}"))?;
-    context.decide_dialect(&mut file);
+    Folder::of(context).decide_dialect(&mut file);
     Ok(Some(file))
 }
 
@@ -90,7 +91,7 @@ pub(super) fn read_named(
     let text = crate::state::tfstate::read(context, path)?;
     let mut file =
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
-    context.decide_dialect(&mut file);
+    Folder::of(context).decide_dialect(&mut file);
     if let Some(place) = &backend.place.tfstate
         && let Some(bytes) = read_beside(context, place, &place.path)?
     {

@@ -1,6 +1,7 @@
 //! Lists, selects, creates and deletes the workspaces of a Terraform folder. The selection is
 //! shared with Terraform.
 
+use super::Folder;
 use super::init::write;
 use super::tfstate::read_beside;
 use crate::context::{Context, ContextGuard};
@@ -223,7 +224,7 @@ pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
 }
 
 fn selected(context: &Context) -> Result<String, Error> {
-    context.workspace_for(chosen(context)?)
+    Folder::of(context).workspace_for(chosen(context)?)
 }
 
 /// Returns the workspace that a flag, the environment or the last selection names.

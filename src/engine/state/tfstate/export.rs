@@ -3,8 +3,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::root::Access;
-use crate::root::folder::recorded;
 use crate::root::folder::take_over::link;
+use crate::root::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 
 use crate::tfstate::{self, Restored};
@@ -111,7 +111,7 @@ impl Contents {
         let restored = Restored {
             is_terraform: link(state).is_some(),
             dialect: link(state)
-                .map(|it| context.dialect_for_export(it))
+                .map(|it| dialect_for_export(context, it))
                 .unwrap_or_default(),
             stamp,
         };
