@@ -296,7 +296,7 @@ impl Evaluation {
 
         // Only a test allows an ephemeral output, and does not record it.
         if value.all_marks().ephemeral {
-            return Ok((Data::Null, Type::Dynamic));
+            return Ok((Data::Null, value.kind()));
         }
         Ok((
             to_plain(&value).map_err(|error| error.about(&format!("output {name}")))?,
