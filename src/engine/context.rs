@@ -22,6 +22,7 @@ mod trust;
 mod upstream;
 
 pub(crate) use external::Unreadable;
+pub(crate) use planned::{Next, NextOutput, NextOutputs, OtherRoots};
 pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 
@@ -29,8 +30,8 @@ use crate::error::Error;
 use crate::platform::git::{Git, History, Snapshot};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
+use crate::providers::RunPlugins;
 use crate::root::{self, RootKind};
-use crate::roots::Link;
 use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
@@ -63,8 +64,11 @@ pub(crate) struct Context {
     pub(crate) snapshot: Option<Arc<Snapshot>>,
     /// The plugins that start during the load, if a plan follows.
     pub(crate) early_plugins: Weak<EarlyPlugins>,
-    /// The plugins that all runs share, if the operation is a test.
-    pub(crate) testing: Option<Arc<crate::test::SharedPlugins>>,
+    /// The plugins of the runs, if the caller gives them.
+    pub(crate) run_plugins: Option<Arc<dyn RunPlugins>>,
+    /// True if the runs use other states than the root's. No plan is saved from those, and the
+    /// root's readers file is not about them.
+    pub(crate) has_scratch_states: bool,
 
     /// The facts that were found out about a Terraform folder.
     pub(crate) folder_facts: Arc<root::folder::Facts>,
@@ -75,12 +79,12 @@ pub(crate) struct Context {
     system: Option<Vec<(String, String)>>,
     /// The clock, which follows that of a bucket.
     machine: Arc<Machine>,
-    /// The variables of a saved plan or a test, which override those of the process.
+    /// The variables of a saved plan or a quiet run, which override those of the process.
     pinned_variables: Arc<BTreeMap<String, Option<String>>>,
     /// The outputs of other roots, which stay the same once they are read.
     upstream: Arc<Mutex<upstream::Reads>>,
-    /// The connection to the roots that run together with this one.
-    link: Option<Arc<Link>>,
+    /// The roots that are planned together with this one.
+    other_roots: Option<Arc<dyn OtherRoots>>,
 
     /// The buckets that the operation has used.
     buckets: state::Buckets,
@@ -122,7 +126,8 @@ impl Context {
             planned: None,
             snapshot: None,
             early_plugins: Weak::new(),
-            testing: None,
+            run_plugins: None,
+            has_scratch_states: false,
             folder_facts: Arc::default(),
 
             began: machine.now(),
@@ -130,7 +135,7 @@ impl Context {
             machine: Arc::new(machine),
             pinned_variables: Arc::default(),
             upstream: Arc::default(),
-            link: project.link.clone(),
+            other_roots: project.other_roots.clone(),
 
             buckets: state::Buckets::default(),
             seals: Arc::default(),
@@ -168,9 +173,9 @@ impl Context {
         }
     }
 
-    /// Returns this context for one run of a test, which reads these variables of the environment
+    /// Returns this context for one of many runs, which reads these variables of the environment
     /// in place of the real ones. It emits no event, and collects its own warnings.
-    pub(crate) fn for_test_run(&self, environment: &BTreeMap<String, String>) -> Self {
+    pub(crate) fn for_quiet_run(&self, environment: &BTreeMap<String, String>) -> Self {
         let variables = environment
             .iter()
             .map(|(name, value)| (name.clone(), Some(value.clone())));

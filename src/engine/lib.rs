@@ -28,6 +28,7 @@ pub mod roots;
 mod run;
 mod saved;
 mod schemas;
+mod search;
 pub mod state;
 pub mod stored;
 mod surroundings;

@@ -27,7 +27,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
-use crate::{roots, stored};
+use crate::{search, stored};
 use pravo_actors::ApplyOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
@@ -61,8 +61,8 @@ impl Project {
         options.check()?;
         let context = Context::begin_job(self, options.sequence).since(earlier.began);
         let mut planned = Planned::make_after(context, options, earlier)?;
-        if self.link.is_none() {
-            let warnings = roots::warnings_about_readers(self, &planned);
+        if self.other_roots.is_none() {
+            let warnings = search::warnings_about_readers(self, &planned);
             planned.document.saved.plan.warnings.extend(warnings);
         }
         planned.emit_warnings();

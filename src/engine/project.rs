@@ -12,10 +12,9 @@ mod options;
 
 pub use options::{Listener, ProjectOptions};
 
-use crate::context::Context;
+use crate::context::{Context, OtherRoots};
 use crate::error::Error;
 use crate::platform::{self, Platform};
-use crate::roots::Link;
 use pravo_plan::Refresh;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -33,8 +32,8 @@ pub struct Project {
     pub(crate) provider_dir: PathBuf,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
-    /// The connection to the other roots, if this is one of many that run together.
-    pub(crate) link: Option<Arc<Link>>,
+    /// The other roots, if this is one of several that are planned together.
+    pub(crate) other_roots: Option<Arc<dyn OtherRoots>>,
 }
 
 impl Project {
@@ -59,7 +58,7 @@ impl Project {
             root,
             options: Arc::new(options),
             platform: Arc::new(platform),
-            link: None,
+            other_roots: None,
         })
     }
 

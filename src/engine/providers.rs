@@ -1,13 +1,33 @@
 //! Decides which provider plugins an operation needs, and where to search for them.
 
 use crate::context::Context;
+use crate::error::Error;
 use crate::root::folder::{lock_file, plugin_dirs};
-use pravo_actors::Installer;
+use pravo_actors::plugin::Plugins;
 use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
+use pravo_actors::{FoundPlugins, Installed, Installer, Processes};
 use pravo_spec::{CachedConfig, ProviderDecl, Specified};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
+use std::sync::Arc;
+
+/// The plugins that a caller gives to each of its runs.
+pub(crate) trait RunPlugins: Send + Sync {
+    /// Returns the plugins that earlier runs have found.
+    fn found(&self) -> Arc<FoundPlugins>;
+
+    /// Returns the plugins of one run, in place of its real `processes`.
+    ///
+    /// # Errors
+    /// Fails if the root is wrong.
+    fn for_run(
+        &self,
+        processes: Processes,
+        installed: &BTreeMap<String, Installed>,
+        root: &mut CachedConfig,
+    ) -> Result<Arc<dyn Plugins>, Error>;
+}
 
 /// Returns the sources to look for. Declared ones are required, and those that only records name
 /// are optional.
@@ -136,10 +156,7 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         schemas: context.schema_directory(),
         constraints,
         types: None,
-        found: context
-            .testing
-            .as_ref()
-            .map(|it| std::sync::Arc::clone(&it.found)),
+        found: context.run_plugins.as_ref().map(|it| it.found()),
     }
 }
 

@@ -7,27 +7,25 @@
 //! older jobs that this one has come.
 
 mod apply;
-mod find;
 mod handover;
 mod link;
 mod marks;
 mod preview;
-mod readers;
 mod reasons;
 mod report;
-mod schedule;
+mod select;
 mod survey;
 
-pub(crate) use link::{Link, Next, NextOutput};
+pub use crate::search::PassedOver;
 pub use preview::Previews;
-pub(crate) use readers::warnings_about_readers;
 pub use report::{Report, RootReport, Status};
 
 use crate::context::Context;
 use crate::error::Error;
 use crate::plan::PlanOptions;
 use crate::project::Project;
-use find::Candidate;
+use crate::search::{self, Candidate, relative};
+use link::Link;
 use pravo_state::Event;
 use pravo_terraform::Assignment;
 use std::path::{Path, PathBuf};
@@ -83,16 +81,6 @@ pub struct Root {
     pub variables: Vec<Assignment>,
 }
 
-/// A directory that looks like a root, and is not taken for one.
-#[derive(Clone, Debug, serde::Serialize)]
-#[non_exhaustive]
-pub struct PassedOver {
-    /// The directory, relative to that of the command.
-    pub dir: String,
-    /// The cause, such as `it names no state`.
-    pub reason: String,
-}
-
 /// The selected roots of a directory.
 pub struct Roots {
     top: Project,
@@ -115,7 +103,7 @@ impl Project {
     /// # Errors
     /// Fails if there is none, or if none declares one of the tags or variables.
     pub fn roots(&self, options: &RootsOptions) -> Result<Roots, Error> {
-        let mut found = find::below(self, &self.root)?;
+        let mut found = search::below(self, &self.root)?;
         found.select(&self.root, options)?;
         found.check_inputs(self)?;
 
@@ -192,7 +180,7 @@ impl Member {
 
     fn linked(&self, link: &Arc<Link>) -> Project {
         Project {
-            link: Some(Arc::clone(link)),
+            other_roots: Some(link.clone()),
             ..self.project.clone()
         }
     }
@@ -211,14 +199,9 @@ impl Default for RootsOptions {
         Self {
             only: Vec::new(),
             except: Vec::new(),
-            parallel: 4,
+            parallel: search::PARALLEL,
             uses_default_refresh: false,
             listener: None,
         }
     }
-}
-
-/// Returns the path of a directory relative to `base`. Both are real paths.
-fn relative(directory: &Path, base: &Path) -> String {
-    pravo_spec::path::relative(&base.to_string_lossy(), &directory.to_string_lossy())
 }

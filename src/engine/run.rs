@@ -248,14 +248,15 @@ impl Run {
 
         // All checks have passed, so the state may be created now.
         let locker = locker_for(context, &opened, &mut options.writes)?;
-        let inputs = match context.testing {
-            Some(_) => Inputs::default(),
-            None => context.inputs(&mut specification)?,
+        let inputs = if context.has_scratch_states {
+            Inputs::default()
+        } else {
+            context.inputs(&mut specification)?
         };
         let backend = specification.settings().backend.clone();
         let lock_timeout = options.lock_timeout;
 
-        let plugins = match &context.testing {
+        let plugins = match &context.run_plugins {
             Some(shared) => shared.for_run(plugins, &installed, &mut specification)?,
             None => Arc::new(plugins),
         };

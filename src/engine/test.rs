@@ -13,13 +13,13 @@ mod script;
 mod states;
 mod terraform;
 
-pub(crate) use plugins::SharedPlugins;
 pub use pravo_state::results::{
     Cleanup, Coverage, FileResult, Point, PointKind, Report, RunResult, Status,
 };
 
 use crate::context::Context;
 use crate::{CancelToken, Error, Event, Project};
+use plugins::SharedPlugins;
 use script::Script;
 use states::Shelf;
 use std::collections::BTreeMap;
@@ -90,7 +90,8 @@ impl Project {
         let guard = Context::begin(self);
         let plugins = Arc::new(SharedPlugins::new(&guard, !options.skips_validation));
         let mut context = Context::clone(&guard);
-        context.testing = Some(Arc::clone(&plugins));
+        context.run_plugins = Some(plugins.clone());
+        context.has_scratch_states = true;
 
         let runner = Runner {
             shelf: Shelf::open(&guard, options.state.as_deref())?,

@@ -54,9 +54,9 @@ impl ExternalValues for Context {
     }
 
     fn has_planned_outputs(&self) -> bool {
-        self.link
+        self.other_roots
             .as_ref()
-            .is_some_and(|link| link.has_given_changes())
+            .is_some_and(|others| others.has_given_changes())
     }
 
     fn awaits_changes(&self, read: &RemoteRead) -> bool {

@@ -62,14 +62,13 @@ impl Context {
         Ok((stored.through(sealed.clone()), Some(sealed)))
     }
 
-    /// Returns true if nothing may be written in the clear, because there is a readers file. That
-    /// file is about the root's state, and not those of tests.
+    /// Returns true if nothing may be written in the clear, because there is a readers file.
     pub(crate) fn wants_seal(&self) -> bool {
         let is_allowed = self
             .platform
             .variable(ALLOW_CLEAR)
             .is_some_and(|value| value == "1");
-        self.readers_file().exists() && !is_allowed && self.testing.is_none()
+        self.readers_file().exists() && !is_allowed && !self.has_scratch_states
     }
 
     /// Returns the directory with the files in `.pravo/access`. Terragrunt does not copy them into

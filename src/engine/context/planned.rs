@@ -3,20 +3,65 @@
 //! The reader first reads the state with its own credentials, so a preview gives it nothing that it
 //! could not read after the apply.
 
-use super::{Context, Unreadable, Upstream};
+use super::{Context, StateId, Unreadable, Upstream};
 use crate::platform::git::Bases;
 use crate::root::folder::remote_state;
-use crate::roots::{Next, NextOutput};
+use pravo_plan::ChangedOutput;
 use pravo_spec::RemoteRead;
 use pravo_state::json::type_to_json;
 use pravo_state::{Data, Published};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The other roots of a command that plans several, as one of them sees them.
+pub(crate) trait OtherRoots: Send + Sync {
+    /// Returns the changes to the outputs of a state, if another of the roots writes it.
+    ///
+    /// # Errors
+    /// Fails if that root is not done yet.
+    fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String>;
+
+    /// Returns true if this root has been given any planned output.
+    fn has_given_changes(&self) -> bool;
+
+    /// Returns the bases of branches, which the roots share.
+    fn bases(&self) -> &Bases;
+}
+
+/// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
+#[derive(Default)]
+pub(crate) struct NextOutputs {
+    /// True if the root has never recorded any outputs, so that a reader finds none.
+    pub(crate) are_first: bool,
+    /// The changes, by the addresses of the outputs.
+    pub(crate) changed: BTreeMap<String, NextOutput>,
+}
+
+pub(crate) struct NextOutput {
+    pub(crate) value: Next,
+    /// True if the recorded or the planned value is sensitive.
+    pub(crate) is_sensitive: bool,
+    /// The planned type, which only a folder reads.
+    pub(crate) kind: Option<pravo_state::Type>,
+    pub(crate) origin: ChangedOutput,
+}
+
+#[derive(PartialEq)]
+pub(crate) enum Next {
+    /// The output gets this value, which may be unknown.
+    Planned(Data),
+    /// The output keeps its value, which seems to repeat a secret.
+    Hidden,
+    /// The output keeps its value, and gets its type.
+    Typed,
+    Removed,
+}
 
 impl Context {
     /// Reads the outputs of a state, with all changes that a root of the same command plans there.
     pub(super) fn read_with_planned(&self, upstream: &Upstream) -> Result<Published, Unreadable> {
-        let next = match &self.link {
-            Some(link) => link.next_outputs(&upstream.id(self))?,
+        let next = match &self.other_roots {
+            Some(others) => others.next_outputs(&upstream.id(self))?,
             None => None,
         };
         let Some(next) = next else {
@@ -39,7 +84,7 @@ impl Context {
     /// Returns this context with the recorded outputs of other roots, in place of any planned ones.
     pub(crate) fn without_planned_outputs(&self) -> Self {
         let mut context = self.clone();
-        if context.link.take().is_some() {
+        if context.other_roots.take().is_some() {
             context.upstream = Default::default();
         }
         context
@@ -47,7 +92,7 @@ impl Context {
 
     /// Returns the bases of branches that the roots of this command share.
     pub(crate) fn shared_bases(&self) -> Option<&Bases> {
-        Some(self.link.as_ref()?.bases())
+        Some(self.other_roots.as_ref()?.bases())
     }
 
     /// Returns the planned outputs that a read names.
@@ -57,10 +102,10 @@ impl Context {
             .as_ref()
             .and_then(|it| Upstream::of(it, self).ok()?);
         let next = self
-            .link
+            .other_roots
             .as_ref()
             .zip(upstream)
-            .and_then(|(link, it)| link.next_outputs(&it.id(self)).ok()?);
+            .and_then(|(others, it)| others.next_outputs(&it.id(self)).ok()?);
 
         let changed = next.into_iter().flat_map(|it| it.changed.values());
         changed

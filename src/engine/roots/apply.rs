@@ -5,17 +5,17 @@
 //! new ones itself, in a further round.
 
 use super::handover::Objects;
-use super::link::{Exchange, NextOutputs};
+use super::link::Exchange;
 use super::marks::Mark;
 use super::preview::{Preview, Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
-use super::schedule::{self, Ending};
 use super::{Root, RootEvent};
 use crate::applied::Applied;
-use crate::context::Context;
+use crate::context::{Context, NextOutputs};
 use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::plan::{Earlier, MOST_ROUNDS, PlanOptions, Planned, Purpose};
+use crate::search::schedule::{self, Ending};
 use pravo_actors::codes;
 use pravo_plan::cover::{self, Unshown};
 use pravo_plan::some_of;

@@ -4,42 +4,11 @@
 //! reader's [`Link`], which refuses it until the writer is done. The reader then starts again.
 
 use super::survey::Writers;
-use crate::context::StateId;
+use crate::context::{NextOutputs, OtherRoots, StateId};
 use crate::platform::git::Bases;
-use pravo_plan::ChangedOutput;
-use pravo_state::Data;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-
-/// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
-#[derive(Default)]
-pub(crate) struct NextOutputs {
-    /// True if the root has never recorded any outputs, so that a reader finds none.
-    pub(crate) are_first: bool,
-    /// The changes, by the addresses of the outputs.
-    pub(crate) changed: BTreeMap<String, NextOutput>,
-}
-
-pub(crate) struct NextOutput {
-    pub(crate) value: Next,
-    /// True if the recorded or the planned value is sensitive.
-    pub(crate) is_sensitive: bool,
-    /// The planned type, which only a folder reads.
-    pub(crate) kind: Option<pravo_state::Type>,
-    pub(crate) origin: ChangedOutput,
-}
-
-#[derive(PartialEq)]
-pub(crate) enum Next {
-    /// The output gets this value, which may be unknown.
-    Planned(Data),
-    /// The output keeps its value, which seems to repeat a secret.
-    Hidden,
-    /// The output keeps its value, and gets its type.
-    Typed,
-    Removed,
-}
 
 /// The outputs of all roots in one pass over them.
 pub(super) struct Exchange {
@@ -50,7 +19,7 @@ pub(super) struct Exchange {
 }
 
 /// The connection of one attempt at a root to the other roots.
-pub(crate) struct Link {
+pub(super) struct Link {
     exchange: Arc<Exchange>,
     own: usize,
     /// The roots that were asked for before they were done.
@@ -82,12 +51,8 @@ impl Exchange {
     }
 }
 
-impl Link {
-    /// Returns the changes to the outputs of a state, if another of the roots writes it.
-    ///
-    /// # Errors
-    /// Fails if that root is not done yet.
-    pub(crate) fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String> {
+impl OtherRoots for Link {
+    fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String> {
         let writer = self.exchange.writers.get(state);
         let Some(writer) = writer.filter(|it| **it != self.own) else {
             return Ok(None);
@@ -108,15 +73,16 @@ impl Link {
         Ok(Some(next))
     }
 
-    pub(crate) fn bases(&self) -> &Bases {
+    fn bases(&self) -> &Bases {
         &self.exchange.bases
     }
 
-    /// Returns true if the root has been given any planned output.
-    pub(crate) fn has_given_changes(&self) -> bool {
+    fn has_given_changes(&self) -> bool {
         self.has_given_changes.load(Ordering::Relaxed)
     }
+}
 
+impl Link {
     /// Returns the roots after which this one has to start again, if there are any.
     pub(super) fn awaited(&self) -> Option<BTreeSet<usize>> {
         let awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);

@@ -5,11 +5,11 @@
 
 use super::preview::{Previews, needs_apply};
 use super::report::{RootReport, Status};
-use super::schedule::{self, Edges, Ending};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::plan::Planned;
 use crate::root::{Access, Variables};
+use crate::search::schedule::{self, Edges, Ending};
 use pravo_actors::{PreviewedTurn, codes};
 use pravo_state::policy::Rules;
 use pravo_state::{Diagnostic, StateLocation};

@@ -1,8 +1,8 @@
 //! Follows a change from the resources of one root, through its outputs, into the readers.
 
 use super::Root;
-use super::link::{Next, NextOutput, NextOutputs};
 use super::report::Report;
+use crate::context::{Next, NextOutput, NextOutputs};
 use crate::error::Error;
 use crate::plan::Planned;
 use crate::why::{Explanation, explain};

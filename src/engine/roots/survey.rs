@@ -1,32 +1,16 @@
 //! Finds the state that each root writes and those that it reads, without opening any.
 
-use super::schedule::{self, Edges};
 use super::{Member, Roots};
-use crate::context::{Context, StateId, Upstream};
+use crate::context::{Context, StateId};
 use crate::error::Error;
-use pravo_spec::{RemoteRead, Settings};
-use pravo_state::{Diagnostic, OutputNames, StateLocation};
+use crate::search::Reads;
+use crate::search::schedule::{self, Edges};
+use pravo_spec::Settings;
+use pravo_state::{Diagnostic, StateLocation};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Stands for any workspace in the path of a state. No workspace can have this name.
 const ANY_WORKSPACE: &str = "*";
-
-/// The states of other roots that one root reads.
-#[derive(Clone, Default)]
-pub(super) struct Reads {
-    pub(super) states: BTreeMap<StateId, Read>,
-    /// The blocks whose states are not known, with the outputs that are read from them.
-    pub(super) unknown: BTreeMap<String, OutputNames>,
-    /// The error that may hide further reads.
-    pub(super) error: Option<Error>,
-}
-
-#[derive(Clone, Default)]
-pub(super) struct Read {
-    /// The state as the reader names it.
-    pub(super) shown: String,
-    pub(super) names: OutputNames,
-}
 
 /// The state that one root writes.
 pub(super) struct Written {
@@ -41,38 +25,6 @@ pub(super) struct Written {
 pub(super) type Writers = BTreeMap<StateId, usize>;
 
 impl Reads {
-    /// Finds them without a plan.
-    pub(super) fn of(member: &Member) -> Self {
-        let mut reads = Self::default();
-        if member.may_read_states {
-            let context = Context::begin(&member.project);
-            let (found, error) = context.kind.remote_reads(&context);
-            reads.add_blocks(&context, found);
-            reads.error = error;
-        }
-        reads
-    }
-
-    pub(super) fn add_blocks(&mut self, context: &Context, blocks: Vec<RemoteRead>) {
-        for read in blocks {
-            match read.source.map(|it| Upstream::of(&it, context)) {
-                Some(Ok(Some(upstream))) => self.add(context, &upstream, &read.names),
-                Some(Ok(None)) => {}
-                Some(Err(_)) | None => drop(self.unknown.insert(read.block, read.names)),
-            }
-        }
-    }
-
-    pub(super) fn add(&mut self, context: &Context, upstream: &Upstream, names: &OutputNames) {
-        let read = self.states.entry(upstream.id(context)).or_default();
-        read.shown = upstream.to_string();
-        read.names.merge(names);
-    }
-
-    pub(super) fn are_all_known(&self) -> bool {
-        self.unknown.is_empty() && self.error.is_none()
-    }
-
     /// Returns the other roots that the root `own` reads.
     pub(super) fn roots(&self, writers: &Writers, own: usize) -> BTreeSet<usize> {
         let all = self.states.keys().filter_map(|id| writers.get(id).copied());
@@ -126,7 +78,10 @@ impl Written {
 
 impl Roots {
     pub(super) fn survey(&self) -> (Vec<Written>, Vec<Reads>) {
-        let survey = |member: &Member| (Written::of(member), Reads::of(member));
+        let survey = |member: &Member| {
+            let written = Written::of(member);
+            (written, Reads::of(&member.project, member.may_read_states))
+        };
         schedule::each(&self.members, self.options.parallel, survey)
             .into_iter()
             .unzip()

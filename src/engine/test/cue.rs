@@ -89,7 +89,7 @@ impl Script for CueTest {
 
     fn prepare(&self, context: &Context, step: usize, _: &Recorded) -> Result<Prepared, Error> {
         let run = &self.test.runs[step];
-        let mut context = context.for_test_run(&run.environment);
+        let mut context = context.for_quiet_run(&run.environment);
 
         let folder = context
             .folder()

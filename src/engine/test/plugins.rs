@@ -2,6 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::providers::RunPlugins;
 use pravo_actors::plugin::{Mocking, Plugins, Validator};
 use pravo_actors::{FoundPlugins, Installed, Processes};
 use pravo_spec::{CachedConfig, Specified};
@@ -13,8 +14,8 @@ use std::sync::Arc;
 /// The cache of the configurations that plugins have accepted.
 const VALIDATIONS: &str = ".pravo/validations.json";
 
-pub(crate) struct SharedPlugins {
-    pub(crate) found: Arc<FoundPlugins>,
+pub(super) struct SharedPlugins {
+    found: Arc<FoundPlugins>,
     validator: Arc<Validator>,
 }
 
@@ -30,8 +31,27 @@ impl SharedPlugins {
         }
     }
 
+    /// Ends the plugins, and saves their answers.
+    pub(super) fn finish(&self, context: &Context) {
+        if let Some(cache) = self.validator.finish()
+            && context.platform.cache_dir().is_some()
+            && let Err(error) =
+                crate::root::folder::init::write(&context.root.join(VALIDATIONS), &cache, 0o600)
+        {
+            context.warn(&format!(
+                "the next test will validate everything again: {error}"
+            ));
+        }
+    }
+}
+
+impl RunPlugins for SharedPlugins {
+    fn found(&self) -> Arc<FoundPlugins> {
+        Arc::clone(&self.found)
+    }
+
     /// Adds the mocks of a run to its real plugins.
-    pub(crate) fn for_run(
+    fn for_run(
         &self,
         processes: Processes,
         installed: &BTreeMap<String, Installed>,
@@ -56,18 +76,5 @@ impl SharedPlugins {
             validator: Arc::clone(&self.validator),
             has_secrets,
         }))
-    }
-
-    /// Ends the plugins, and saves their answers.
-    pub(super) fn finish(&self, context: &Context) {
-        if let Some(cache) = self.validator.finish()
-            && context.platform.cache_dir().is_some()
-            && let Err(error) =
-                crate::root::folder::init::write(&context.root.join(VALIDATIONS), &cache, 0o600)
-        {
-            context.warn(&format!(
-                "the next test will validate everything again: {error}"
-            ));
-        }
     }
 }

@@ -109,7 +109,7 @@ impl Script for File {
             .prepare(&self.file, step, recorded, locate)
             .map_err(Error::Specification)?;
 
-        let context = context.for_test_run(&Default::default());
+        let context = context.for_quiet_run(&Default::default());
         Ok(Prepared {
             recorded: Recorded {
                 runs: recorded.runs.clone(),

@@ -1,7 +1,7 @@
 //! Makes the preview of one root, and hands its outputs on.
 
 use super::{Preview, needs_apply};
-use crate::context::Context;
+use crate::context::{Context, NextOutputs};
 use crate::error::Error;
 use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::project::Project;
@@ -9,12 +9,13 @@ use crate::retry::{self, Attempt};
 use crate::root::Access;
 use crate::root::folder::workspace;
 use crate::roots::handover::Objects;
-use crate::roots::link::NextOutputs;
+use crate::roots::link::Link;
 use crate::roots::marks::Markable;
 use crate::roots::reasons::Origins;
-use crate::roots::schedule::Ending;
-use crate::roots::survey::{Reads, Written};
-use crate::roots::{Link, RootEvent, Roots, Status};
+use crate::roots::survey::Written;
+use crate::roots::{RootEvent, Roots, Status};
+use crate::search::Reads;
+use crate::search::schedule::Ending;
 use pravo_plan::{cover, some_of};
 use pravo_state::Diagnostic;
 use std::sync::Arc;

@@ -3,8 +3,7 @@
 //! Only a plan that does so looks for readers. It reads the text of each root in the git checkout,
 //! and opens none of their states.
 
-use super::survey::Reads;
-use super::{Member, RootsOptions, find, relative, schedule};
+use super::{Candidate, PARALLEL, Reads, find, relative, schedule};
 use crate::context::StateId;
 use crate::error::Error;
 use crate::plan::Planned;
@@ -18,11 +17,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// The reads of each root, by the name of its directory.
-pub(super) type Readers = BTreeMap<String, Reads>;
+pub(crate) type Readers = BTreeMap<String, Reads>;
 
 /// The outputs whose readers a plan may harm.
 #[derive(Default)]
-pub(super) struct AtRisk {
+pub(crate) struct AtRisk {
     removed: Vec<String>,
     /// The outputs that change in a plan which destroys something.
     changed: Vec<String>,
@@ -50,7 +49,7 @@ pub(crate) fn warnings_about_readers(project: &Project, planned: &Planned) -> Ve
 }
 
 /// Finds the reads of the wanted roots below `top`, and names each root by its way from `base`.
-pub(super) fn search(
+pub(crate) fn search(
     caller: &Project,
     top: &Path,
     base: &Path,
@@ -61,31 +60,28 @@ pub(super) fn search(
         options.state_file = None;
     });
 
-    let mut members = Vec::new();
-    for candidate in find::below(&caller, top)?.roots {
-        let mut member = Member::new(top, candidate, None);
-        let root = member.project.root.clone();
+    let mut roots = find::below(&caller, top)?.roots;
+    roots.retain(|it| is_wanted(&it.project.root));
+
+    let read = |candidate: &Candidate| {
+        let root = &candidate.project.root;
         let is_missing = |given: &Assignment| match given {
             Assignment::File(path) => !root.join(path).exists(),
             _ => false,
         };
-        member.project = member
-            .project
+        let project = candidate
+            .with_own_inputs()
             .with_options(|it| it.variables.retain(|given| !is_missing(given)));
-        members.extend(is_wanted(&root).then_some(member));
-    }
 
-    let read = |it: &Member| (relative(&it.project.root, base), Reads::of(it));
-    Ok(
-        schedule::each(&members, RootsOptions::default().parallel, read)
-            .into_iter()
-            .collect(),
-    )
+        let reads = Reads::of(&project, candidate.sketch.may_read_states);
+        (relative(root, base), reads)
+    };
+    Ok(Readers::from_iter(schedule::each(&roots, PARALLEL, read)))
 }
 
 impl AtRisk {
     /// Returns `None` if the plan has no such output.
-    pub(super) fn of(plan: &Plan) -> Option<Self> {
+    pub(crate) fn of(plan: &Plan) -> Option<Self> {
         let destroys = plan.changes.iter().any(Change::destroys);
 
         let mut at_risk = Self::default();
@@ -100,7 +96,7 @@ impl AtRisk {
     }
 
     /// Names the roots that read these outputs from the state `own`, and those that may.
-    pub(super) fn warnings(&self, own: &StateId, readers: &Result<Readers, Error>) -> Vec<String> {
+    pub(crate) fn warnings(&self, own: &StateId, readers: &Result<Readers, Error>) -> Vec<String> {
         let readers = match readers {
             Ok(readers) => readers,
             Err(error) => return vec![format!("pravo can't tell who reads the outputs: {error}")],

@@ -8,10 +8,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 const STACK_BYTES: usize = 8 << 20;
 
 /// For each root, the roots that it waits for.
-pub(super) type Edges = Vec<BTreeSet<usize>>;
+pub(crate) type Edges = Vec<BTreeSet<usize>>;
 
 /// The end of one attempt at a root.
-pub(super) enum Ending<T> {
+pub(crate) enum Ending<T> {
     /// The roots that wait for it may start.
     Done(T),
     /// The roots that wait for it never start.
@@ -22,7 +22,7 @@ pub(super) enum Ending<T> {
 
 /// Returns the result of each root, or `None` for one whose turn never came. `edges` gains those
 /// that the work finds.
-pub(super) fn run<T: Send>(
+pub(crate) fn run<T: Send>(
     edges: &mut Edges,
     parallel: usize,
     cancel: &CancelToken,
@@ -70,7 +70,7 @@ pub(super) fn run<T: Send>(
 }
 
 /// Maps items that do not wait for each other.
-pub(super) fn each<I: Sync, T: Send>(
+pub(crate) fn each<I: Sync, T: Send>(
     items: &[I],
     parallel: usize,
     work: impl Fn(&I) -> T + Sync,
@@ -83,7 +83,7 @@ pub(super) fn each<I: Sync, T: Send>(
 }
 
 /// Returns the roots in the order in which they would run one at a time. Those of a circle go last.
-pub(super) fn order(edges: &Edges) -> Vec<usize> {
+pub(crate) fn order(edges: &Edges) -> Vec<usize> {
     let mut queue = Queue::new(edges.len());
     let mut order = Vec::new();
     while let Some(index) = queue.take_ready(edges) {
@@ -94,7 +94,7 @@ pub(super) fn order(edges: &Edges) -> Vec<usize> {
     order
 }
 
-pub(super) fn reversed(edges: &Edges) -> Edges {
+pub(crate) fn reversed(edges: &Edges) -> Edges {
     let mut reversed = vec![BTreeSet::new(); edges.len()];
     for (index, awaited) in edges.iter().enumerate() {
         for other in awaited {

@@ -3,7 +3,7 @@
 //! A root is a folder or a package that holds a state. So is one that names a state, unless a root
 //! calls or imports it.
 
-use super::{PassedOver, RootsOptions, relative};
+use super::relative;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
@@ -26,24 +26,34 @@ const STATES: [&str; 3] = [
     "terraform.tfstate.d",
 ];
 
+/// A directory that looks like a root, and is not taken for one.
+#[derive(Clone, Debug, serde::Serialize)]
+#[non_exhaustive]
+pub struct PassedOver {
+    /// The directory, relative to that of the command.
+    pub dir: String,
+    /// The cause, such as `it names no state`.
+    pub reason: String,
+}
+
 /// A folder or a package.
-pub(super) struct Candidate {
+pub(crate) struct Candidate {
     /// Its project, which still has all inputs of the command.
-    project: Project,
-    pub(super) sketch: Sketch,
+    pub(crate) project: Project,
+    pub(crate) sketch: Sketch,
 }
 
 #[derive(Default)]
-pub(super) struct Found {
+pub(crate) struct Found {
     /// The roots, sorted by directory.
-    pub(super) roots: Vec<Candidate>,
-    pub(super) passed_over: Vec<PassedOver>,
+    pub(crate) roots: Vec<Candidate>,
+    pub(crate) passed_over: Vec<PassedOver>,
 }
 
 type Candidates = BTreeMap<PathBuf, Candidate>;
 
 /// Finds the roots at and below `top`. They get the environment and the options of `caller`.
-pub(super) fn below(caller: &Project, top: &Path) -> Result<Found, Error> {
+pub(crate) fn below(caller: &Project, top: &Path) -> Result<Found, Error> {
     let mut candidates = Candidates::new();
     let mut passed_over = BTreeMap::new();
 
@@ -180,7 +190,7 @@ impl Candidate {
     }
 
     /// Returns its project with only the inputs that it declares.
-    pub(super) fn with_own_inputs(&self) -> Project {
+    pub(crate) fn with_own_inputs(&self) -> Project {
         self.project.with_options(|options| {
             options.tags.retain(|tag| self.sketch.takes_tag(tag));
             options.variables.retain(|given| self.takes(given));
@@ -188,110 +198,10 @@ impl Candidate {
         })
     }
 
-    fn takes(&self, given: &Assignment) -> bool {
+    pub(crate) fn takes(&self, given: &Assignment) -> bool {
         match given {
             Assignment::Value(name, _) => self.sketch.takes_variable(name),
             Assignment::File(_) => self.project.is_terraform(),
         }
-    }
-}
-
-impl Found {
-    /// Keeps the directories that `-only` and `-except` select.
-    pub(super) fn select(&mut self, top: &Path, options: &RootsOptions) -> Result<(), Error> {
-        let only = self.resolve("-only", &options.only, top)?;
-        let except = self.resolve("-except", &options.except, top)?;
-        let is_selected = |directory: &Path| {
-            let is_in = |all: &[PathBuf]| all.iter().any(|it| directory.starts_with(it));
-            (only.is_empty() || is_in(&only)) && !is_in(&except)
-        };
-
-        self.roots.retain(|it| is_selected(&it.project.root));
-        self.passed_over
-            .retain(|it| is_selected(&top.join(&it.dir)));
-        if self.roots.is_empty() {
-            return Err(self.no_root(format!("no root is selected at or below {}", top.display())));
-        }
-        Ok(())
-    }
-
-    /// Returns the real paths of the directories in a flag. Each has to select something.
-    fn resolve(&self, flag: &str, named: &[PathBuf], top: &Path) -> Result<Vec<PathBuf>, Error> {
-        let resolve = |name: &PathBuf| {
-            let subject = format!("{flag} {}", name.display());
-            let real = top.join(name).canonicalize().map_err(|error| {
-                format!("{subject}: {error}; with -all, the flag takes the directories of roots")
-            })?;
-
-            let has_root = self
-                .roots
-                .iter()
-                .any(|it| it.project.root.starts_with(&real));
-            let has_other = self
-                .passed_over
-                .iter()
-                .any(|it| top.join(&it.dir).starts_with(&real));
-            if has_root || has_other && flag == "-except" {
-                return Ok(real);
-            }
-            Err(self.no_root(format!(
-                "{subject} names none of the roots in {}",
-                top.display()
-            )))
-        };
-        named.iter().map(resolve).collect()
-    }
-
-    fn no_root(&self, summary: String) -> Error {
-        let mut detail = String::new();
-        for PassedOver { dir, reason } in &self.passed_over {
-            detail += &format!("  {dir} is passed over: {reason}\n");
-        }
-        detail += "  A root holds a state, or names one with a backend block or $settings.state.";
-        Error::detailed(summary, detail)
-    }
-
-    /// Fails if an input would reach no root, or can't be shared by several.
-    pub(super) fn check_inputs(&self, caller: &Project) -> Result<(), Error> {
-        let options = &caller.options;
-        let unused = |flag: &str, name: &str| {
-            Err(Error::failed(format!(
-                "no selected root takes {flag} {name}; correct it, or leave it out"
-            )))
-        };
-
-        for tag in &options.tags {
-            if !self.roots.iter().any(|it| it.sketch.takes_tag(tag)) {
-                return unused("-t", tag);
-            }
-        }
-        for given in &options.variables {
-            match given {
-                _ if self.roots.iter().any(|it| it.takes(given)) => {}
-                Assignment::Value(name, _) => return unused("-var", name),
-                Assignment::File(path) => return unused("-var-file", path),
-            }
-        }
-
-        let folders = self
-            .roots
-            .iter()
-            .filter(|it| it.project.is_terraform())
-            .count();
-        if let Some(name) = options.workspace.as_ref().filter(|_| folders == 0) {
-            return unused("-workspace", name);
-        }
-        if options.state_file.is_some() {
-            return Err(Error::failed("-state does not go with -all"));
-        }
-
-        let data = caller.platform.variable("TF_DATA_DIR");
-        if folders > 1 && data.is_some_and(|it| Path::new(&it).is_absolute()) {
-            return Err(Error::failed(
-                "TF_DATA_DIR is absolute, so all folders would share one backend and one set of \
-                 modules; make it relative",
-            ));
-        }
-        Ok(())
     }
 }
