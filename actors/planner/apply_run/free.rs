@@ -10,7 +10,7 @@ use crate::run::RunError;
 use pravo_plan::saved::Part;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};
-use pravo_state::{Address, Event, Mode};
+use pravo_state::{Event, Mode};
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 
@@ -26,9 +26,7 @@ pub(super) async fn part(
     let Some(first) = awaited.first() else {
         return Ok(None);
     };
-    let held = BTreeSet::from_iter(awaited.iter().flat_map(|it| &it.nodes));
-    let is_declared = |node: &&Address| context.graph.index(node).is_some();
-    if !plan.has_changes() || !held.iter().all(is_declared) || plan.changes.iter().any(relocates) {
+    if !plan.has_changes() || plan.changes.iter().any(relocates) {
         return Ok(None);
     }
 
@@ -38,6 +36,12 @@ pub(super) async fn part(
         let Some(scope) = context.locker.scope_of_apply(apply).await? else {
             return Ok(None);
         };
+
+        // A resource that this text does not declare may be in it under another name.
+        let mut resources = apply.nodes.iter().filter(|it| !scope.lookups.contains(*it));
+        if resources.any(|it| context.graph.index(it).is_none()) {
+            return Ok(None);
+        }
         used.extend(scope.uses);
     }
 
@@ -48,7 +52,7 @@ pub(super) async fn part(
     let outdated = stale(plan, |address| Some(&records.get(address)?.value));
 
     let changed = plan.changes.iter().filter(|it| it.needs_consent());
-    let mut blocked = held;
+    let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| &it.nodes));
     blocked.extend(outdated.iter().map(|it| &it.address));
     blocked.extend(
         changed

@@ -90,8 +90,12 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes that the transaction lists while it runs.
     pub(super) fn scope(&self) -> Scope {
+        let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
+        let lookups = subjects.filter(|it| it.change.mode == Mode::Data);
+
         Scope {
             holds: self.jobs.iter().map(|job| job.address.clone()).collect(),
+            lookups: lookups.map(|it| it.change.address.clone()).collect(),
             uses: self.intent.uses.clone(),
             destroys: self.intent.destroys.clone(),
             renewal: self.renewal.clone(),

@@ -9,6 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Scope {
     /// The nodes whose locks it holds.
     pub holds: Vec<Address>,
+    /// The data sources among those nodes. They have no objects.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub lookups: BTreeSet<Address>,
     /// The records that it does not lock, and that its objects come to depend on.
     pub uses: BTreeSet<Address>,
     /// The records whose objects it destroys.

@@ -118,6 +118,13 @@ fn a_job_waits_for_what_is_renamed_moved_or_used() {
 }
 
 #[test]
+fn a_data_source_that_was_removed_keeps_nothing_waiting() {
+    let older = "s: T; a: T; l: L & {name: a.id}";
+    let (beside, _, code) = overlap(["s: T", older, "s: T; a: T; b: T"]);
+    assert_eq!((beside, code), (vec!["create b".to_owned()], 0));
+}
+
+#[test]
 fn the_policies_judge_all_rounds_of_a_job_together() {
     let policy = "one: pravo.#Policy & {rule: summary: change: <2};";
     let first = format!(r#"{policy} b: T & {{note: "1"}}"#);
