@@ -4,10 +4,10 @@
 //! [`Run::call`]. This is where blocking code meets the actors, which live on a thread of their
 //! own.
 //!
-//! The order in [`Run::with`] matters: a wrong specification, a missing provider and a stale plan
-//! are all found before a new state is created. Dropping a run ends its providers.
+//! Dropping a run ends its providers.
 //!
-//! Read next: `actors/session.rs`.
+//! Read next: `run/start.rs` reads and checks before the actors start, and `actors/session.rs` runs
+//! them.
 
 mod branch;
 mod checkout;
@@ -15,6 +15,7 @@ mod commits;
 mod late_states;
 pub(crate) mod policies;
 mod skipped;
+mod start;
 mod wording;
 
 pub(crate) use checkout::Checkout;
@@ -22,26 +23,23 @@ pub(crate) use checkout::Checkout;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::providers::{installer, sources, used_types};
 use crate::root::folder::Folder;
 use crate::root::{Access, Opened};
 use crate::validate;
-use checkout::why_stale;
 use crossbeam_channel::{Receiver, bounded, select};
 use pravo_actors::plugin::EarlyPlugins;
-use pravo_actors::{
-    Applied, ApplyOptions, Job, LastCheck, Loaded, Options, Reading, RunError, Session, Writes,
-};
+use pravo_actors::{Applied, ApplyOptions, Job, LastCheck, Options, RunError, Session, Writes};
 use pravo_plan::Plan;
-use pravo_plan::saved::{Inputs, Selection};
+use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::terraform::Backend;
-use pravo_spec::{CachedConfig, Settings, Specified};
-use pravo_state::policy::{Policies, Role};
-use pravo_state::{Address, Data, Event, Severity, Spelling, StateLocation};
+use pravo_spec::{CachedConfig, Specified};
+use pravo_state::policy::Policies;
+use pravo_state::{Address, Data, Event, Spelling, StateLocation};
+use pravo_store::Locker;
 use pravo_store::plans::Baseline;
-use pravo_store::{Locker, moves};
+use start::{Checked, Start, locker_for, may_write};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -138,127 +136,51 @@ impl Run {
     /// Fails if the state can't be read, a provider is missing, or a saved plan is stale.
     pub(crate) fn with(
         context: &Context,
-        mut specification: CachedConfig,
+        specification: CachedConfig,
         opened: Opened,
-        mut options: Options,
+        options: Options,
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let types = specification.declarations().types.clone();
-        let spelling = Spelling {
-            syntax: context.kind.syntax(),
-            types: types.clone().unwrap_or_default(),
-        };
-        if let Some(types) = types {
-            context.emit(&Event::FolderLoaded { types });
-        }
-
-        let will_plan = !matches!(mode, StartMode::Saved(_));
-        let reading = if will_plan {
-            Reading::for_plan(&options, &context.holder())
-        } else {
-            Reading::Records
-        };
-        let mut loaded = read_state(context, &opened, reading, &mut options.writes)?;
-        if loaded.records.is_empty() && will_plan {
-            report_empty_state(context, specification.settings());
-        }
-
-        // A stray file must not make a Terraform folder look like a root with nothing to do.
-        let is_whole = matches!(mode, StartMode::Whole | StartMode::Branch(_));
-        if (is_whole || options.destroy && loaded.records.is_empty())
-            && specification.declarations().is_empty()
-            && let Some(error) = context.hidden_folder(Severity::Error)
-        {
-            return Err(Error::Failed(vec![error]));
-        }
-
-        // A wrong specification must not create a state.
-        let is_new_state = opened.state.meta().is_none();
-        if is_new_state && is_whole {
-            context
-                .kind
-                .check_in_advance(context, specification.language()?)?;
-        }
-
-        // Records that are no longer declared need their providers too, to be destroyed.
-        let mut installer = installer(context, &specification);
-        installer.types = used_types(&specification, &loaded.records);
-        let sources = sources(context, &specification, &loaded.records);
-        let (installed, mut plugins) = installer.installed(sources)?;
-        plugins.early = context.early_plugins.clone();
-
-        let wording = Wording::new(&spelling, specification.declarations(), &loaded.records);
-        let location = specification.settings().state.clone();
-        let mut plan_with_moved_records = None;
-        let mut baseline = Baseline::default();
-        if let StartMode::Saved(must_be_current) = mode {
-            let plan = must_be_current();
-
-            // Another plan may have moved records since. That alone does not make this one stale.
-            let has_moved_records = moves::as_expected(&mut loaded.records, &expected(&plan));
-
-            let reasons = why_stale(
-                &plan,
-                &specification,
-                &opened.state,
-                &loaded.records,
-                &installed,
-            );
-            if !reasons.is_empty() {
-                let mut error = RunError::stale(true, &reasons);
-                wording.error(&mut error);
-                return Err(error.into());
-            }
-            late_states::ask_for(context, &plan, &loaded.records, &installed);
-            context.check_outputs(&location, true)?;
-            options.deciding_values = Some(plan.deciding_values.clone());
-            plan_with_moved_records = has_moved_records.then_some(plan);
-        } else {
-            baseline = Baseline::of(loaded.records.clone());
-        }
-
-        if let StartMode::Branch(reference) = mode {
-            let state = &opened.state;
-            let edits =
-                branch::compare(context, &specification, reference, state, &loaded.records)?;
-            options.branch = Some(Arc::new(edits));
-        }
-
-        // Nobody reads the plan of such a job, and a saved one was made without the skipped commits.
-        let is_numbered = context.holder().sequence.is_some();
-        let is_whole_root = matches!(options.selection, Selection::All) && options.branch.is_none();
-        if let Some(trunk) = &options.trunk
-            && is_whole_root
-            && (trunk.is_unattended || is_numbered && !will_plan)
-        {
-            let newest = match loaded.newest() {
-                Some(newest) => newest.clone(),
-                None => context.wait(opened.state.newest())?,
-            };
-            let job = skipped::Job {
-                context,
-                trunk,
-                specification: &specification,
-                installed: &installed,
-                records: &loaded.records,
-            };
-            options.skipped = job.replay_skipped(&newest).map(Arc::new);
-        }
+        let mut start = Start::read(context, specification, opened, options, mode)?;
+        let checked = start.check()?;
 
         // All checks have passed, so the state may be created now.
+        Self::launch(start, checked, cancel)
+    }
+
+    /// Creates the state if the run writes, and starts the actors.
+    fn launch(start: Start<'_>, checked: Checked, cancel: &CancelToken) -> Result<Self, Error> {
+        let Start {
+            context,
+            mut specification,
+            opened,
+            mut options,
+            loaded,
+            spelling,
+            ..
+        } = start;
+        let Checked {
+            installed,
+            processes,
+            wording,
+            baseline,
+            plan_with_moved_records,
+        } = checked;
+
         let locker = locker_for(context, &opened, &mut options.writes)?;
         let inputs = if context.has_scratch_states {
             Inputs::default()
         } else {
             context.inputs(&mut specification)?
         };
+        let location = specification.settings().state.clone();
         let backend = specification.settings().backend.clone();
         let lock_timeout = options.lock_timeout;
 
         let plugins = match &context.run_plugins {
-            Some(shared) => shared.for_run(plugins, &installed, &mut specification)?,
-            None => Arc::new(plugins),
+            Some(given) => given.for_run(processes, &installed, &mut specification)?,
+            None => Arc::new(processes),
         };
 
         let (sender, events) = crossbeam_channel::unbounded();
@@ -525,57 +447,6 @@ pub(crate) fn open_state(
         context.bucket(location)?.expect_writes();
     }
     Ok(opened)
-}
-
-/// Says where a plan that starts from no records has looked for them.
-fn report_empty_state(context: &Context, settings: &Settings) {
-    match &settings.backend {
-        None => context.warn_of_state_left_behind(&settings.state),
-        Some(backend) => context.emit(&Event::StateIsEmpty {
-            places: vec![backend.place.to_string(), settings.state.to_string()],
-        }),
-    }
-}
-
-/// Reads the records, and finishes the moves of a command that was killed.
-fn read_state(
-    context: &Context,
-    opened: &Opened,
-    reading: Reading,
-    writes: &mut Writes,
-) -> Result<Loaded, Error> {
-    let reader = context.locker(opened.state.clone());
-    let mut loaded = context.wait(Loaded::read(&reader, reading))?;
-
-    if moves::unfinished(&loaded.records).next().is_some() {
-        let locker = locker_for(context, opened, writes)?;
-        context.wait(loaded.finish_moves(&locker, reading, writes))?;
-    }
-    Ok(loaded)
-}
-
-/// Returns the locker of a run, and creates the state if the run writes. A run that need not write
-/// becomes read-only where it may not.
-fn locker_for(context: &Context, opened: &Opened, writes: &mut Writes) -> Result<Locker, Error> {
-    let state = opened.state.clone();
-
-    let awaits_seal = !state.is_sealed() && context.wants_seal();
-    if *writes != Writes::All && (awaits_seal || !may_write(opened)) {
-        *writes = Writes::Nothing;
-    }
-
-    match writes {
-        Writes::Nothing => Ok(context.locker(state)),
-        _ => context.writer(state),
-    }
-}
-
-/// Returns false for a mere reader of a sealed state.
-fn may_write(opened: &Opened) -> bool {
-    opened
-        .seal
-        .as_ref()
-        .is_none_or(|seal| seal.acting_as(Role::Writer).is_ok())
 }
 
 fn with_project_options(context: &Context, options: Options) -> Options {

@@ -1,6 +1,7 @@
 //! Reads a branch and its base with the same records, for a plan with `-base`.
 
 use super::commits;
+use super::start::Start;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
@@ -11,28 +12,26 @@ use pravo_state::policy::Policies;
 use pravo_state::text::one_line;
 use pravo_state::transaction::short_hash;
 use pravo_state::{Diagnostic, Outputs, TransactionId};
-use pravo_store::{Records, State};
+use pravo_store::State;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The time by which the clock of a commit's author may be ahead of those that write the log.
 const CLOCK_SKEW: Duration = Duration::from_secs(2 * 3600);
 
-/// Returns the edits that the checkout has made since it left the branch `reference`. `root` is its
-/// specification, which this leaves as it is for the plan.
+/// Returns the edits that the checkout has made since it left the branch `reference`.
+/// The specification is left as it is for the plan.
 ///
 /// # Errors
 /// Fails if the base can't be found or read, or if others have changed what the branch edits.
-pub(super) fn compare(
-    context: &Context,
-    root: &CachedConfig,
-    reference: &str,
-    state: &State,
-    records: &Records,
-) -> Result<Branch, Error> {
+pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Error> {
+    let context = start.context;
+    let root = &start.specification;
+    let state = &start.opened.state;
+
     let flag = format!("-base {}", one_line(reference));
     let base = find_base(context, root, reference).map_err(|it| format!("{flag}: {it}"))?;
-    let records = &Branch::applied_records(records);
+    let records = &Branch::applied_records(&start.loaded.records);
 
     // The base gets the providers of the branch, whatever it asks for.
     let read = |context: &Context, specification: CachedConfig| -> Result<Text, Error> {

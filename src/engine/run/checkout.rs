@@ -1,10 +1,12 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
+use super::start::Start;
+use super::wording::Wording;
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
 use crate::providers::{installer, sources};
-use pravo_actors::Installed;
+use pravo_actors::{Installed, RunError};
 use pravo_plan::Plan;
 use pravo_plan::saved::{Inputs, Root};
 use pravo_plan::stale::{expected, new_dependents};
@@ -67,8 +69,41 @@ impl Checkout {
     }
 }
 
+/// Fails if a saved plan is stale, and prepares a run for its apply. Returns the plan if other
+/// plans have moved its records since. That alone does not make it stale.
+pub(super) fn check_saved(
+    start: &mut Start<'_>,
+    plan: Plan,
+    installed: &BTreeMap<String, Installed>,
+    wording: &Wording,
+) -> Result<Option<Plan>, Error> {
+    let specification = &start.specification;
+    let records = &mut start.loaded.records;
+    let has_moved_records = moves::as_expected(records, &expected(&plan));
+
+    let reasons = why_stale(
+        &plan,
+        specification,
+        &start.opened.state,
+        records,
+        installed,
+    );
+    if !reasons.is_empty() {
+        let mut error = RunError::stale(true, &reasons);
+        wording.error(&mut error);
+        return Err(error.into());
+    }
+
+    let location = &specification.settings().state;
+    late_states::ask_for(start.context, &plan, records, installed);
+    start.context.check_outputs(location, true)?;
+
+    start.options.deciding_values = Some(plan.deciding_values.clone());
+    Ok(has_moved_records.then_some(plan))
+}
+
 /// Names the files, providers and records that are not those a plan was made from.
-pub(super) fn why_stale(
+fn why_stale(
     plan: &Plan,
     specification: &CachedConfig,
     state: &State,

@@ -1,0 +1,237 @@
+//! Reads the state for a run, and checks that the run can start.
+//!
+//! The order matters: a wrong specification, a missing provider and a stale plan are all found
+//! before a new state is created.
+
+use super::wording::Wording;
+use super::{StartMode, branch, checkout, skipped};
+use crate::context::Context;
+use crate::error::Error;
+use crate::providers::{installer, sources, used_types};
+use crate::root::Opened;
+use pravo_actors::{Installed, Loaded, Options, Processes, Reading, Writes};
+use pravo_plan::Plan;
+use pravo_plan::saved::Selection;
+use pravo_spec::{CachedConfig, Settings, Specified};
+use pravo_state::policy::Role;
+use pravo_state::{Event, Severity, Spelling};
+use pravo_store::plans::Baseline;
+use pravo_store::{Locker, moves};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// A run whose state has been read.
+pub(super) struct Start<'a> {
+    pub(super) context: &'a Context,
+    pub(super) specification: CachedConfig,
+    pub(super) opened: Opened,
+    pub(super) options: Options,
+    pub(super) loaded: Loaded,
+    pub(super) spelling: Spelling,
+    mode: StartMode<'a>,
+}
+
+/// The things that the checks have found on their way.
+pub(super) struct Checked {
+    pub(super) installed: BTreeMap<String, Installed>,
+    pub(super) processes: Processes,
+    pub(super) wording: Wording,
+    pub(super) baseline: Baseline,
+    pub(super) plan_with_moved_records: Option<Plan>,
+}
+
+impl<'a> Start<'a> {
+    /// Reads the state.
+    pub(super) fn read(
+        context: &'a Context,
+        specification: CachedConfig,
+        opened: Opened,
+        mut options: Options,
+        mode: StartMode<'a>,
+    ) -> Result<Self, Error> {
+        let types = specification.declarations().types.clone();
+        let spelling = Spelling {
+            syntax: context.kind.syntax(),
+            types: types.clone().unwrap_or_default(),
+        };
+        if let Some(types) = types {
+            context.emit(&Event::FolderLoaded { types });
+        }
+
+        let reading = if mode.will_plan() {
+            Reading::for_plan(&options, &context.holder())
+        } else {
+            Reading::Records
+        };
+        let loaded = read_state(context, &opened, reading, &mut options.writes)?;
+        if loaded.records.is_empty() && mode.will_plan() {
+            report_empty_state(context, specification.settings());
+        }
+
+        Ok(Self {
+            context,
+            specification,
+            opened,
+            options,
+            loaded,
+            spelling,
+            mode,
+        })
+    }
+
+    /// Checks the specification, the providers, and a saved plan or a branch. What the actors need
+    /// of the results goes into the options.
+    pub(super) fn check(&mut self) -> Result<Checked, Error> {
+        self.check_specification()?;
+        let (installed, processes) = self.find_providers()?;
+
+        let declarations = self.specification.declarations();
+        let wording = Wording::new(&self.spelling, declarations, &self.loaded.records);
+        let mut baseline = Baseline::default();
+        let mut plan_with_moved_records = None;
+        if let StartMode::Saved(must_be_current) = self.mode {
+            plan_with_moved_records =
+                checkout::check_saved(self, must_be_current(), &installed, &wording)?;
+        } else {
+            baseline = Baseline::of(self.loaded.records.clone());
+        }
+
+        if let StartMode::Branch(reference) = self.mode {
+            self.options.branch = Some(Arc::new(branch::compare(self, reference)?));
+        }
+        self.replay_skipped_commits(&installed)?;
+
+        Ok(Checked {
+            installed,
+            processes,
+            wording,
+            baseline,
+            plan_with_moved_records,
+        })
+    }
+
+    fn check_specification(&mut self) -> Result<(), Error> {
+        let context = self.context;
+        let is_whole = matches!(self.mode, StartMode::Whole | StartMode::Branch(_));
+
+        // A stray file must not make a Terraform folder look like a root with nothing to do.
+        if (is_whole || self.options.destroy && self.loaded.records.is_empty())
+            && self.specification.declarations().is_empty()
+            && let Some(error) = context.hidden_folder(Severity::Error)
+        {
+            return Err(Error::Failed(vec![error]));
+        }
+
+        // A wrong specification must not create a state.
+        let is_new_state = self.opened.state.meta().is_none();
+        if is_new_state && is_whole {
+            let root = self.specification.language()?;
+            context.kind.check_in_advance(context, root)?;
+        }
+        Ok(())
+    }
+
+    /// Finds the providers, also those of records that are no longer declared and will be destroyed.
+    fn find_providers(&self) -> Result<(BTreeMap<String, Installed>, Processes), Error> {
+        let records = &self.loaded.records;
+        let mut installer = installer(self.context, &self.specification);
+        installer.types = used_types(&self.specification, records);
+
+        let sources = sources(self.context, &self.specification, records);
+        let (installed, mut processes) = installer.installed(sources)?;
+        processes.early = self.context.early_plugins.clone();
+        Ok((installed, processes))
+    }
+
+    /// Replays the commits that a job skips, if nobody reads its plan. That includes a job with a
+    /// number and a saved plan, which was made without those commits.
+    fn replay_skipped_commits(
+        &mut self,
+        installed: &BTreeMap<String, Installed>,
+    ) -> Result<(), Error> {
+        let options = &self.options;
+        let is_whole_root = matches!(options.selection, Selection::All) && options.branch.is_none();
+        let Some(trunk) = options.trunk.as_ref().filter(|_| is_whole_root) else {
+            return Ok(());
+        };
+        let is_saved_job = self.context.holder().sequence.is_some() && !self.mode.will_plan();
+        if !trunk.is_unattended && !is_saved_job {
+            return Ok(());
+        }
+
+        let newest = match self.loaded.newest() {
+            Some(newest) => newest.clone(),
+            None => self.context.wait(self.opened.state.newest())?,
+        };
+        let job = skipped::Job {
+            context: self.context,
+            trunk,
+            specification: &self.specification,
+            installed,
+            records: &self.loaded.records,
+        };
+        self.options.skipped = job.replay_skipped(&newest).map(Arc::new);
+        Ok(())
+    }
+}
+
+impl StartMode<'_> {
+    fn will_plan(self) -> bool {
+        !matches!(self, Self::Saved(_))
+    }
+}
+
+/// Says where a plan that starts from no records has looked for them.
+fn report_empty_state(context: &Context, settings: &Settings) {
+    match &settings.backend {
+        None => context.warn_of_state_left_behind(&settings.state),
+        Some(backend) => context.emit(&Event::StateIsEmpty {
+            places: vec![backend.place.to_string(), settings.state.to_string()],
+        }),
+    }
+}
+
+/// Reads the records, and finishes the moves of a command that was killed.
+fn read_state(
+    context: &Context,
+    opened: &Opened,
+    reading: Reading,
+    writes: &mut Writes,
+) -> Result<Loaded, Error> {
+    let reader = context.locker(opened.state.clone());
+    let mut loaded = context.wait(Loaded::read(&reader, reading))?;
+
+    if moves::unfinished(&loaded.records).next().is_some() {
+        let locker = locker_for(context, opened, writes)?;
+        context.wait(loaded.finish_moves(&locker, reading, writes))?;
+    }
+    Ok(loaded)
+}
+
+/// Returns the locker of a run, and creates the state if the run writes. A run that need not write
+/// becomes read-only where it may not.
+pub(super) fn locker_for(
+    context: &Context,
+    opened: &Opened,
+    writes: &mut Writes,
+) -> Result<Locker, Error> {
+    let state = opened.state.clone();
+
+    let awaits_seal = !state.is_sealed() && context.wants_seal();
+    if *writes != Writes::All && (awaits_seal || !may_write(opened)) {
+        *writes = Writes::Nothing;
+    }
+
+    match writes {
+        Writes::Nothing => Ok(context.locker(state)),
+        _ => context.writer(state),
+    }
+}
+
+/// Returns false for a mere reader of a sealed state.
+pub(super) fn may_write(opened: &Opened) -> bool {
+    opened
+        .seal
+        .as_ref()
+        .is_none_or(|seal| seal.acting_as(Role::Writer).is_ok())
+}
