@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::InitOptions;
 use crate::project::Project;
-use crate::state::tfstate::read;
+use crate::state::exchange::read;
 use crate::tfstate::Tfstate;
 use draft::Draft;
 use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
@@ -81,7 +81,7 @@ impl Project {
             own.workspace = options.workspace.clone().or(own.workspace.take());
         });
         let context = &Context::begin(&project);
-        let workspace = &crate::root::folder::workspace::of(context)?;
+        let workspace = &crate::kind::folder::workspace::of(context)?;
 
         let only_looks = options.dry_run || options.out.is_some();
         let wrong = |ReadError(error)| Error::Specification(vec![error]);
@@ -193,7 +193,7 @@ fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(),
         return Ok(());
     };
 
-    match crate::root::folder::take_over::link(&state) {
+    match crate::kind::folder::take_over::link(&state) {
         Some(link) if link.has_changes && (link.exported.is_none() || options.state.is_none()) => {
             Err(Error::failed(
                 "pravo has applied in this folder; run \"pravo state export-tfstate FILE\", and \

@@ -3,9 +3,9 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::eval::EvalOptions;
+use crate::kind::Access;
+use crate::kind::folder::recorded;
 use crate::project::Project;
-use crate::root::Access;
-use crate::root::folder::recorded;
 use pravo_spec::Language;
 
 /// Evaluates expressions with the recorded values, as `pravo console` does.

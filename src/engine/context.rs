@@ -27,11 +27,11 @@ pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 
 use crate::error::Error;
+use crate::kind::{self, RootKind};
 use crate::platform::git::{Git, History, Snapshot};
 use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use crate::providers::RunPlugins;
-use crate::root::{self, RootKind};
 use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
@@ -71,7 +71,7 @@ pub(crate) struct Context {
     pub(crate) has_scratch_states: bool,
 
     /// The facts that were found out about a Terraform folder.
-    pub(crate) folder_facts: Arc<root::folder::Facts>,
+    pub(crate) folder_facts: Arc<kind::folder::Facts>,
 
     /// The time at which the operation began.
     pub(crate) began: Time,
@@ -122,7 +122,7 @@ impl Context {
 
             tags: options.tags.clone(),
             inject_vars: options.inject_vars,
-            kind: root::kind(project.is_terraform()),
+            kind: kind::of(project.is_terraform()),
             planned: None,
             snapshot: None,
             early_plugins: Weak::new(),

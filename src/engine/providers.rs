@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::folder::{lock_file, plugin_dirs};
+use crate::kind::folder::{lock_file, plugin_dirs};
 use pravo_actors::plugin::Plugins;
 use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
 use pravo_actors::{FoundPlugins, Installed, Installer, Processes};

@@ -86,7 +86,7 @@ fn apply_selection(
     }
 
     let context = &context.as_planned(saved);
-    crate::root::folder::workspace::warn_of_other_selection(context)?;
+    crate::kind::folder::workspace::warn_of_other_selection(context)?;
 
     let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)?;

@@ -5,6 +5,7 @@ mod check;
 mod copy;
 mod door;
 mod edit;
+pub(crate) mod exchange;
 mod file;
 mod graph;
 mod lock;
@@ -12,28 +13,27 @@ mod log;
 mod query;
 mod resources;
 mod show;
-pub(crate) mod tfstate;
 mod verify;
 
-pub use crate::root::folder::take_over::Prefer;
+pub use crate::kind::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
 pub(crate) use door::Door;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
+pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
 pub use lock::{Lock, ReleasedLock};
 pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
 pub use pravo_state::transaction::Authorship;
 pub use resources::{Attribute, RecordedResource, Resource};
-pub use tfstate::{TfstateExport, TfstateImport};
 pub use verify::{Problem, Verification};
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
+use crate::kind::folder::recorded;
+use crate::kind::{Access, Opened};
 use crate::project::Project;
-use crate::root::folder::recorded;
-use crate::root::{Access, Opened};
 use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
 use pravo_seal::{Overview, Sealed};
@@ -223,7 +223,7 @@ impl State {
     /// Fails if the state can't be read.
     pub fn terraform_outputs_with_secrets(&self) -> Result<Value, Error> {
         let mut outputs = self.read_outputs()?;
-        if outputs.0.values().any(tfstate::lacks_type)
+        if outputs.0.values().any(exchange::lacks_type)
             && let Ok(mut folder) = recorded::evaluate(&self.context, &self.state)
         {
             recorded::add_missing_types(folder.as_mut(), &mut outputs);

@@ -4,8 +4,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::eval::fill;
+use crate::kind::{Access, Opened};
 use crate::project::Project;
-use crate::root::{Access, Opened};
 use crate::schemas::Schemas;
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;

@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::kind::Variables;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
-use crate::root::Variables;
 use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};

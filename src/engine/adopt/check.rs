@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Planned, Purpose};
 use crate::project::Project;
-use crate::state::tfstate::read;
+use crate::state::exchange::read;
 use pravo_plan::{Action, Change, Reason, Refresh};
 use pravo_state::Address;
 use pravo_state::terraform::InstanceName;

@@ -2,8 +2,8 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::kind::folder::installation::Installed;
 use crate::project::Project;
-use crate::root::folder::installation::Installed;
 use pravo_adopt::{Called, Folder, ReadError};
 use pravo_terraform::{Callable, Installation};
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::schemas::Schemas;
-use crate::state::tfstate::record_of;
+use crate::state::exchange::record_of;
 use pravo_actors::Secrets;
 use pravo_adopt::{Instances, Job, full_source, has_block, has_import, is_forgotten, left_file};
 use pravo_plan::decide::value_at;

@@ -102,7 +102,7 @@ impl Context {
         if self.readers_file().exists() {
             self.uncover_readers_file();
         }
-        crate::root::folder::init::write(&self.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)
+        crate::kind::folder::init::write(&self.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)
     }
 
     /// Refuses to write an unencrypted state if there is a readers file.

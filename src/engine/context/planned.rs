@@ -4,8 +4,8 @@
 //! could not read after the apply.
 
 use super::{Context, StateId, Unreadable, Upstream};
+use crate::kind::folder::remote_state;
 use crate::platform::git::Bases;
-use crate::root::folder::remote_state;
 use pravo_plan::ChangedOutput;
 use pravo_spec::RemoteRead;
 use pravo_state::json::type_to_json;

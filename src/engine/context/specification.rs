@@ -5,8 +5,8 @@
 
 use super::Context;
 use crate::error::Error;
+use crate::kind::Variables;
 use crate::platform;
-use crate::root::Variables;
 use pravo_plan::saved::Inputs;
 use pravo_spec::settings::Part;
 use pravo_spec::{

@@ -3,7 +3,7 @@
 
 use super::Context;
 use crate::error::Error;
-use crate::root::folder::installation::Installed;
+use crate::kind::folder::installation::Installed;
 use pravo_actors::LocalExec;
 use pravo_plan::saved::TerraformInputs;
 use pravo_spec::modules::Loader;

@@ -5,7 +5,7 @@
 
 use super::external::Unreadable;
 use super::{Context, StateId};
-use crate::root::folder::remote_state;
+use crate::kind::folder::remote_state;
 use pravo_actors::RunError;
 use pravo_plan::saved::Inputs;
 use pravo_spec::RemoteSource;

@@ -2,8 +2,8 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::kind::Variables;
 use crate::platform::git::{Snapshot, home_of, is_source};
-use crate::root::Variables;
 use pravo_spec::CachedConfig;
 use std::path::{Component, Path, PathBuf};
 

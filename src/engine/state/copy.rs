@@ -3,7 +3,7 @@
 use super::StateEditor;
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::folder::take_over::link;
+use crate::kind::folder::take_over::link;
 use pravo_state::meta::TakeOver;
 use pravo_state::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};

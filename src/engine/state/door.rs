@@ -6,7 +6,7 @@
 use super::StateFile;
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::Access;
+use crate::kind::Access;
 use pravo_state::policy::{Demand, Role};
 use pravo_store::{Locker, State, moves};
 

@@ -3,8 +3,8 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::folder::take_over::link;
-use crate::root::folder::tfstate::{read_text, refuse_if_locked, supersedes};
+use crate::kind::folder::compare::{read_text, refuse_if_locked, supersedes};
+use crate::kind::folder::take_over::link;
 use crate::tfstate::{self, Restored, Whole};
 use pravo_spec::terraform::Tfstate;
 use pravo_state::hash::sha256_hex;

@@ -3,7 +3,7 @@
 use super::script::{Ending, Prepared, Script, Step};
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::folder::Folder;
+use crate::kind::folder::Folder;
 use crate::run::Run;
 use pravo_plan::Plan;
 use pravo_spec::suite::{self, Test, UnusedNames};

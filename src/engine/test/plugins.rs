@@ -36,7 +36,7 @@ impl SharedPlugins {
         if let Some(cache) = self.validator.finish()
             && context.platform.cache_dir().is_some()
             && let Err(error) =
-                crate::root::folder::init::write(&context.root.join(VALIDATIONS), &cache, 0o600)
+                crate::kind::folder::init::write(&context.root.join(VALIDATIONS), &cache, 0o600)
         {
             context.warn(&format!(
                 "the next test will validate everything again: {error}"

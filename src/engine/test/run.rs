@@ -4,7 +4,7 @@ use super::script::{Ending, Prepared, Script, Step};
 use super::states::{self, TestState};
 use super::{RunResult, Runner, Status};
 use crate::context::Context;
-use crate::root::Opened;
+use crate::kind::Opened;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
 use pravo_actors::{ApplyOptions, Options, Session};

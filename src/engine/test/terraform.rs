@@ -4,7 +4,7 @@ use super::TestOptions;
 use super::script::{Ending, Prepared, Script, Step};
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::folder::Folder;
+use crate::kind::folder::Folder;
 use pravo_spec::LoadOptions;
 use pravo_spec::suite::Setup;
 use pravo_spec::terraform::Options;

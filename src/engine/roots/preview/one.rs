@@ -3,11 +3,11 @@
 use super::{Preview, needs_apply};
 use crate::context::{Context, NextOutputs};
 use crate::error::Error;
+use crate::kind::Access;
+use crate::kind::folder::workspace;
 use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::project::Project;
 use crate::retry::{self, Attempt};
-use crate::root::Access;
-use crate::root::folder::workspace;
 use crate::roots::handover::Objects;
 use crate::roots::link::Link;
 use crate::roots::marks::Markable;

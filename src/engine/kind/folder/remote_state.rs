@@ -3,7 +3,7 @@
 //! They come from pravo's state beside the state file if pravo has applied there, and else from the
 //! file.
 
-use super::tfstate::supersedes;
+use super::compare::supersedes;
 use crate::context::{Context, Unreadable, Upstream};
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::hash::sha256_hex;

@@ -1,10 +1,12 @@
 //! Runs a root in CUE.
 
+mod init;
+
 use super::folder::take_over::link;
 use super::{Access, Opened, RootKind, Variables};
 use crate::context::Context;
 use crate::error::Error;
-use crate::init::{self, InitOptions, InitReport};
+use crate::init::{InitOptions, InitReport};
 use crate::{surroundings, validate};
 use pravo_plan::Plan;
 use pravo_render::terraform::Surroundings;
@@ -35,7 +37,7 @@ impl RootKind for Cue {
     }
 
     fn init(&self, context: &Context, options: &InitOptions) -> Result<InitReport, Error> {
-        init::init_cue(context, options)
+        init::init(context, options)
     }
 
     fn load_options(&self, context: &Context, _: Variables) -> Result<LoadOptions, Error> {

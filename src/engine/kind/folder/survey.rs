@@ -6,7 +6,7 @@ use super::installation::Installed;
 use super::workspace;
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::Variables;
+use crate::kind::Variables;
 use pravo_spec::RemoteRead;
 use pravo_state::StateLocation;
 use pravo_terraform::{Configuration, Installation, RemoteBlocks};

@@ -2,12 +2,12 @@
 //! shared with Terraform.
 
 use super::Folder;
+use super::compare::read_beside;
 use super::init::write;
-use super::tfstate::read_beside;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
+use crate::kind::Access;
 use crate::project::Project;
-use crate::root::Access;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{SHELTER, Tfstate};
 use pravo_state::meta::Cloud;

@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::Access;
-use crate::root::folder::take_over::link;
-use crate::root::folder::{dialect_for_export, recorded};
+use crate::kind::Access;
+use crate::kind::folder::take_over::link;
+use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 
 use crate::tfstate::{self, Restored};

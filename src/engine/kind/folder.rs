@@ -2,6 +2,7 @@
 //! state.
 
 mod cloud;
+pub(crate) mod compare;
 mod describe;
 mod dialect;
 mod host;
@@ -15,7 +16,6 @@ mod shelter;
 mod survey;
 mod switch;
 pub(crate) mod take_over;
-pub(crate) mod tfstate;
 pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::Variables;
+use crate::kind::Variables;
 use crate::schemas::Schemas;
 use crate::surroundings::require_same_text;
 use pravo_plan::Plan;

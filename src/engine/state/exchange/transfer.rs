@@ -7,8 +7,8 @@
 use super::export::Contents;
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::Variables;
-use crate::root::folder::take_over::{edges, link};
+use crate::kind::Variables;
+use crate::kind::folder::take_over::{edges, link};
 use crate::state::door::Edited;
 use crate::state::{Door, State, StateEditor};
 use crate::tfstate::Whole;

@@ -7,9 +7,9 @@
 //! reads it in the dialect that this machine knows.
 
 use super::Folder;
+use super::compare::{read_if_changed, supersedes};
 use super::initialised::Initialised;
 use super::take_over::link;
-use super::tfstate::{read_if_changed, supersedes};
 use super::workspace;
 use crate::context::Context;
 use crate::error::Error;

@@ -109,7 +109,7 @@ pub(crate) trait RootKind: Sync {
 }
 
 /// Returns the kind of a root.
-pub(crate) fn kind(is_terraform: bool) -> &'static dyn RootKind {
+pub(crate) fn of(is_terraform: bool) -> &'static dyn RootKind {
     if is_terraform {
         &folder::TerraformFolder
     } else {

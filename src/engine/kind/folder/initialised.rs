@@ -6,9 +6,9 @@
 //! Read next: `switch.rs`, which lets `init` change the place.
 
 use super::Folder;
+use super::compare::read_beside;
 use super::init::write;
 use super::take_over::link;
-use super::tfstate::read_beside;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::Whole;

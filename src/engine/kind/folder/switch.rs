@@ -4,18 +4,18 @@
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
+use super::compare::{read_beside, read_if_changed, refuse_if_locked};
 use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };
 use super::take_over::link;
-use super::tfstate::{read_beside, read_if_changed, refuse_if_locked};
 use super::workspace::in_backend;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
-use crate::root::Variables;
-use crate::state::tfstate::refuse_during_apply;
+use crate::kind::Variables;
+use crate::state::exchange::refuse_during_apply;
 use crate::tfstate::Whole;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};

@@ -5,11 +5,11 @@
 //! has changed, it is imported again, unless pravo has changed something too.
 
 use super::Folder;
+use super::compare::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use super::initialised::Initialised;
-use super::tfstate::{conflict, read_if_changed, refuse_if_locked, supersedes};
 use crate::context::Context;
 use crate::error::Error;
-use crate::root::{Access, Opened, Variables};
+use crate::kind::{Access, Opened, Variables};
 use crate::state::{Door, StateEditor};
 use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
@@ -313,7 +313,7 @@ impl StateEditor {
         let state = context.open(&settings.state)?;
         let link = folder.checked_link(backend, &state)?;
 
-        let mut file = super::tfstate::read_named(context, backend, path)?;
+        let mut file = super::compare::read_named(context, backend, path)?;
         if prefer.is_none() && !supersedes(&file.stamp, &link) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",
@@ -336,7 +336,7 @@ impl StateEditor {
                 true
             }))?;
         } else {
-            crate::state::tfstate::refuse_during_apply(context, locker.state())?;
+            crate::state::exchange::refuse_during_apply(context, locker.state())?;
             file.link(&edges(
                 context
                     .load_any(Variables::MayBeUnknown)
