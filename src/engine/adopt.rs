@@ -14,7 +14,6 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::InitOptions;
 use crate::project::Project;
-use crate::state::exchange::read;
 use crate::tfstate::Tfstate;
 use draft::Draft;
 use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
@@ -304,7 +303,7 @@ fn state_path(
 impl Recorded {
     fn read(context: &Context, folder: &Folder, path: PathBuf) -> Result<Self, Error> {
         let wrong = |problem: String| format!("{} {problem}", path.display());
-        let mut file = Tfstate::parse(&read(context, &path)?).map_err(wrong)?;
+        let mut file = Tfstate::parse(&context.read_text(&path)?).map_err(wrong)?;
         let (outputs, mut instances) = (std::mem::take(&mut file.outputs), Instances::new());
         for (old, record) in file.into_records().map_err(wrong)? {
             let name = follow_moves(folder, old);

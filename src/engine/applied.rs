@@ -4,7 +4,7 @@ use crate::error::Error;
 use pravo_actors::codes;
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
-use pravo_state::{Address, TransactionId};
+use pravo_state::{Address, Outputs, TransactionId};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -88,7 +88,7 @@ impl Applied {
             failed: outcome.failed,
             not_started: outcome.not_started,
             transaction: outcome.txn,
-            outputs: crate::state::public_outputs(outcome.outputs),
+            outputs: public_outputs(outcome.outputs),
             needs_another_apply: self.needs_another_apply || outcome.left.is_some(),
             left: outcome.left,
             ..self
@@ -159,4 +159,13 @@ impl Applied {
         };
         counts.summary()
     }
+}
+
+/// Returns the values of outputs, with `None` for each sensitive one.
+pub(crate) fn public_outputs(outputs: Outputs) -> BTreeMap<String, Option<Value>> {
+    outputs
+        .0
+        .into_iter()
+        .map(|(name, output)| (name, (!output.sensitive).then_some(output.value)))
+        .collect()
 }

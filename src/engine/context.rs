@@ -9,8 +9,10 @@
 //! Read next: `context/specification.rs` loads the root, `context/state.rs` opens its state, and
 //! `run.rs` starts the actors on both.
 
+mod door;
 mod events;
 mod external;
+mod files;
 mod keys;
 mod planned;
 mod seen;
@@ -21,6 +23,7 @@ mod terraform;
 mod trust;
 mod upstream;
 
+pub(crate) use door::Door;
 pub(crate) use external::Unreadable;
 pub(crate) use planned::{Next, NextOutput, NextOutputs, OtherRoots};
 pub(crate) use state_id::StateId;

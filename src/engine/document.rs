@@ -4,12 +4,14 @@
 //! end adds nothing of its own.
 
 mod change;
+pub(crate) mod commands;
 mod formats;
+mod review;
 
 pub use change::Change;
 pub use formats::TextOptions;
+pub use review::{Approver, Review};
 
-use crate::stored::Review;
 use pravo_plan::document::{self, PlanSummary, PolicyChanges};
 use pravo_plan::reason::sentences;
 use pravo_plan::saved::Saved;

@@ -3,13 +3,13 @@
 mod declaration;
 
 use crate::cancel::CancelToken;
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::document::Change;
 use crate::error::Error;
 use crate::kind::Opened;
 use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
-use crate::state::{Door, StateFile};
+use crate::state::StateFile;
 use pravo_actors::Options;
 use pravo_plan::Action;
 use pravo_render::plan::PlanKind;

@@ -3,8 +3,8 @@
 mod attributes;
 mod check;
 mod copy;
-mod door;
 mod edit;
+mod edited;
 pub(crate) mod exchange;
 mod file;
 mod graph;
@@ -18,7 +18,6 @@ mod verify;
 pub use crate::kind::folder::take_over::Prefer;
 pub use check::StoreCheck;
 pub use copy::StateCopy;
-pub(crate) use door::Door;
 pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
 pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use file::StateFile;
@@ -29,6 +28,7 @@ pub use pravo_state::transaction::Authorship;
 pub use resources::{Attribute, RecordedResource, Resource};
 pub use verify::{Problem, Verification};
 
+use crate::applied::public_outputs;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::kind::folder::recorded;
@@ -268,14 +268,6 @@ impl State {
         self.locker
             .get_or_init(|| self.context.locker(self.state.clone()))
     }
-}
-
-pub(crate) fn public_outputs(outputs: Outputs) -> BTreeMap<String, Option<Value>> {
-    outputs
-        .0
-        .into_iter()
-        .map(|(name, output)| (name, (!output.sensitive).then_some(output.value)))
-        .collect()
 }
 
 fn hidden() -> Value {

@@ -2,24 +2,23 @@
 
 mod authors;
 mod read;
-mod review;
 mod reviewer;
 mod store;
 
+pub use crate::document::{Approver, Review};
 pub use pravo_store::plans::{Counts, PlanStatus};
 pub(crate) use read::{PlanStore, digits_of};
-pub use review::{Approver, Review};
 pub(crate) use store::{Draft, overlaps};
 
 use crate::context::{Context, ContextGuard};
 use crate::document::PlanDocument;
+use crate::document::commands::{apply_command, command, tag_flags};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_seal::Sealed;
-use pravo_state::diagnostic::shell_word;
+use pravo_state::Time;
 use pravo_state::policy::{Involvement, Role};
 use pravo_state::text::one_line;
-use pravo_state::{Address, Time};
 use pravo_store::Locker;
 use pravo_store::plans::{Baseline, ClaimKind, PlanGc, Summary, Unclaimed};
 use std::collections::BTreeSet;
@@ -254,13 +253,7 @@ pub(crate) fn unclaimed(id: &str, why: Unclaimed) -> Error {
     }
 }
 
-/// Formats tags as command-line flags.
-pub(crate) fn tag_flags(tags: &[String], system: bool) -> BTreeSet<String> {
-    let tags = tags.iter().map(|tag| format!("-t {}", shell_word(tag)));
-    tags.chain(system.then(|| "-T".to_owned())).collect()
-}
-
-/// Lists such flags in a sentence.
+/// Lists the flags of tags in a sentence.
 pub(crate) fn listed_tags(flags: &BTreeSet<String>) -> String {
     if flags.is_empty() {
         "no tags".to_owned()
@@ -286,27 +279,4 @@ pub(crate) fn refuse_other_tags(
         listed_tags(&planned),
         command(summary, verb)
     ))
-}
-
-/// Returns a command about a plan, such as `plan approve`, with the tags that it needs.
-pub(crate) fn command(summary: &Summary, verb: &str) -> String {
-    let flags: String = tag_flags(&summary.tags.values, summary.tags.system)
-        .into_iter()
-        .map(|flag| flag + " ")
-        .collect();
-    format!("pravo {flags}{verb} {}", summary.id)
-}
-
-/// Returns the command that applies a plan, in its root.
-pub(crate) fn apply_command(summary: &Summary) -> String {
-    command(summary, "apply")
-}
-
-/// Returns the command that applies some of its changes.
-pub(crate) fn only_command(summary: &Summary, addrs: &[Address]) -> String {
-    format!(
-        "{} --only {}",
-        apply_command(summary),
-        shell_word(&Vec::from_iter(addrs.iter().map(Address::as_str)).join(","))
-    )
 }

@@ -5,10 +5,10 @@ use crate::error::Error;
 use crate::kind::Variables;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
-use crate::run::policies::rule_warnings;
 use crate::schemas::Schemas;
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
-use pravo_state::{Data, Diagnostic, Event, Severity};
+use pravo_state::policy::Rule;
+use pravo_state::{Address, Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
 pub use pravo_spec::Counts as Declared;
@@ -194,4 +194,12 @@ pub(crate) fn check(
     }
     errors.into_result()?;
     Ok(warnings)
+}
+
+/// Returns a warning for each part of a declared rule that looks like a mistake.
+pub(crate) fn rule_warnings(address: &Address, rule: &Rule) -> Vec<String> {
+    pravo_spec::rule_mistakes(&rule.source)
+        .into_iter()
+        .map(|mistake| format!("{address}.rule: {mistake}"))
+        .collect()
 }

@@ -357,10 +357,9 @@ fn sibling_imports(directory: &str) -> BTreeSet<(String, String)> {
             .ok()?
             .with_extension("");
         let module = Module::from_iter(path.iter().map(|part| part.to_string_lossy().into_owned()));
-        (!module
-            .iter()
-            .any(|part| part.starts_with("test") || part == "lib"))
-        .then_some(module)
+        // The engine's module `test` is the command of that name.
+        let is_for_tests = |part: &String| part.starts_with("test") && part != "test";
+        (!module.iter().any(|it| is_for_tests(it) || it == "lib")).then_some(module)
     };
     let files = files("rs").into_iter();
     let modules = BTreeMap::from_iter(files.filter_map(|path| Some((module(&path)?, text(&path)))));
@@ -381,6 +380,39 @@ fn the_modules_of_the_actors_import_in_one_direction() {
     let edges = sibling_imports("actors");
     assert!(edges.contains(&("planner".to_owned(), "node".to_owned())));
     no_cycle(edges);
+}
+
+/// Returns the layer of each module of the engine, from the table in the architecture.
+fn layers_of_the_engine() -> BTreeMap<String, u32> {
+    let page = text(&root().join("docs/internals/architecture.md"));
+    let mut layers = BTreeMap::new();
+    for line in page.lines() {
+        if let ["", layer, modules, ..] = Vec::from_iter(line.split('|').map(str::trim))[..]
+            && let Ok(layer) = layer.parse()
+        {
+            let names = modules
+                .split(", ")
+                .map(|it| it.trim_matches('`').to_owned());
+            layers.extend(names.map(|name| (name, layer)));
+        }
+    }
+    layers
+}
+
+#[test]
+fn no_module_of_the_engine_imports_a_higher_layer() {
+    let layers = layers_of_the_engine();
+    let layer = |module: &str| {
+        let found = layers.get(module);
+        *found.unwrap_or_else(|| panic!("architecture.md gives {module} no layer"))
+    };
+
+    let mut edges = sibling_imports("src/engine");
+    edges.retain(|(from, _)| !from.contains("::"));
+    assert!(edges.contains(&("test".to_owned(), "plan".to_owned())));
+
+    edges.retain(|(from, to)| layer(from) < layer(to));
+    assert_eq!(edges, BTreeSet::new());
 }
 
 #[test]

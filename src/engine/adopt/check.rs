@@ -5,7 +5,6 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Planned, Purpose};
 use crate::project::Project;
-use crate::state::exchange::read;
 use pravo_plan::{Action, Change, Reason, Refresh};
 use pravo_state::Address;
 use pravo_state::terraform::InstanceName;
@@ -18,7 +17,7 @@ const MOST_NAMED: usize = 30;
 
 /// Returns the addresses that a plan of Terraform changes.
 pub(super) fn changes_in(context: &Context, path: &Path) -> Result<HashSet<String>, Error> {
-    let plan = serde_json::from_str::<Value>(&read(context, path)?)
+    let plan = serde_json::from_str::<Value>(&context.read_text(path)?)
         .ok()
         .filter(|it| it.get("planned_values").is_some());
     let plan = plan.ok_or_else(|| {

@@ -6,7 +6,7 @@ use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_state::meta::Cloud;
 use pravo_state::time::brief_span;
-use pravo_state::{BucketLocation, Event, StateLocation};
+use pravo_state::{BucketLocation, Event, LockKind, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -208,6 +208,19 @@ impl Context {
     /// Opens the state of the root for a manual edit. It fails if there is none.
     pub(crate) fn writing_locker(&self) -> Result<Locker, Error> {
         self.writer(Self::existing(self.read_state()?)?)
+    }
+
+    /// Fails if an apply holds a lock.
+    pub(crate) fn refuse_during_apply(&self, state: &State) -> Result<(), Error> {
+        let locks = self.wait(state.list_locks())?.found;
+        if let Some(lock) = locks
+            .iter()
+            .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
+        {
+            let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
+            return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
+        }
+        Ok(())
     }
 
     pub(crate) fn has_records(&self, state: &State) -> Result<bool, Error> {

@@ -11,7 +11,6 @@ use pravo_spec::{CachedConfig, Specified};
 use pravo_state::meta::Dialect;
 use pravo_terraform::Inputs;
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
 use std::sync::Arc;
 
 impl Context {
@@ -79,17 +78,5 @@ impl Context {
         self.platform
             .variable("TF_DATA_DIR")
             .unwrap_or_else(|| ".terraform".to_owned())
-    }
-
-    /// Reads a file of the root that need not exist.
-    pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
-        match std::fs::read(self.provider_dir.join(path)) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(source) => Err(pravo_store::Error::Io {
-                what: format!("read {path}"),
-                source,
-            }),
-        }
     }
 }

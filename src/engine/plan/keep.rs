@@ -2,10 +2,11 @@
 
 use super::{Planned, Purpose};
 use crate::context::Context;
+use crate::document::commands::apply_command;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
-use crate::stored::{Draft, PlanStore, apply_command};
+use crate::stored::{Draft, PlanStore};
 use pravo_state::Event;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

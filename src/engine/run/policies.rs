@@ -11,6 +11,7 @@ use super::Run;
 use crate::context::Context;
 use crate::document::{Verdict, text_of};
 use crate::error::Error;
+use crate::validate::rule_warnings;
 use pravo_actors::{ApplyOptions, PolicyChecker, Session, codes};
 use pravo_plan::{Change, Plan};
 use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
@@ -330,12 +331,4 @@ pub(crate) fn load_given(context: &Context, paths: &[PathBuf]) -> Result<NamedRu
         }
     }
     Ok(all)
-}
-
-/// Returns a warning for each part of a declared rule that looks like a mistake.
-pub(crate) fn rule_warnings(address: &Address, rule: &Rule) -> Vec<String> {
-    pravo_spec::rule_mistakes(&rule.source)
-        .into_iter()
-        .map(|mistake| format!("{address}.rule: {mistake}"))
-        .collect()
 }

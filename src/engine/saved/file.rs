@@ -3,9 +3,10 @@
 use super::{Outcome, Request, Source, is_whole};
 use crate::applied::Applied;
 use crate::context::Context;
+use crate::document::commands::tag_flags;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
-use crate::stored::{listed_tags, tag_flags};
+use crate::stored::listed_tags;
 use pravo_plan::saved::{Part, RunningPart, Saved};
 use pravo_plan::{Header, Plan};
 use pravo_store::{Locker, State};

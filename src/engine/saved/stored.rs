@@ -3,9 +3,10 @@
 use super::{Outcome, Request, Source, is_whole};
 use crate::applied::Applied;
 use crate::context::Context;
+use crate::document::commands::{apply_command, only_command};
 use crate::error::Error;
 use crate::platform;
-use crate::stored::{PlanStore, apply_command, only_command, refuse_other_tags, unclaimed};
+use crate::stored::{PlanStore, refuse_other_tags, unclaimed};
 use pravo_actors::ApplyOptions;
 use pravo_plan::Plan;
 use pravo_plan::saved::{Part, Saved, Selection};

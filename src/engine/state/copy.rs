@@ -1,7 +1,7 @@
 //! Copies the state to a directory and back.
 
 use super::StateEditor;
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
 use pravo_state::meta::TakeOver;
@@ -76,7 +76,7 @@ impl StateEditor {
         }
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
-            context.admit(super::Door::Push)?;
+            context.admit(Door::Push)?;
             let state = context.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(

@@ -1,7 +1,7 @@
-//! Edits records by hand. Each edit goes through its door in `door.rs`.
+//! Edits records by hand. Each edit goes through its door in `context/door.rs`.
 
-use super::{Door, RecordedResource, StateFile, no_record};
-use crate::context::{Context, ContextGuard};
+use super::{RecordedResource, StateFile, no_record};
+use crate::context::{Context, ContextGuard, Door};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_actors::plugins::Source;

@@ -5,13 +5,11 @@ mod loops;
 mod transfer;
 
 pub use export::TfstateExport;
-pub(crate) use export::refuse_during_apply;
 
-use super::StateEditor;
+use super::{Prefer, StateEditor};
 pub(super) use export::lacks_type;
 
-use super::Door;
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::tfstate::{self, LeftOut, Tfstate};
 use pravo_spec::{CachedConfig, NodeDecl, Specified};
@@ -50,6 +48,25 @@ struct Import {
 }
 
 impl StateEditor {
+    /// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number
+    /// of records.
+    ///
+    /// # Errors
+    /// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.
+    pub fn take_over(
+        &self,
+        path: Option<&Path>,
+        prefer: Option<Prefer>,
+        dry_run: bool,
+    ) -> Result<usize, Error> {
+        let context = &Context::begin(&self.project);
+        let settings = context.settings()?;
+        let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref()) else {
+            return Err(Error::failed("-prefer is for a Terraform folder"));
+        };
+        folder.take_over_by_hand(&settings, backend, path, prefer, dry_run)
+    }
+
     /// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.
     ///
     /// # Errors
@@ -64,7 +81,7 @@ impl StateEditor {
         if !dry_run {
             context.admit(Door::ImportTfstate)?;
         }
-        let file = Tfstate::parse(&read(context, path)?)
+        let file = Tfstate::parse(&context.read_text(path)?)
             .map_err(|problem| format!("{} {problem}", path.display()))?;
         let mut specification = context
             .cached_config()
@@ -121,17 +138,6 @@ impl StateEditor {
     }
 }
 
-pub(crate) fn read(context: &Context, path: &Path) -> Result<String, String> {
-    let shown = path.display();
-    let bytes = std::fs::read(context.root.join(path))
-        .map_err(|error| format!("cannot read {shown}: {error}"))?;
-    let decoded = pravo_spec::decode(bytes);
-    match decoded.bad {
-        None => Ok(decoded.text),
-        Some(_) => Err(format!("{shown} is neither UTF-8 nor UTF-16")),
-    }
-}
-
 fn warn_of_map_in_root(context: &Context, map: Option<&Path>) {
     let name = map
         .and_then(Path::to_str)
@@ -160,7 +166,7 @@ fn warn_of_open_containers(context: &Context, specification: &CachedConfig) {
 
 fn read_map(context: &Context, path: &Path) -> Result<BTreeMap<String, Address>, Error> {
     let shown = path.display().to_string();
-    let value = pravo_spec::export(&shown, read(context, path)?)?;
+    let value = pravo_spec::export(&shown, context.read_text(path)?)?;
     serde_json::from_value(value).map_err(|error| {
         Error::failed(format!(
             "{shown}: {error}; want lines such as \"aws_vpc.main\": \"net.main\""

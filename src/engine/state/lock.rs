@@ -1,7 +1,7 @@
 //! Lists the locks, and releases them by hand.
 
 use super::{Caller, Listing, State, StateEditor};
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::error::Error;
 use pravo_state::{
     Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
@@ -112,7 +112,7 @@ impl StateEditor {
         force: bool,
     ) -> Result<Vec<ReleasedLock>, Error> {
         let context = &Context::begin(&self.project);
-        context.admit(super::Door::Unlock)?;
+        context.admit(Door::Unlock)?;
         let locker = context.writing_locker()?;
         let released = match address {
             Some(address) => vec![one(context, &locker, address, force)?],

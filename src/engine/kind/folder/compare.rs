@@ -88,7 +88,7 @@ pub(super) fn read_named(
         });
     };
 
-    let text = crate::state::exchange::read(context, path)?;
+    let text = context.read_text(path)?;
     let mut file =
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
     Folder::of(context).decide_dialect(&mut file);

@@ -15,7 +15,6 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
-use crate::state::exchange::refuse_during_apply;
 use crate::tfstate::Whole;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};
@@ -272,7 +271,7 @@ impl Switch<'_> {
         match source {
             Source::State(location) if location.full_name() == target.full_name() => {}
             Source::State(location) => {
-                refuse_during_apply(context, &context.open(&location)?)?;
+                context.refuse_during_apply(&context.open(&location)?)?;
                 let objects = context.objects(&target)?;
                 let stored = context.open_as_stored(&location)?;
                 context.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;

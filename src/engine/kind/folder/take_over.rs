@@ -5,12 +5,11 @@
 //! has changed, it is imported again, unless pravo has changed something too.
 
 use super::Folder;
-use super::compare::{conflict, read_if_changed, refuse_if_locked, supersedes};
+use super::compare::{conflict, read_if_changed, read_named, refuse_if_locked, supersedes};
 use super::initialised::Initialised;
-use crate::context::Context;
+use crate::context::Door;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
-use crate::state::{Door, StateEditor};
 use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
@@ -293,60 +292,53 @@ impl Folder<'_> {
     }
 }
 
-impl StateEditor {
-    /// Takes over a state file by hand: that of the backend, or a pulled copy. Returns its number
-    /// of records.
-    ///
-    /// # Errors
-    /// Fails if that would lose changes of pravo, and `prefer` does not say which side wins.
-    pub fn take_over(
+impl Folder<'_> {
+    /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
+    /// number of records.
+    pub(crate) fn take_over_by_hand(
         &self,
+        settings: &Settings,
+        backend: &Backend,
         path: Option<&Path>,
         prefer: Option<Prefer>,
         dry_run: bool,
     ) -> Result<usize, Error> {
-        let context = &Context::begin(&self.project);
-        let settings = context.settings()?;
-        let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref()) else {
-            return Err(Error::failed("-prefer is for a Terraform folder"));
-        };
-        let state = context.open(&settings.state)?;
-        let link = folder.checked_link(backend, &state)?;
+        let state = self.open(&settings.state)?;
+        let link = self.checked_link(backend, &state)?;
 
-        let mut file = super::compare::read_named(context, backend, path)?;
+        let mut file = read_named(self, backend, path)?;
         if prefer.is_none() && !supersedes(&file.stamp, &link) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",
                 &file,
-                &context.wait(state.records())?,
+                &self.wait(state.records())?,
             )]));
         }
         if dry_run {
             return Ok(file.records.len());
         }
 
-        context.admit(Door::ImportTfstate)?;
-        refuse_if_locked(context, backend.place.tfstate.as_ref())?;
-        let locker = folder.claim(backend, state)?;
+        self.admit(Door::ImportTfstate)?;
+        refuse_if_locked(self, backend.place.tfstate.as_ref())?;
+        let locker = self.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
-            context.wait(locker.state().change_link(|link| {
+            self.wait(locker.state().change_link(|link| {
                 link.tfstate = Some(file.stamp.clone());
-                link.dialect = folder.dialect_of_link(link).or(file.dialect);
+                link.dialect = self.dialect_of_link(link).or(file.dialect);
                 link.has_changes = true;
                 true
             }))?;
         } else {
-            crate::state::exchange::refuse_during_apply(context, locker.state())?;
+            self.refuse_during_apply(locker.state())?;
             file.link(&edges(
-                context
-                    .load_any(Variables::MayBeUnknown)
+                self.load_any(Variables::MayBeUnknown)
                     .ok()
                     .map(|it| it.declarations())
                     .as_ref(),
             ));
-            context.wait(locker.import_tfstate(file.contents(), |_| true))?;
+            self.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }
-        folder.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
+        self.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
         Ok(file.records.len())
     }
 }

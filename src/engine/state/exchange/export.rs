@@ -9,7 +9,7 @@ use crate::state::StateEditor;
 
 use crate::tfstate::{self, Restored};
 use pravo_state::terraform::Stamp;
-use pravo_state::{Address, AttributePath, LockKind, Mode, Outputs, PathStep, Record, json};
+use pravo_state::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
 use std::io::{self, Write};
 use std::path::Path;
@@ -52,7 +52,7 @@ impl StateEditor {
             outputs,
             restored,
         } = Contents::read(context, &state, next_stamp(context, &state))?;
-        refuse_during_apply(context, &state)?;
+        context.refuse_during_apply(&state)?;
 
         let records = Vec::from_iter(&records);
         let tfstate::Export {
@@ -168,19 +168,6 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
             pravo_plan::some_of(&names)
         ));
     }
-}
-
-/// Fails if an apply holds a lock.
-pub(crate) fn refuse_during_apply(context: &Context, state: &State) -> Result<(), Error> {
-    let locks = context.wait(state.list_locks())?.found;
-    if let Some(lock) = locks
-        .iter()
-        .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
-    {
-        let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
-        return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
-    }
-    Ok(())
 }
 
 /// Returns the version that the export gets. That of a folder follows the file that it has taken

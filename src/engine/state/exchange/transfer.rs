@@ -5,12 +5,12 @@
 //! whatever was written in between.
 
 use super::export::Contents;
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::kind::folder::take_over::{edges, link};
-use crate::state::door::Edited;
-use crate::state::{Door, State, StateEditor};
+use crate::state::edited::Edited;
+use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
 use pravo_plan::decide::same;
 use pravo_state::terraform::Stamp;

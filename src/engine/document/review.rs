@@ -1,7 +1,7 @@
 //! The findings about one stored plan, and their JSON.
 
-use super::{apply_command, command, only_command};
-use crate::document::Verdict;
+use super::Verdict;
+use super::commands::{apply_command, command, only_command};
 use pravo_state::policy::{Approved, Demand, Role};
 use pravo_state::transaction::Commit;
 use pravo_state::{Address, Time};
@@ -41,9 +41,9 @@ pub struct Review {
     /// The differences between the plan and this checkout and state, or `None` if they are not
     /// known.
     pub differences: Option<Vec<String>>,
-    pub(super) approved: Approved,
-    pub(super) summary: Summary,
-    pub(super) progress: Progress,
+    pub(crate) approved: Approved,
+    pub(crate) summary: Summary,
+    pub(crate) progress: Progress,
 }
 
 /// A member who has approved a plan.
@@ -140,7 +140,7 @@ impl Review {
         json!(entry)
     }
 
-    pub(crate) fn findings_json(&self) -> Value {
+    pub(super) fn findings_json(&self) -> Value {
         json!(self.findings())
     }
 

@@ -1,30 +1,10 @@
-//! The one check that every write without a plan passes, and the frame of an edit by hand.
-//!
-//! The policies judge plans, and can't see these writes. So a command needs one role, whatever its
-//! arguments, and a policy that asks for approvals leaves the edits to the admins.
+//! Runs an edit by hand on the state that it is meant for: the stored one, or a state file.
 
 use super::StateFile;
-use crate::context::Context;
+use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::Access;
-use pravo_state::policy::{Demand, Role};
 use pravo_store::{Locker, State, moves};
-
-/// A command that changes records, outputs or locks without a plan.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Door {
-    Import,
-    ImportTfstate,
-    Move,
-    Push,
-    Recover,
-    Remove,
-    ReplaceProvider,
-    Taint,
-    TakeOver,
-    Unlock,
-    Untaint,
-}
 
 /// The state that an edit works on.
 pub(super) struct Edited<'a> {
@@ -43,60 +23,7 @@ enum Home {
     File(Box<StateFile>),
 }
 
-impl Door {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Import => "import",
-            Self::ImportTfstate => "state import-tfstate",
-            Self::Move => "state mv",
-            Self::Push => "state push",
-            Self::Recover => "state recover",
-            Self::Unlock => "state unlock",
-            Self::Remove => "state rm",
-            Self::ReplaceProvider => "state replace-provider",
-            Self::Taint => "taint",
-            Self::TakeOver => "taking over a state file",
-            Self::Untaint => "untaint",
-        }
-    }
-
-    /// Returns true if it only cleans up after an apply, which has had its approvals.
-    fn follows_apply(self) -> bool {
-        matches!(self, Self::Recover | Self::Unlock)
-    }
-
-    /// A push can replace all that a state holds.
-    fn least_role(self) -> Role {
-        match self {
-            Self::Push => Role::Admin,
-            _ => Role::Writer,
-        }
-    }
-}
-
 impl Context {
-    /// Fails if the caller may not run a command on the state of the root.
-    pub(crate) fn admit(&self, door: Door) -> Result<(), Error> {
-        let (state, Some(seal)) = self.open_with_seal(&self.settings()?.state)? else {
-            return Ok(());
-        };
-        let member = seal.acting_as(door.least_role())?;
-        if member.role == Role::Admin || door.follows_apply() {
-            return Ok(());
-        }
-
-        let Some(demand) = Demand::of_admin(&self.wait(state.policies())?) else {
-            return Ok(());
-        };
-        Err(Error::refused(format!(
-            "{} needs the role admin while a policy asks for approvals ({}), and {} is a writer; \
-             ask an admin, or make the change in the specification and store a plan",
-            door.name(),
-            demand.by.join(", "),
-            member.name
-        )))
-    }
-
     /// Runs an edit. Terraform's state is taken over only once the edit has succeeded on a copy, so
     /// a command that is refused writes nothing.
     pub(super) fn edit<T>(
