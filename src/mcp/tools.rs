@@ -126,8 +126,14 @@ fn tool<A: DeserializeOwned + JsonSchema + 'static>(
     }
 }
 
-fn address(text: &str) -> Result<Address, Error> {
-    Ok(Address::parse(text)?)
+impl Call {
+    /// Reads an address. In a Terraform folder it may be spelt as in its files.
+    fn address(&self, text: &str) -> Result<Address, Error> {
+        match pravo_engine::parse_terraform_address(text).filter(|_| self.project.is_terraform()) {
+            Some(address) => Ok(address),
+            None => Ok(Address::parse(text)?),
+        }
+    }
 }
 
 /// Returns true if an address is at or below a path, or the path is empty.

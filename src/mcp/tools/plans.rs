@@ -1,6 +1,6 @@
 //! The tools that read, make and apply stored plans.
 
-use super::{Call, address, is_under};
+use super::{Call, is_under};
 use crate::answer::{Answer, compact, unreadable};
 use pravo_engine::{
     Applied, ApplyOptions, Error, PlanDocument, PlanOptions, PlanRef, Project, Purpose,
@@ -52,9 +52,10 @@ pub(super) fn get(call: &Call, arguments: Get) -> Result<Answer, Error> {
     let plan = call.project.stored_plan(&arguments.id)?.into_document();
     let id = json!({"id": plan.name()});
 
+    let address = call.address(&arguments.address).ok();
     if let Some(change) = plan
         .changes()
-        .find(|it| it.address().as_str() == arguments.address)
+        .find(|it| Some(it.address()) == address.as_ref())
     {
         let fields = json!({"reasons": change.reasons(), "dependents": change.dependents()});
         return Ok(Answer::of_text(id, &change.to_text(TextOptions::default())).with(fields));
@@ -128,7 +129,7 @@ pub(super) fn plan(call: &Call, arguments: Make) -> Result<Answer, Error> {
     let addresses = |texts: &[String]| {
         texts
             .iter()
-            .map(|text| address(text))
+            .map(|text| call.address(text))
             .collect::<Result<_, _>>()
     };
     if arguments.destroy && !arguments.replace.is_empty() {

@@ -1,13 +1,13 @@
 //! The tools that read the state.
 
-use super::{Call, Nothing, address, is_under};
+use super::{Call, Nothing, is_under};
 use crate::answer::{Answer, compact, unreadable};
 use pravo_engine::state::{Activity, RecordedResource};
 use pravo_engine::{Address, Error, Mode, State};
 use rmcp::schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 pub(super) fn summary(call: &Call, _: Nothing) -> Result<Answer, Error> {
     let state = call.project.state()?;
@@ -97,7 +97,7 @@ pub(super) struct Get {
 
 pub(super) fn record(call: &Call, arguments: Get) -> Result<Answer, Error> {
     let state = call.project.state()?;
-    let record = state.record(&address(&arguments.address)?)?;
+    let record = state.record(&call.address(&arguments.address)?)?;
 
     let hint = "all attributes are hidden until \"pravo init\" has saved the provider's schema";
     let details = compact(json!({
@@ -127,7 +127,7 @@ pub(super) struct Graph {
 pub(super) fn graph(call: &Call, arguments: Graph) -> Result<Answer, Error> {
     let state = call.project.state()?;
     let start = state
-        .record(&address(&arguments.address)?)?
+        .record(&call.address(&arguments.address)?)?
         .address()
         .clone();
     let records = state.records()?;
@@ -146,24 +146,40 @@ pub(super) fn graph(call: &Call, arguments: Graph) -> Result<Answer, Error> {
                 next.entry(key).or_default().push(value);
             }
         }
-        let (mut seen, mut level, mut distance) = (BTreeSet::from([&start]), vec![&start], 0);
+
+        let mut seen = BTreeSet::from([&start]);
+        let mut level = vec![&start];
+        let mut distance = 0;
         while !level.is_empty() && distance < arguments.depth.unwrap_or(1) {
-            let reached = level
-                .iter()
-                .filter_map(|address| next.get(address))
-                .flatten();
-            (level, distance) = (
-                reached.copied().filter(|it| seen.insert(*it)).collect(),
-                distance + 1,
-            );
-            found.extend(
-                level
-                    .iter()
-                    .map(|it| json!({ relation: it, "distance": distance })),
-            );
+            level = neighbours(level, &next, &mut seen);
+            distance += 1;
+
+            let entry = |it| json!({ relation: it, "distance": distance });
+            found.extend(level.iter().map(entry));
         }
     }
     Ok(Answer::new(json!({}), "neighbours", found))
+}
+
+/// Returns the records one edge away that have not been seen. A group is passed through.
+fn neighbours<'a>(
+    level: Vec<&'a Address>,
+    edges: &BTreeMap<&'a Address, Vec<&'a Address>>,
+    seen: &mut BTreeSet<&'a Address>,
+) -> Vec<&'a Address> {
+    let mut found = Vec::new();
+    let mut open = VecDeque::from(level);
+    while let Some(from) = open.pop_front() {
+        let reached = edges.get(from).into_iter().flatten().copied();
+        for to in reached.filter(|it| seen.insert(*it)) {
+            if to.is_group() {
+                open.push_back(to);
+            } else {
+                found.push(to);
+            }
+        }
+    }
+    found
 }
 
 #[derive(Deserialize, JsonSchema)]

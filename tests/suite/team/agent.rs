@@ -3,7 +3,7 @@
 use super::{APPLY, CAREFUL, seal, served, store};
 use crate::agent::Agent;
 use crate::plans::{edit, standing, things};
-use crate::world::{PRAVO, has, text};
+use crate::world::{PRAVO, World, has, text};
 use serde_json::json;
 use std::sync::{Arc, Mutex};
 
@@ -166,4 +166,28 @@ fn a_malformed_request_gets_an_error_and_the_server_goes_on() {
     ] {
         has(&agent.call("graph", arguments), wanted);
     }
+}
+
+#[test]
+fn in_a_folder_it_takes_the_addresses_of_the_files_and_names_no_group() {
+    let world = World::new("agent-folder");
+    let main = r#"
+        resource "terraform_data" "net" { for_each = toset(["a", "b", "c", "d"]) }
+        resource "terraform_data" "app" { depends_on = [terraform_data.net] }
+    "#;
+    world.write("main.tf", main);
+    world.ok(&["init"]);
+    world.ok(&["apply", "-auto-approve"]);
+
+    let mut agent = Agent::start(world.command(PRAVO).arg("mcp"));
+    let of_instance = agent.ask("graph", json!({"address": r#"terraform_data.net["a"]"#}));
+    assert_eq!(
+        of_instance["neighbours"],
+        json!([{"dependent": "terraform_data.app", "distance": 1}])
+    );
+
+    let of_user = agent.ask("graph", json!({"address": "terraform_data.app"}));
+    let members = ["a", "b", "c", "d"]
+        .map(|key| json!({"dependency": format!("terraform_data.net.{key}"), "distance": 1}));
+    assert_eq!(of_user["neighbours"], json!(members));
 }
