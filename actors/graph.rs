@@ -31,7 +31,7 @@ use pravo_spec::{
     ProviderDecl, Specified, Undeclared,
 };
 use pravo_state::diagnostic::{few, with_version};
-use pravo_state::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle};
+use pravo_state::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -83,6 +83,8 @@ pub(crate) struct ResourceGraph {
 
     /// The rules of the root's language.
     pub(crate) conventions: Conventions,
+    /// Spells addresses as that language does.
+    pub(crate) spelling: Spelling,
     /// The rules for records that are not declared.
     pub(crate) undeclared: Arc<Undeclared>,
     /// The effects of the commits that this job may have skipped.
@@ -149,6 +151,10 @@ impl ResourceGraph {
             names: names_with_versions(&installed),
             fingerprint: declared.fingerprint().to_owned(),
             checked: declared.checked.clone(),
+            spelling: Spelling {
+                syntax: conventions.syntax,
+                types: declared.types.clone().unwrap_or_default(),
+            },
             has_answers: false,
             unread_protection: None,
             nodes,

@@ -1,7 +1,7 @@
 //! The errors and results of a run.
 
 use crate::codes;
-use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, TransactionId};
+use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
@@ -129,9 +129,9 @@ impl RunError {
     }
 
     /// Adds advice on how to forget a resource whose object can't be destroyed.
-    pub(crate) fn with_way_to_forget(mut self, address: &Address) -> Self {
+    pub(crate) fn with_way_to_forget(mut self, address: &Address, spelling: &Spelling) -> Self {
         if let Some(last) = self.diagnostics.last_mut() {
-            let address = pravo_state::diagnostic::shell_word(address.as_str());
+            let address = spelling.argument(address);
             last.add_command(
                 "if the object is gone or is to stay, forget it with",
                 format!("state rm {address}"),

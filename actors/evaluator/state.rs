@@ -568,7 +568,8 @@ impl EvalState {
             Some(was) if was.is_empty() || was == id.to_string() => Ok(None),
             Some(was) => self.discreet(wrong(format!(
                 "the object {was:?} was imported here already; to import another one, run \
-                 \"pravo state rm {address}\" first"
+                 \"pravo state rm {}\" first",
+                graph.spelling.argument(address)
             ))),
         }
     }

@@ -10,8 +10,7 @@ use crate::provider::ProviderHandle;
 use pravo_plan::normal::canonical;
 use pravo_provider::MoveRequest;
 use pravo_spec::NodeDecl;
-use pravo_state::diagnostic::shell_word;
-use pravo_state::{Diagnostic, Mode, Record, Severity};
+use pravo_state::{Diagnostic, Mode, Record, Severity, Spelling};
 
 /// Returns true if a resource keeps its type and goes to a provider of the same name in another
 /// namespace. That one can read the record as it is.
@@ -29,11 +28,12 @@ impl ResourceClient<'_> {
         &self,
         record: &Record,
         decl: &NodeDecl,
+        spelling: &Spelling,
     ) -> Result<Object, Problem> {
         if !is_foreign(record, decl) {
             return self.stored(record).await;
         }
-        let mut object = match Box::pin(convert(self.plugin, record, decl)).await {
+        let mut object = match Box::pin(convert(self.plugin, record, decl, spelling)).await {
             Err(Problem::Refused(_)) if is_of_fork(record, decl) => {
                 return Box::pin(self.stored(record)).await;
             }
@@ -52,8 +52,9 @@ pub(crate) async fn convert(
     plugin: &ProviderHandle,
     record: &Record,
     decl: &NodeDecl,
+    spelling: &Spelling,
 ) -> Result<Object, Problem> {
-    let refused = |why: &str| Problem::Refused(vec![refusal(record, decl, why)]);
+    let refused = |why: &str| Problem::Refused(vec![refusal(record, decl, why, spelling)]);
     if record.mode == Mode::Data || decl.mode == Mode::Data {
         return Err(refused("only resources are converted"));
     }
@@ -89,12 +90,15 @@ pub(crate) async fn convert(
 }
 
 /// Builds the error for a record that can't be converted. None of its advice destroys the object.
-pub(crate) fn refusal(record: &Record, decl: &NodeDecl, why: &str) -> Diagnostic {
+pub(crate) fn refusal(
+    record: &Record,
+    decl: &NodeDecl,
+    why: &str,
+    spelling: &Spelling,
+) -> Diagnostic {
     let (old, new) = (&record.origin, &decl.resource_type);
-    let (from, to) = (
-        shell_word(record.addr.as_str()),
-        shell_word(decl.address.as_str()),
-    );
+    let from = spelling.argument(&record.addr);
+    let to = spelling.argument(&decl.address);
     let forget = format!("run \"pravo state rm {from}\"");
     let (was, is, advice) = if record.mode != decl.mode {
         let word = |mode| match mode {

@@ -148,7 +148,7 @@ async fn ask_provider(
 
         // If a provider refuses a delete, removing the record may be the only way out.
         if matches!(work.aim, Aim::Delete { .. }) && !refreshed.is_lost {
-            return error.with_way_to_forget(&work.address);
+            return error.with_way_to_forget(&work.address, &context.graph.spelling);
         }
         error
     })

@@ -3,6 +3,7 @@
 //! Whoever writes a message asks here, and never which language a root has.
 
 use crate::address::push_label;
+use crate::diagnostic::shell_word;
 use crate::terraform::{self, InstanceName};
 use crate::{Address, Mode, Step};
 use serde::{Deserialize, Serialize};
@@ -226,6 +227,11 @@ impl Spelling {
     pub fn of(&self, address: &Address) -> String {
         let name = self.instance(address);
         name.map_or_else(|| address.to_string(), |it| it.to_string())
+    }
+
+    /// Spells an address as the argument of a command, quoted for a shell.
+    pub fn argument(&self, address: &Address) -> String {
+        shell_word(&self.of(address))
     }
 
     /// Returns the parts of an address in a Terraform folder, unless they are in doubt.

@@ -9,4 +9,5 @@ pub(crate) const CYCLE: &str = "cycle";
 pub(crate) const INVALID: &str = "invalid";
 pub(crate) const LIMIT: &str = "limit";
 pub(crate) const UNSUPPORTED: &str = "unsupported";
-pub(crate) const CONDITION: &str = "condition";
+/// The code of a false condition, whose message the user has written.
+pub const CONDITION: &str = "condition";

@@ -45,6 +45,7 @@ mod types;
 mod value;
 
 pub use called::{Callable, Parameter, Passed, PassedProvider};
+pub use codes::CONDITION;
 pub use configuration::{Assignment, Backend, Configuration, Inputs, RemoteBlocks, Sketch};
 pub use console::data_text;
 pub use dialect::Rules;

@@ -134,7 +134,7 @@ impl Run<'_> {
         };
 
         let recorded = client
-            .stored_as(record, &node.decl)
+            .stored_as(record, &node.decl, &self.context.graph.spelling)
             .await
             .map_err(|problem| self.provider_failed(problem))?;
         let (object, _) = client

@@ -119,7 +119,8 @@ impl Run<'_> {
         } else {
             self.mark_due().await?;
         }
-        Err(Stopped::Failed(error.with_way_to_forget(self.address)))
+        let error = error.with_way_to_forget(self.address, &self.context.graph.spelling);
+        Err(Stopped::Failed(error))
     }
 
     /// Returns the provider instance that manages a recorded object, as it is configured now.

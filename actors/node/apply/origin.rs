@@ -112,7 +112,11 @@ impl Run<'_> {
         // A plan holds no identities, and some providers give one only when they read.
         let read = async {
             asked
-                .refresh(&asked.stored_as(&stored, &node.decl).await?)
+                .refresh(
+                    &asked
+                        .stored_as(&stored, &node.decl, &self.context.graph.spelling)
+                        .await?,
+                )
                 .await
         };
         let (object, _) = read

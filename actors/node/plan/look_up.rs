@@ -22,7 +22,8 @@ pub(super) async fn look_up(
 ) -> Result<Planned, Problem> {
     let foreign = work.foreign_record(context);
     if let Some((record, decl)) = foreign.filter(|(record, _)| record.mode == Mode::Managed) {
-        let error = refusal(record, decl, "a data source would replace its object");
+        let why = "a data source would replace its object";
+        let error = refusal(record, decl, why, &context.graph.spelling);
         return Err(Problem::Refused(vec![error]));
     }
     let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&work.typed, answer);

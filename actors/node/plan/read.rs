@@ -35,7 +35,11 @@ impl Prior {
             return Ok(Self::default());
         };
         let stored = match work.foreign_record(context) {
-            Some((record, decl)) => asked.stored_as(record, decl).await?,
+            Some((record, decl)) => {
+                asked
+                    .stored_as(record, decl, &context.graph.spelling)
+                    .await?
+            }
             None => asked.stored(kept).await?,
         };
         if work.aim.read_cause().is_some() {

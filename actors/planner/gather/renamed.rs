@@ -8,8 +8,8 @@ use crate::planner::findings::Findings;
 use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{Making, ObjectChange, Successor, successors};
 use pravo_plan::{Action, Change, PlannedState};
-use pravo_state::Address;
-use pravo_state::diagnostic::{few, shell_word};
+use pravo_state::diagnostic::few;
+use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of addresses in one warning.
@@ -60,8 +60,8 @@ pub(super) fn note(
     let named: Vec<Pair<'_>> = named.iter().map(pair).collect();
     let moves = || Moves::new(findings, changes);
     let warnings = [
-        renamed(&sure, "has the configuration of", moves),
-        renamed(&named, "is the same thing as", moves),
+        renamed(&sure, "has the configuration of", moves, &graph.spelling),
+        renamed(&named, "is the same thing as", moves, &graph.spelling),
         perhaps_renamed(&unsure),
     ];
     let warnings = warnings.into_iter().flatten().collect();
@@ -179,10 +179,11 @@ fn renamed<'a>(
     pairs: &[Pair<'_>],
     like: &str,
     moves: impl FnOnce() -> Moves<'a>,
+    spelling: &Spelling,
 ) -> Option<String> {
     let ((old, new), others) = (pairs.first()?, pairs.len() - 1);
     let command = |old: &Address, new: &Address| {
-        let (old, new) = (shell_word(old.as_str()), shell_word(new.as_str()));
+        let (old, new) = (spelling.argument(old), spelling.argument(new));
         format!("pravo state mv {old} {new}")
     };
     let alike = format!("{new} {like} {old}, which goes");

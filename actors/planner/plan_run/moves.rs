@@ -51,7 +51,8 @@ impl PlanRun<'_> {
             else {
                 continue;
             };
-            if let Err(Problem::Refused(all)) = convert(&plugin, record, decl).await {
+            let spelling = &self.context.graph.spelling;
+            if let Err(Problem::Refused(all)) = convert(&plugin, record, decl, spelling).await {
                 for Diagnostic {
                     summary, detail, ..
                 } in all

@@ -72,8 +72,9 @@ impl PlanRun<'_> {
                 let (home, moved) = (&other.addr, &record.addr);
                 return Err(RunError::failed(format!(
                     "{home}: a plan moved its record to {moved}, another object was imported in its \
-                     place, and no apply has confirmed either; run \"pravo state rm {home}\" to \
-                     forget the import"
+                     place, and no apply has confirmed either; run \"pravo state rm {}\" to \
+                     forget the import",
+                    self.context.graph.spelling.argument(home)
                 )));
             }
         }

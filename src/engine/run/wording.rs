@@ -6,15 +6,13 @@
 use pravo_actors::RunError;
 use pravo_spec::{Declarations, NodeDecl};
 use pravo_state::address::step_ends;
-use pravo_state::diagnostic::shell_word;
 use pravo_state::terraform::ProviderName;
+use pravo_state::text::SUGGESTION;
 use pravo_state::{Address, Diagnostic, Event, Position, Severity, Spelling};
 use pravo_store::Records;
+use pravo_terraform::CONDITION;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
-
-/// The start of a command that a message suggests. A quote ends it.
-const COMMAND: &str = "\"pravo ";
 
 /// The names that a run may mention. The default changes no message.
 #[derive(Default)]
@@ -68,14 +66,17 @@ impl Wording {
         event
     }
 
-    /// Spells the names in a diagnostic, and gives an error the position of its block.
+    /// Spells the names in a diagnostic, and gives an error the position of its block. The message
+    /// of a condition is the user's, and stays as it is.
     fn diagnostic(&self, diagnostic: &mut Diagnostic) {
         if self.spelling.syntax.is_default() {
             return;
         }
 
         let own = diagnostic.address.clone();
-        diagnostic.map_texts(&|text| self.spell(text, own.as_ref()));
+        if diagnostic.code() != Some(CONDITION) {
+            diagnostic.map_texts(&|text| self.spell(text, own.as_ref()));
+        }
 
         if diagnostic.severity == Severity::Error {
             let of_block = own.and_then(|it| self.positions().get(it.as_str())?.clone());
@@ -98,7 +99,6 @@ impl Wording {
 
         let mut out = String::new();
         let mut rest = text;
-        let mut is_in_command = false;
         while let Some(first) = rest.chars().next() {
             let ends = step_ends(rest);
             let names = || ends.iter().rev().map(|end| &rest[..*end]);
@@ -106,18 +106,13 @@ impl Wording {
             let provider = names().find_map(|it| self.providers.get_key_value(it));
 
             let (length, spelt) = match (node, provider) {
-                (Some(node), _) if is_in_command => {
-                    (node.as_str().len(), shell_word(&self.spelling.of(&node)))
-                }
                 (Some(node), _) => (node.as_str().len(), self.spelling.of(&node)),
                 (None, Some((key, name))) if out.ends_with("provider ") => {
                     (key.len(), name.clone())
                 }
                 _ => {
-                    if first == '"' {
-                        is_in_command = rest.starts_with(COMMAND);
-                    }
-                    let length = ends.last().copied().unwrap_or(first.len_utf8());
+                    let length = command_length(rest).or(ends.last().copied());
+                    let length = length.unwrap_or(first.len_utf8());
                     (length, rest[..length].to_owned())
                 }
             };
@@ -158,4 +153,16 @@ impl Wording {
             recorded.chain(declared).collect()
         })
     }
+}
+
+/// Returns the length of the suggested command with which a text starts. Its addresses were spelt
+/// when it was written.
+fn command_length(text: &str) -> Option<usize> {
+    let mut is_in_word = false;
+    let ends_command = |character| {
+        is_in_word ^= character == '\'';
+        character == '"' && !is_in_word
+    };
+    let end = text.strip_prefix(SUGGESTION)?.find(ends_command)?;
+    Some(SUGGESTION.len() + end + 1)
 }
