@@ -44,7 +44,8 @@ impl Project {
     /// # Errors
     /// Fails if the specification is wrong, or if a provider or the state fails.
     pub fn plan(&self, options: &PlanOptions) -> Result<Planned, Error> {
-        // Only `plan_and_apply` can follow a part with another plan.
+        // An unattended apply may do only a part and plan again. This returns a single plan, so it
+        // turns that off.
         let options = PlanOptions {
             unattended: false,
             ..options.clone()

@@ -221,7 +221,8 @@ impl Context {
         warnings
     }
 
-    /// Puts the outputs that were read into the inputs of a plan. The others may be secrets.
+    /// Saves in a plan only the remote outputs that it has used. Unused outputs are left out,
+    /// because they may be secrets.
     pub(crate) fn keep_outputs_read(&self, inputs: &mut Inputs) {
         let reads = self.reads();
         inputs.remote = reads.outputs.clone();
