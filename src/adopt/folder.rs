@@ -190,18 +190,3 @@ pub(crate) fn parse_file(path: &Path, shown: &str) -> Result<Body, ReadError> {
     let text = read_text(path, shown)?;
     pravo_hcl::parse(&text).map_err(|error| ReadError::syntax(shown, &text, &error))
 }
-
-/// Removes the `.` and the inner `..` of a relative path.
-pub(crate) fn clean(path: &str) -> String {
-    let mut steps = Vec::new();
-    for step in path.split('/').filter(|step| !matches!(*step, "" | ".")) {
-        if step != ".." || steps.pop_if(|last| *last != "..").is_none() {
-            steps.push(step);
-        }
-    }
-    if steps.is_empty() {
-        ".".to_owned()
-    } else {
-        steps.join("/")
-    }
-}

@@ -1,10 +1,11 @@
 //! Translates the functions that read a file. Its path has to be a constant.
 
 use crate::code::{Code, member, quote, select};
-use crate::folder::{clean, read_text};
+use crate::folder::read_text;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
 use pravo_state::Type;
+use pravo_terraform::clean_path;
 
 /// The maximum number of template files that include each other.
 const DEEPEST: usize = 50;
@@ -59,7 +60,7 @@ impl Scope<'_> {
                 &format!("{name} is translated only for a constant, relative path"),
             ));
         };
-        let path = clean(&path);
+        let path = clean_path(&path);
         let absolute = self.folder.dir.join(&path);
         Some(match (name, arguments) {
             ("fileexists", _) => {

@@ -50,7 +50,7 @@ pub(super) fn define(table: &mut Table) {
 }
 
 /// Returns the shortest form of a path, by its text alone.
-pub(crate) fn clean(path: &str) -> String {
+pub fn clean(path: &str) -> String {
     let is_absolute = path.starts_with('/');
     let mut steps = Vec::new();
     for step in path.split('/') {
