@@ -167,7 +167,9 @@ impl Run<'_> {
             }
         }
 
-        if old.is_some_and(|old| has_same_content(&record, old)) {
+        // A confirmed move or import gets a revision and an entry in the log of this apply.
+        let is_unchanged = old.is_some_and(|old| has_same_content(&record, old));
+        if is_unchanged && !self.work.subject.is_confirmed {
             return self.publish(&object.data).await;
         }
 

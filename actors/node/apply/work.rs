@@ -15,6 +15,8 @@ pub(crate) struct Subject {
     pub(crate) planned_state: Arc<PlannedState>,
     /// The record, as it was found under the lock.
     pub(crate) record: Option<Box<Versioned<Record>>>,
+    /// True if this apply has made the move or the import of that record final.
+    pub(crate) is_confirmed: bool,
 }
 
 impl Subject {

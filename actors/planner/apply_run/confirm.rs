@@ -21,10 +21,15 @@ impl ApplyRun<'_> {
         let commit = locker.holder().commit.as_ref();
 
         let subjects = self.jobs.iter_mut().filter_map(|job| job.subject.as_mut());
-        let staying = subjects.filter(|subject| !subject.change.removed);
-        let provisional = staying
-            .filter_map(|subject| subject.record.as_deref_mut())
-            .filter(|it| !it.extras.moved_from.is_empty() || it.extras.is_planned_import);
+        let mut provisional = Vec::new();
+        for subject in subjects.filter(|subject| !subject.change.removed) {
+            if let Some(stored) = subject.record.as_deref_mut()
+                && (!stored.extras.moved_from.is_empty() || stored.extras.is_planned_import)
+            {
+                subject.is_confirmed = true;
+                provisional.push(stored);
+            }
+        }
 
         let confirm = async |stored: &mut Versioned<Record>| {
             let extras = &mut stored.value.extras;
@@ -39,7 +44,7 @@ impl ApplyRun<'_> {
             stored.version = written.await?;
             Ok(())
         };
-        let writes = stream::iter(provisional.map(|stored| confirm(stored)));
+        let writes = stream::iter(provisional.into_iter().map(|stored| confirm(stored)));
         let results: Vec<_> = writes.buffer_unordered(AT_ONCE).collect().await;
         results.into_iter().collect()
     }

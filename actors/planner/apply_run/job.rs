@@ -51,6 +51,7 @@ pub(super) fn take_jobs(plan: &mut Plan) -> Vec<Job> {
             .remove(&change.address)
             .unwrap_or_default();
         let subject = Subject {
+            is_confirmed: false,
             planned_state: Arc::from(planned_state),
             change: Arc::new(change),
             record: None,

@@ -164,7 +164,7 @@ fn an_apply_that_fails_early_keeps_its_moves() {
     estate.rules = json!([]);
     edit(&estate, &with(2, new));
     estate.apply();
-    assert_eq!(estate.deeds(), ["update a", "update old"]);
+    assert_eq!(estate.deeds(), ["update old"]);
 }
 
 #[test]
