@@ -21,9 +21,8 @@ use pravo_state::diagnostic::few;
 use pravo_state::policy::{PolicyChange, Rules};
 use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Diagnostic, Record};
-use pravo_store::{Records, Versioned};
+use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use text::Node;
 
 /// The maximum number of nodes that a message names.
@@ -181,21 +180,6 @@ impl Branch {
         (!self.foreign.is_empty()).then(|| {
             format!("left as they are, because others have changed them and this branch has not: {names}")
         })
-    }
-
-    /// Returns the records as applies have left them, without the moves and imports of plans.
-    pub fn applied_records(records: &Records) -> Records {
-        let applied = records.values().filter(|it| !it.extras.is_planned_import);
-        let at_home = |stored: &Arc<Versioned<Record>>| match stored.extras.moved_from.first() {
-            None => (stored.addr.clone(), Arc::clone(stored)),
-            Some(home) => {
-                let mut returned = Versioned::clone(stored);
-                returned.value.addr = home.clone();
-                returned.value.extras.moved_from.clear();
-                (home.clone(), Arc::new(returned))
-            }
-        };
-        applied.map(at_home).collect()
     }
 }
 

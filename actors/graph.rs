@@ -8,14 +8,17 @@
 //!
 //! Read next: `graph/open.rs` for the parts that are not decided yet, and `planner.rs`.
 
+mod applied;
 pub(crate) mod current;
 pub(crate) mod ephemerals;
 pub(crate) mod open;
 pub(crate) mod policy;
 mod skipped;
+mod successors;
 mod types;
 mod undeclared;
 
+pub use applied::applied_records;
 pub use skipped::{Skipped, SkippedText};
 pub use types::Installed;
 pub(crate) use types::{Typed, Types};

@@ -14,7 +14,9 @@ mod text;
 
 pub use text::SkippedText;
 
-use crate::branch::Branch;
+use super::applied_records;
+use pravo_spec::Undeclared;
+use pravo_spec::terraform::Fate;
 use pravo_state::policy::Rule;
 use pravo_state::{Address, Diagnostic, Mode, Name, RecordedLifecycle};
 use pravo_store::Records;
@@ -65,7 +67,7 @@ impl Skipped {
     /// Follows the records through some texts, given with the oldest first. `own` is the commit of
     /// this job.
     pub fn replay(texts: &[SkippedText], own: Option<&str>, records: &Records) -> Self {
-        let records = Branch::applied_records(records);
+        let records = applied_records(records);
         let mut skipped = Self {
             replayed: records.keys().cloned().collect(),
             ..Self::default()
@@ -104,7 +106,7 @@ impl Skipped {
         !self.traces.is_empty()
     }
 
-    /// Returns the way of the record that an apply has left at an address, if the commits affect it.
+    /// Returns the way of the record that an apply has left at `home`, if the commits affect it.
     pub(crate) fn trace(&self, home: &Address) -> Option<&Trace> {
         self.traces.get(home)
     }
@@ -129,5 +131,19 @@ impl Trace {
 
     fn has_ended(&self) -> bool {
         matches!(self.course, Course::Forgotten | Course::Undecided)
+    }
+}
+
+impl Trace {
+    /// Applies the blocks of this job's text to a record as the skipped commits have left it.
+    pub(super) fn fate(&self, own: &Undeclared) -> Fate {
+        let (address, lifecycle) = match own.fate(&self.address, &self.type_name) {
+            Some(fate) => (fate.address, fate.lifecycle),
+            None => (self.address.clone(), None),
+        };
+        Fate {
+            address,
+            lifecycle: lifecycle.or(Some(self.lifecycle)),
+        }
     }
 }

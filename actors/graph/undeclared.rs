@@ -2,6 +2,7 @@
 //! commits that its job has skipped. To the planner, each move is then a `$from`.
 
 use super::skipped::{Course, Skipped, Trace};
+use super::successors::Successors;
 use super::{Declared, ResourceGraph};
 use pravo_plan::order::Graph;
 use pravo_spec::Undeclared;
@@ -9,7 +10,7 @@ use pravo_spec::terraform::Fate;
 use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_store::Records;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::Arc;
 
 /// All that decides about the records which a root does not declare.
@@ -17,23 +18,6 @@ use std::sync::Arc;
 pub(super) struct Rules<'a> {
     pub(super) own: &'a Undeclared,
     pub(super) skipped: Option<&'a Skipped>,
-}
-
-/// The index of the node whose `$from` names an address.
-pub(super) struct Successors(HashMap<Address, usize>);
-
-impl Successors {
-    pub(super) fn of(nodes: &[Declared]) -> Self {
-        let mut indexes = HashMap::new();
-        for (index, node) in nodes.iter().enumerate() {
-            indexes.extend(node.decl.extras.from.iter().map(|it| (it.clone(), index)));
-        }
-        Self(indexes)
-    }
-
-    pub(super) fn get(&self, address: &Address) -> Option<usize> {
-        self.0.get(address).copied()
-    }
 }
 
 impl Rules<'_> {
@@ -119,20 +103,6 @@ impl Rules<'_> {
 
     fn trace(&self, address: &Address) -> Option<&Trace> {
         self.skipped?.trace(address)
-    }
-}
-
-impl Trace {
-    /// Applies the blocks of this job's text to a record as the skipped commits have left it.
-    pub(super) fn fate(&self, own: &Undeclared) -> Fate {
-        let (address, lifecycle) = match own.fate(&self.address, &self.type_name) {
-            Some(fate) => (fate.address, fate.lifecycle),
-            None => (self.address.clone(), None),
-        };
-        Fate {
-            address,
-            lifecycle: lifecycle.or(Some(self.lifecycle)),
-        }
     }
 }
 

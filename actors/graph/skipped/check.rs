@@ -3,7 +3,7 @@
 use super::{Course, Skipped, Trace};
 use crate::codes;
 use crate::graph::ResourceGraph;
-use crate::graph::undeclared::Successors;
+use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::given_way;
 use pravo_plan::{Action, Change, Plan};

@@ -108,8 +108,8 @@ impl Neighbours {
         }
     }
 
-    /// If a lost object is in a group, treats that group as lost too, so that the users of the group
-    /// are read again.
+    /// If a lost object is in a group, treats that group as lost too, so that its users are read
+    /// again.
     fn add_lost_groups(&mut self, records: &Records) {
         let jobs: HashMap<Link, usize> = self.lost.iter().cloned().collect();
         for (group, members) in uses::through_groups(records.values().map(|it| &it.value)) {

@@ -12,7 +12,7 @@ impl PlanRun<'_> {
     pub(super) async fn check_conditions(&self) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
         let nodes = match &self.options.branch {
-            // The records that a branch leaves out are as its text has them, except those of others.
+            // The records that a branch leaves out fit its text, except those of others.
             Some(branch) => graph.checked_nodes(branch.foreign.keys(), |_| false),
             None => graph.checked_nodes([], |node| self.findings.left_out.contains(node)),
         };

@@ -80,8 +80,8 @@ impl Previews<'_> {
         unreachable!("the last round asks for no other")
     }
 
-    /// Shows the previews of a further round, and returns true if they may be applied. Otherwise the
-    /// report of the last round gets the reasons.
+    /// Shows the previews of a further round, and returns true if they may be applied. Otherwise
+    /// the report of the last round gets the reasons.
     fn may_go_on(&self, approve: &Approve<'_>, last: &mut Report) -> bool {
         for (index, Preview { report, .. }) in self.all.iter().enumerate() {
             let plan = report

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
 use crate::providers::{installer, sources, used_types};
+use pravo_actors::applied_records;
 use pravo_actors::branch::{Branch, Text, Written};
 use pravo_spec::CachedConfig;
 use pravo_state::policy::Policies;
@@ -31,7 +32,7 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
 
     let flag = format!("-base {}", one_line(reference));
     let base = find_base(context, root, reference).map_err(|it| format!("{flag}: {it}"))?;
-    let records = &Branch::applied_records(&start.loaded.records);
+    let records = &applied_records(&start.loaded.records);
 
     // The base gets the providers of the branch, whatever it asks for.
     let read = |context: &Context, specification: CachedConfig| -> Result<Text, Error> {

@@ -131,7 +131,7 @@ impl<'a> Start<'a> {
         Ok(())
     }
 
-    /// Finds the providers, also those of records that are no longer declared and will be destroyed.
+    /// Finds the providers, also those of undeclared records, which will be destroyed.
     fn find_providers(&self) -> Result<(BTreeMap<String, Installed>, Processes), Error> {
         let records = &self.loaded.records;
         let mut installer = installer(self.context, &self.specification);

@@ -165,8 +165,8 @@ impl TestScope {
             .find(|it| it.name == name)
     }
 
-    /// Returns the marks of a variable. A secret of the root stays one in the run of a helper, where
-    /// OpenTofu drops the mark, so a sensitive one causes no error there.
+    /// Returns the marks of a variable. A secret of the root stays one in the run of a helper,
+    /// where OpenTofu drops the mark, so a sensitive one causes no error there.
     fn marks_of(&self, name: &str) -> Marks {
         let own = self.declaration(name).map(|it| it.marks);
         let mut of_root = self.root.iter().flat_map(|it| &it.variables);

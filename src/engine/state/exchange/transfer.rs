@@ -35,7 +35,7 @@ impl State {
 }
 
 impl StateEditor {
-    /// Fails if `apply -state` has written beside a state file, so that the file lacks those changes.
+    /// Fails if `apply -state` has written beside a state file, which then lacks those changes.
     ///
     /// # Errors
     /// Also fails if the file can't be read.

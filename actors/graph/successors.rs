@@ -1,0 +1,22 @@
+//! Finds the node that takes over a former address.
+
+use super::Declared;
+use pravo_state::Address;
+use std::collections::HashMap;
+
+/// The index of the node whose `$from` names an address.
+pub(super) struct Successors(HashMap<Address, usize>);
+
+impl Successors {
+    pub(super) fn of(nodes: &[Declared]) -> Self {
+        let mut indexes = HashMap::new();
+        for (index, node) in nodes.iter().enumerate() {
+            indexes.extend(node.decl.extras.from.iter().map(|it| (it.clone(), index)));
+        }
+        Self(indexes)
+    }
+
+    pub(super) fn get(&self, address: &Address) -> Option<usize> {
+        self.0.get(address).copied()
+    }
+}
