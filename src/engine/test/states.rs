@@ -9,12 +9,18 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git;
 use pravo_spec::CachedConfig;
+use pravo_state::hash::sha256_hex;
 use pravo_state::meta::Cloud;
 use pravo_state::mock::is_mock;
-use pravo_state::{Address, BucketLocation, Holder, Lock, Mode, StateLocation, TransactionId};
+use pravo_state::{
+    Address, BucketLocation, Holder, Lock, Mode, StateLocation, TransactionId, json,
+};
 use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, Written};
+use pravo_terraform::is_configuration_file;
 use pravo_terraform::suite::Recorded;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -37,6 +43,9 @@ pub(super) struct Manifest {
     /// The root, if others may share its shelf. Earlier releases did not name it.
     #[serde(default)]
     root: Option<String>,
+    /// The digest of its files, if it is in no git checkout.
+    #[serde(default)]
+    digest: Option<String>,
     /// The path of the script.
     pub(super) path: String,
     /// The name and the index of the run that applied last.
@@ -54,6 +63,8 @@ pub(super) struct Shelf {
     place: StateLocation,
     /// The name of the root, unless the shelf lies in it.
     root: Option<String>,
+    /// The digest of its files. Outside git, only this shows that two directories are one root.
+    digest: Option<String>,
     manifests: Arc<dyn ObjectStore>,
 }
 
@@ -98,13 +109,15 @@ impl Shelf {
             context: context.clone(),
             place,
             root: written.map(|_| name_of_root(&context.root)),
+            digest: written.and_then(|_| digest_outside_git(&context.root)),
         })
     }
 
     /// Returns the root of a test, if that is not this one.
     pub(super) fn other_root<'a>(&self, manifest: &'a Manifest) -> Option<&'a String> {
         let (own, theirs) = self.root.as_ref().zip(manifest.root.as_ref())?;
-        (own != theirs).then_some(theirs)
+        let is_copy = self.digest.is_some() && self.digest == manifest.digest;
+        (own != theirs && !is_copy).then_some(theirs)
     }
 
     pub(super) fn place_of(&self, id: &str) -> StateLocation {
@@ -145,6 +158,7 @@ impl Shelf {
                 .as_ref()
                 .map_or_else(new_id, |(it, _)| it.id.clone()),
             root: self.root.clone(),
+            digest: self.digest.clone(),
             path: script.path(),
             run: script.steps()[step].name.clone(),
             step,
@@ -204,7 +218,7 @@ impl Shelf {
 
         if let StateLocation::Local(path) = self.place_of(&manifest.id) {
             // Only empty directories and the store's own files are left.
-            std::fs::remove_dir_all(self.context.root.join(path)).ok();
+            fs::remove_dir_all(self.context.root.join(path)).ok();
         }
         self.context.wait(delete(&*self.manifests, &manifest.key()))
     }
@@ -245,6 +259,24 @@ fn name_of_root(root: &Path) -> String {
     let home = git::home_of(root);
     let top = git::checkout_of(root).or(home.parent()).unwrap_or(home);
     format!("./{}", home.strip_prefix(top).unwrap_or(home).display())
+}
+
+/// Returns the digest of the configuration and the variables of a root that git does not know.
+fn digest_outside_git(root: &Path) -> Option<String> {
+    if git::checkout_of(root).is_some() {
+        return None;
+    }
+
+    let mut files = BTreeMap::new();
+    for entry in fs::read_dir(root).ok()? {
+        let name = entry.ok()?.file_name().to_string_lossy().into_owned();
+        let is_input = [".cue", ".tfvars", ".tfvars.json"].map(|it| name.ends_with(it));
+        if is_configuration_file(&name) || is_input.contains(&true) {
+            let bytes = fs::read(root.join(&name)).ok()?;
+            files.insert(name, sha256_hex(&bytes));
+        }
+    }
+    Some(sha256_hex(json::pretty(&files).as_bytes()))
 }
 
 fn parse_place(context: &Context, text: &str) -> Result<StateLocation, Error> {
