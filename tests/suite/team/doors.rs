@@ -78,7 +78,7 @@ none: pravo.#Policy & {rule: {summary: total: 0, approvals: min: 1}}"#;
 /// Returns a sealed folder with the policy, and the ID of a plan that a writer has stored.
 fn guarded() -> (Estate, String) {
     let estate = fresh("");
-    shell(&estate, "rm -r main.cue cue.mod pravo.lock.hcl; : > rc");
+    shell(&estate, "rm -rf main.cue cue.mod pravo.lock.hcl; : > rc");
     estate.world.write("main.tf", FOLDER);
     estate.ends(0, "init");
     estate.ends(0, APPLY);
