@@ -357,9 +357,10 @@ fn sibling_imports(directory: &str) -> BTreeSet<(String, String)> {
             .ok()?
             .with_extension("");
         let module = Module::from_iter(path.iter().map(|part| part.to_string_lossy().into_owned()));
-        // The engine's module `test` is the command of that name.
-        let is_for_tests = |part: &String| part.starts_with("test") && part != "test";
-        (!module.iter().any(|it| is_for_tests(it) || it == "lib")).then_some(module)
+        (!module
+            .iter()
+            .any(|part| part.starts_with("test") || part == "lib"))
+        .then_some(module)
     };
     let files = files("rs").into_iter();
     let modules = BTreeMap::from_iter(files.filter_map(|path| Some((module(&path)?, text(&path)))));
@@ -401,18 +402,38 @@ fn layers_of_the_engine() -> BTreeMap<String, u32> {
 
 #[test]
 fn no_module_of_the_engine_imports_a_higher_layer() {
-    let layers = layers_of_the_engine();
-    let layer = |module: &str| {
-        let found = layers.get(module);
-        *found.unwrap_or_else(|| panic!("architecture.md gives {module} no layer"))
-    };
+    let engine = root().join("src/engine");
+    let mut layers = layers_of_the_engine();
 
-    let mut edges = sibling_imports("src/engine");
-    edges.retain(|(from, _)| !from.contains("::"));
-    assert!(edges.contains(&("test".to_owned(), "plan".to_owned())));
+    // An item that `lib.rs` exports has the layer of its module.
+    for path in imports(&Module::new(), &text(&engine.join("lib.rs"))) {
+        if let [module, .., item] = &path[..]
+            && let Some(&layer) = layers.get(module)
+        {
+            layers.entry(item.clone()).or_insert(layer);
+        }
+    }
+    assert_eq!(layers["Planned"], layers["plan"]);
 
-    edges.retain(|(from, to)| layer(from) < layer(to));
-    assert_eq!(edges, BTreeSet::new());
+    let mut wrong = Vec::new();
+    for file in files("rs") {
+        let Ok(path) = file.strip_prefix(&engine).map(|it| it.with_extension("")) else {
+            continue;
+        };
+        let module = Module::from_iter(path.iter().map(|it| it.to_string_lossy().into_owned()));
+        if module == ["lib"] {
+            continue;
+        }
+
+        let own = layers.get(&module[0]);
+        let own = own.unwrap_or_else(|| panic!("architecture.md gives {} no layer", module[0]));
+        for used in imports(&module, &text(&file)) {
+            if layers.get(&used[0]).is_some_and(|layer| layer > own) {
+                wrong.push(format!("{} imports {}", path.display(), used.join("::")));
+            }
+        }
+    }
+    none(wrong);
 }
 
 #[test]
