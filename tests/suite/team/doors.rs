@@ -42,7 +42,7 @@ const WRITING: [(&str, &str, [bool; 3]); 28] = [
     ("state push", "-force empty.json", ADMINS),
     ("state push", "-force pulled", ADMINS),
     ("state recover", "recovery.json", WRITERS),
-    ("state unlock", "", WRITERS),
+    ("state unlock", "terraform_data.a", WRITERS),
     ("protect init", "--encrypt --yes --allow-local", NOBODY),
     ("protect rekey", "--yes", ADMINS),
     ("protect off", "--yes", ADMINS),
@@ -62,6 +62,9 @@ const OTHERS: &str = "adopt, completions, console, cue, eval, fmt, force-unlock,
     show, state, state check-store, state dependents, state graph, state list, state locks, \
     state log, state pull, state query, state show, state verify, test, validate, version, view, \
     why, workspace, workspace list, workspace select, workspace show";
+
+/// The errors of commands that were let in, and then found nothing to clean up.
+const NOTHING_TO_DO: [&str; 2] = ["cannot read recovery.json", "is not locked"];
 
 const FOLDER: &str = r#"
 resource "terraform_data" "a" {}
@@ -151,7 +154,7 @@ fn no_command_gets_around_a_role_or_a_policy() {
             let printed = text(&output.stderr);
 
             let has_passed = matches!(output.status.code(), Some(0 | 2))
-                || printed.contains("cannot read recovery.json");
+                || NOTHING_TO_DO.iter().any(|it| printed.contains(it));
             let must_keep = !is_allowed || allowed == ALL;
             if has_passed != is_allowed || must_keep && contents() != before {
                 wrong.push(format!("{person}: {line}: {printed}"));
