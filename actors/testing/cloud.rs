@@ -57,6 +57,8 @@ pub(crate) struct Inner {
     pub(crate) suffix: String,
     /// Every call: `plan a`, `create a`, `read a`, …
     pub(crate) calls: Vec<String>,
+    /// The names of the things whose changes have met a mishap.
+    pub(crate) struck: Vec<String>,
     pub(crate) launched: usize,
     pub(crate) closed: usize,
     /// The bytes that a plugin keeps of each thing; `None` if its memory can't be measured.
@@ -460,6 +462,10 @@ impl Plugin for CloudPlugin {
             };
             let _work = self.begin(call, about).await?;
             let mishap = self.mishap(about);
+            if mishap.is_some() {
+                self.cloud.lock().struck.push(name_of(about));
+            }
+
             let mut diagnostics = Vec::new();
             match mishap {
                 Some(Mishap::Panic) => panic!("the test wants it"),

@@ -154,13 +154,11 @@ impl History {
         let job = &self.running[index];
         let commit = job.commit;
 
-        let mut failing = None;
         if self.dice.one_in(15) {
             let mishap = [Mishap::Refused, Mishap::HalfDone, Mishap::TimesOut][self.dice.below(3)];
             let names = [self.texts[commit].names(), self.world.cloud.names()].concat();
             if let Some(name) = names.get(self.dice.below(names.len() + 1)) {
                 self.world.cloud.mishap(name, mishap);
-                failing = Some(name.clone());
             }
         }
         let has_ended = if self.dice.one_in(80) {
@@ -170,7 +168,7 @@ impl History {
         };
         self.world.cloud.heal();
 
-        self.check_calls(commit, failing.as_deref())?;
+        self.check_calls(commit)?;
         self.queue.check_turn(&self.world, commit)?;
         if has_ended {
             let ending = self.running.remove(index).ending();
@@ -193,20 +191,21 @@ impl History {
         }
     }
 
-    fn check_calls(&mut self, commit: usize, failing: Option<&str>) -> Result<(), Fault> {
+    fn check_calls(&mut self, commit: usize) -> Result<(), Fault> {
         for call in self.world.cloud.calls() {
             let Some(("create" | "update" | "delete", name)) = call.split_once(' ') else {
                 continue;
             };
-            if failing == Some(name) {
-                self.queue.note_failure(commit, name);
-                self.lines.push(format!("job {commit}: {call} fails"));
-            } else {
-                self.lines.push(format!("job {commit}: {call}"));
-            }
+            self.lines.push(format!("job {commit}: {call}"));
             if self.changed_by.insert(name.to_owned(), commit) > Some(commit) {
                 return Err(Fault::UndoneCommit);
             }
+        }
+
+        // A call may fail in a later turn than that in which it began.
+        for name in std::mem::take(&mut self.world.cloud.lock().struck) {
+            self.queue.note_failure(commit, &name);
+            self.lines.push(format!("job {commit}: {name} fails"));
         }
         Ok(())
     }
