@@ -292,9 +292,13 @@ impl ApplyRun<'_> {
             return Err(error);
         }
 
+        // Only a plan with `-base` asks which outputs a commit has written.
+        let has_commit = self.context.locker.holder().commit.is_some();
+        let outputs = self.plan.outputs.keys().filter(|_| has_commit);
+
         let begin = self.transaction.send(Begin {
             scope: self.scope(),
-            outputs: self.plan.outputs.keys().cloned().collect(),
+            outputs: outputs.cloned().collect(),
         });
         let (begun, checked) = tokio::join!(begin, self.check_plan());
         begun.map_err(|_| actor_ended("the transaction"))??;
