@@ -44,7 +44,7 @@ impl ApplyRun<'_> {
             stored.version = written.await?;
             Ok(())
         };
-        let writes = stream::iter(provisional.into_iter().map(|stored| confirm(stored)));
+        let writes = stream::iter(provisional.into_iter().map(confirm));
         let results: Vec<_> = writes.buffer_unordered(AT_ONCE).collect().await;
         results.into_iter().collect()
     }
