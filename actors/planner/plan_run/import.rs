@@ -82,8 +82,9 @@ impl PlanRun<'_> {
                 "is a data source; only resources are imported".to_owned()
             }
             Some(_) if self.findings.records.get(address).is_some() => format!(
-                "is recorded already; if it is to be another object, run \"pravo state rm \
-                 {address}\" first"
+                "is recorded already; if it is to be another object, run \"pravo state rm {}\" \
+                 first",
+                graph.spelling.argument(address)
             ),
             Some(index) => return Ok(index),
         };
