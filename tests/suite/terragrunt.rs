@@ -3,7 +3,7 @@
 use crate::plans::wait_until;
 use crate::world::{PRAVO, World, has, text};
 use std::fs::File;
-use std::process::{Child, Stdio};
+use std::process::Child;
 
 const NET: &str = r#"
 variable "name" {}
@@ -108,13 +108,15 @@ fn start_job(world: &World, number: u32) -> Child {
             value.replace("${{ github.run_number }}", &number.to_string()),
         );
     }
+
+    let log = File::create(world.dir.join(format!("log{number}"))).unwrap();
     command
         .args(["-ec", step["run"].as_str().unwrap()])
         .current_dir(world.dir.join(format!("job{number}")))
         .env("TG_TF_PATH", world.dir.join("tofu"))
         .env("PRAVO_ALLOW_LOCAL_EXEC", "1")
-        .stdout(Stdio::null())
-        .stderr(File::create(world.dir.join(format!("log{number}"))).unwrap())
+        .stdout(log.try_clone().unwrap())
+        .stderr(log)
         .spawn()
         .unwrap()
 }
