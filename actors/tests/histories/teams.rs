@@ -324,7 +324,10 @@ impl History {
         }
         for (address, record) in &now.records {
             let was = before.records.get(address);
-            let is_written = was.is_none_or(|was| was.at() != record.at());
+
+            // An apply confirms a move as soon as it has begun, and keeps the revision for that.
+            let is_written =
+                was.is_none_or(|was| was.at() != record.at() || !was.extras.moved_from.is_empty());
             if is_written && !record.config_hash.is_empty() && record.extras.moved_from.is_empty() {
                 let id = record.attributes.id().unwrap();
                 self.applied_at.insert(id, address.to_string());
