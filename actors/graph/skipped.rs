@@ -53,13 +53,13 @@ pub(crate) struct Trace {
 /// Says what a queue would have done with a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Course {
-    /// It has kept the record.
+    /// The commits have kept the record.
     Recorded,
-    /// It has destroyed the object. A later commit may still have a use for it.
+    /// A commit has destroyed the object. A later commit may still need that object.
     Destroyed,
-    /// It has removed the record, and left the object.
+    /// A commit has removed the record, and left the object in place.
     Forgotten,
-    /// It may have moved the record to an address that only a provider can tell.
+    /// A commit may have moved the record. Its new address depends on a value from a provider.
     Undecided,
 }
 

@@ -1,4 +1,4 @@
-//! What one skipped commit says about records.
+//! Reads the moves, removals, imports and policies that one skipped commit declares.
 
 use super::{Course, Trace};
 use crate::graph::open::{Deciders, decide_by_records};

@@ -53,9 +53,9 @@ fn hash_of(commit: usize) -> String {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Ending {
     Succeeded,
-    /// It may succeed if it is run again.
+    /// The job has failed, and may succeed if it is run again.
     Failed(String),
-    /// It needs a skipped commit to be applied first.
+    /// The job was refused, because a commit that it skips has to be applied first.
     Refused(String),
 }
 

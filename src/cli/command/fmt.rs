@@ -210,7 +210,7 @@ impl Formatter<'_> {
             return self.ui.verbatim(&text);
         }
 
-        // It remembers a failure for the exit code.
+        // `Output` remembers a failed write for the exit code, so the results can be ignored here.
         let mut output = ui::Output::new();
         let _ = output.write_all(&self.bytes_of(&text));
         let _ = output.flush();
