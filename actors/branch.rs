@@ -17,12 +17,12 @@ use crate::codes;
 use crate::evaluator::state::Match;
 use crate::run::RunError;
 use crate::trunk::given_way;
-use pravo_state::diagnostic::few;
 use pravo_state::policy::{PolicyChange, Rules};
 use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Diagnostic, Record};
+use pravo_state::{Address, Diagnostic, Record, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use text::Node;
 
 /// The maximum number of nodes that a message names.
@@ -43,6 +43,8 @@ pub struct Origin {
 #[derive(Debug, Default)]
 pub struct Branch {
     pub(crate) reference: String,
+    /// The spelling of the root, for messages.
+    spelling: Arc<Spelling>,
     /// The nodes and records that it edits, and those that depend on them.
     pub(crate) reached: BTreeSet<Address>,
     /// The nodes and records that others have changed, each with the digest of what the branch
@@ -83,6 +85,7 @@ impl Branch {
     ) -> Result<Self, RunError> {
         let mut branch = Self {
             reference: origin.reference.clone(),
+            spelling: own.spelling(),
             ..Self::default()
         };
         let mut edited = Vec::new();
@@ -158,7 +161,7 @@ impl Branch {
         nodes: &[&Address],
         mut records: impl Iterator<Item = &'a Record>,
     ) -> RunError {
-        let names = few(nodes.iter().copied(), MOST_NAMED);
+        let names = self.spelling.few(nodes.iter().copied(), MOST_NAMED);
         let commit = records.find_map(|it| it.extras.commit.as_deref());
         let by = commit.map(|it| format!(" (last by commit {})", short_hash(it)));
         let summary = format!(
@@ -176,7 +179,7 @@ impl Branch {
 
     /// Returns a warning that names the work of others.
     pub(crate) fn warning(&self) -> Option<String> {
-        let names = few(self.foreign.keys(), MOST_NAMED);
+        let names = self.spelling.few(self.foreign.keys(), MOST_NAMED);
         (!self.foreign.is_empty()).then(|| {
             format!("left as they are, because others have changed them and this branch has not: {names}")
         })

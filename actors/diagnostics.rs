@@ -3,10 +3,14 @@
 use crate::codes;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
-use pravo_state::{Address, Diagnostic, Severity};
+use pravo_state::{Address, Diagnostic, Severity, Spelling};
 
 /// Adds the node's address to a diagnostic, and the attribute if there is one.
-pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic {
+pub(crate) fn about(
+    address: &Address,
+    mut diagnostic: Diagnostic,
+    spelling: &Spelling,
+) -> Diagnostic {
     let summary = match diagnostic.summary.trim() {
         "" => std::mem::take(&mut diagnostic.detail),
         text => text.to_owned(),
@@ -18,7 +22,7 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
     };
     // Only the first line of an error begins at the margin, so that errors can be counted.
     diagnostic.summary = summary.replace('\n', "\n  ");
-    diagnostic.add_subject(&format!("{address}{path}"));
+    diagnostic.add_subject(&(spelling.of(address) + &path));
     diagnostic.address = Some(address.clone());
     if !diagnostic.detail.is_empty() {
         let lines: Vec<String> = diagnostic
@@ -34,7 +38,7 @@ pub(crate) fn about(address: &Address, mut diagnostic: Diagnostic) -> Diagnostic
 
 /// Returns the errors of an unusable provider. They are the same for all its nodes, so that they
 /// are shown once.
-pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
+pub(crate) fn not_ready(key: &str, problem: Problem, spelling: &Spelling) -> RunError {
     let errors = problem
         .diagnostics()
         .into_iter()
@@ -46,7 +50,7 @@ pub(crate) fn not_ready(key: &str, problem: Problem) -> RunError {
             Some(path) => format!(".{path}"),
             None => String::new(),
         };
-        diagnostic.add_subject(&format!("provider {key}{path}"));
+        diagnostic.add_subject(&format!("provider {}{path}", spelling.provider(key)));
     }
     RunError {
         error_kind: ErrorKind::Failed,

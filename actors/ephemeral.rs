@@ -201,7 +201,7 @@ impl Ephemerals {
         request: &EphemeralCall,
     ) -> Result<Data, RunError> {
         if self.cancellation.is_set() {
-            let address = ephemeral.address();
+            let address = self.graph.spell(ephemeral.address());
             return Err(RunError::failed(format!(
                 "{address}: not checked, because the run was stopped"
             )));
@@ -236,7 +236,7 @@ impl Ephemerals {
             // An error about an attribute gets the position of that attribute.
             let position = ephemeral.decl.position.as_ref();
             let position = position.filter(|_| diagnostic.attribute.is_none());
-            about(address, diagnostic).at(position)
+            about(address, diagnostic, &self.graph.spelling).at(position)
         });
         let mut error = RunError {
             error_kind: ErrorKind::Failed,
@@ -257,8 +257,10 @@ impl Ephemerals {
         };
         let source = &self.graph.instances[&now.key].decl.source;
         let plugin = self.providers.of_instance(now, source).acquire().await;
-        let plugin =
-            plugin.map_err(|problem| Problem::Refused(not_ready(&now.key, problem).diagnostics))?;
+        let plugin = plugin.map_err(|problem| {
+            let error = not_ready(&now.key, problem, &self.graph.spelling);
+            Problem::Refused(error.diagnostics)
+        })?;
         let call = plugin.call(OpenEphemeral {
             type_name: type_name.to_owned(),
             config: request.config.clone(),
@@ -408,7 +410,10 @@ impl Keeper {
             Ok(Ok(warnings)) => self.emit_warnings(warnings),
             Ok(Err(error)) => self.warn("could not be closed", error),
             Err(_) => {
-                let text = format!("{}: its provider did not close it in time", self.address);
+                let text = format!(
+                    "{}: its provider did not close it in time",
+                    self.progress.spelling.of(&self.address)
+                );
                 self.send(Diagnostic::warning(text));
             }
         }
@@ -417,7 +422,11 @@ impl Keeper {
     /// Reports a failure as a warning, because the value is still in use.
     fn warn(&self, what: &str, error: CallError) {
         for reported in Problem::from(error).diagnostics() {
-            let text = format!("{} {what}: {}", self.address, reported.summary);
+            let text = format!(
+                "{} {what}: {}",
+                self.progress.spelling.of(&self.address),
+                reported.summary
+            );
             let mut warning = Diagnostic::warning(text);
             warning.detail = reported.detail;
             self.send(warning);
@@ -426,7 +435,7 @@ impl Keeper {
 
     fn emit_warnings(&self, warnings: Vec<Diagnostic>) {
         for warning in warnings {
-            self.send(about(&self.address, warning));
+            self.send(about(&self.address, warning, &self.progress.spelling));
         }
     }
 

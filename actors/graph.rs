@@ -26,6 +26,7 @@ pub(crate) use types::{Typed, Types};
 use crate::run::RunError;
 use ephemerals::Ephemerals;
 use open::Open;
+use pravo_plan::decide::destroy::Objection;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue};
 use pravo_spec::saved::UnreadProtection;
@@ -87,7 +88,7 @@ pub(crate) struct ResourceGraph {
     /// The rules of the root's language.
     pub(crate) conventions: Conventions,
     /// Spells addresses as that language does.
-    pub(crate) spelling: Spelling,
+    pub(crate) spelling: Arc<Spelling>,
     /// The rules for records that are not declared.
     pub(crate) undeclared: Arc<Undeclared>,
     /// The effects of the commits that this job may have skipped.
@@ -112,16 +113,19 @@ impl ResourceGraph {
         let secrets = spec.open_secrets()?;
         let declared = spec.declarations();
         let conventions = declared.conventions;
+        let spelling = Arc::new(declared.spelling());
         let default_age = Arc::new(age(&declared.settings.refresh));
 
-        let mut nodes = declared_nodes(declared, &installed, &types, &default_age)?;
-        let ephemerals = Ephemerals::new(declared, &installed)?;
+        let mut nodes = declared_nodes(declared, &installed, &types, &default_age, &spelling)?;
+        let ephemerals = Ephemerals::new(declared, &installed, &spelling)?;
 
         let edges = nodes
             .iter()
             .map(|node| (node.decl.address.clone(), node.dependencies.iter()));
         let graph = Graph::new(edges);
-        let sorted = graph.sorted().map_err(|cycle| cycle_error(&cycle))?;
+        let sorted = graph
+            .sorted()
+            .map_err(|cycle| cycle_error(&cycle, &spelling))?;
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
         let undeclared = Arc::clone(&declared.undeclared);
@@ -154,10 +158,7 @@ impl ResourceGraph {
             names: names_with_versions(&installed),
             fingerprint: declared.fingerprint().to_owned(),
             checked: declared.checked.clone(),
-            spelling: Spelling {
-                syntax: conventions.syntax,
-                types: declared.types.clone().unwrap_or_default(),
-            },
+            spelling,
             has_answers: false,
             unread_protection: None,
             nodes,
@@ -265,6 +266,21 @@ impl ResourceGraph {
                 .filter(|index| !is_behind[*index] && !self.open.holds(*index))
                 .collect(),
         )
+    }
+
+    /// Spells an address for a message.
+    pub(crate) fn spell(&self, address: &Address) -> String {
+        self.spelling.of(address)
+    }
+
+    /// Lists the first few of some addresses for a message.
+    pub(crate) fn list<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> String {
+        pravo_plan::some_of(&self.spelling.all(addresses))
+    }
+
+    /// Returns the text of an objection to destroying the object at an address.
+    pub(crate) fn objection_text(&self, address: &Address, objection: &Objection) -> String {
+        objection.text(self.syntax_at(address), &self.spelling)
     }
 
     /// Returns the index of a declared node.
@@ -405,6 +421,7 @@ fn declared_nodes(
     installed: &BTreeMap<String, Installed>,
     types: &Types,
     default_age: &Arc<Age>,
+    spelling: &Spelling,
 ) -> Result<Vec<Declared>, RunError> {
     let mut nodes = Vec::with_capacity(declared.nodes.len());
     let data_age = if declared.conventions.age_covers_data_sources {
@@ -414,7 +431,7 @@ fn declared_nodes(
     };
 
     for (index, decl) in declared.nodes.iter().enumerate() {
-        let typed = find_type(decl, installed, types)?;
+        let typed = find_type(decl, installed, types, spelling)?;
         let own_age = decl.extras.refresh.as_ref().map(age);
         let usual_age = match decl.mode {
             Mode::Managed => default_age,
@@ -436,6 +453,7 @@ fn find_type(
     decl: &NodeDecl,
     installed: &BTreeMap<String, Installed>,
     types: &Types,
+    spelling: &Spelling,
 ) -> Result<Arc<Typed>, RunError> {
     let source = decl.resource_type.source.as_str();
     let type_name = &decl.resource_type.type_name;
@@ -452,7 +470,7 @@ fn find_type(
     };
     Err(RunError::failed(format!(
         "{}: the provider {provider} has no {what} {type_name}",
-        decl.address
+        spelling.of(&decl.address)
     )))
 }
 
@@ -531,7 +549,7 @@ fn not_installed(source: &str) -> RunError {
     ))
 }
 
-fn cycle_error(cycle: &[Address]) -> RunError {
-    let names = Vec::from_iter(cycle.iter().map(Address::as_str));
+fn cycle_error(cycle: &[Address], spelling: &Spelling) -> RunError {
+    let names = spelling.all(cycle);
     RunError::specification(format!("dependency cycle between {}", names.join(", ")))
 }

@@ -4,7 +4,7 @@ use crate::options::Options;
 use crate::run::RunError;
 use crate::trunk::is_ranked;
 use crate::writes::Writes;
-use pravo_state::{Holder, Lock, Newest, Outputs};
+use pravo_state::{Holder, Lock, Newest, Outputs, Spelling};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 
@@ -134,6 +134,7 @@ impl Loaded {
         locker: &Locker,
         reading: Reading,
         writes: &mut Writes,
+        spelling: &Spelling,
     ) -> Result<(), RunError> {
         if *writes != Writes::Nothing {
             match locker.finish_moves(&self.records).await {
@@ -142,7 +143,7 @@ impl Loaded {
                     return Ok(());
                 }
                 Err(LockError::State(_)) if *writes != Writes::All => *writes = Writes::Nothing,
-                Err(refusal) => return Err(RunError::rejected("plan", &refusal)),
+                Err(refusal) => return Err(RunError::rejected("plan", &refusal, spelling)),
             }
         }
         moves::as_finished(&mut self.records);

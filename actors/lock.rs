@@ -14,7 +14,7 @@ use actix::{
     Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, AtomicResponse, Context, Handler,
     Message, MessageResult, Recipient, ResponseActFuture, WrapFuture, fut,
 };
-use pravo_state::{Address, ClockAndRng, Diagnostic};
+use pravo_state::{Address, ClockAndRng, Diagnostic, Spelling};
 use pravo_store::{CONFIRM_WITHIN, HeldLock, Locker, RENEW_EVERY};
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -42,6 +42,7 @@ struct Shared {
     locker: Locker,
     clock: Arc<dyn ClockAndRng>,
     planner: Recipient<LockLost>,
+    spelling: Arc<Spelling>,
     renewals: Arc<Semaphore>,
 }
 
@@ -53,12 +54,14 @@ impl Lock {
         locker: Locker,
         clock: Arc<dyn ClockAndRng>,
         planner: Recipient<LockLost>,
+        spelling: Arc<Spelling>,
     ) -> HashMap<Address, Addr<Self>> {
         let renewals = Arc::new(Semaphore::new(AT_ONCE));
         let shared = Rc::new(Shared {
             locker,
             clock,
             planner,
+            spelling,
             renewals,
         });
 
@@ -124,8 +127,9 @@ impl Lock {
         work: impl Future<Output = Result<HeldLock, pravo_store::LockLost>> + 'static,
     ) -> ResponseActFuture<Self, Result<(), RunError>> {
         let planner = self.shared.planner.clone();
+        let spelling = Arc::clone(&self.shared.spelling);
         let work = async move {
-            let written = work.await.map_err(|lost| to_run_error(&lost));
+            let written = work.await.map_err(|lost| to_run_error(&lost, &spelling));
 
             // Waits for the planner, so that the apply has stopped before this lock answers its
             // node.
@@ -160,12 +164,12 @@ impl Lock {
 #[rtype(result = "()")]
 pub(crate) struct LockLost(pub(crate) RunError);
 
-fn to_run_error(lost: &pravo_store::LockLost) -> RunError {
+fn to_run_error(lost: &pravo_store::LockLost, spelling: &Spelling) -> RunError {
     let error_kind = match lost {
         pravo_store::LockLost::Lost { .. } => ErrorKind::Locked,
         pravo_store::LockLost::Unconfirmed(_) => ErrorKind::Failed,
     };
-    RunError::of(error_kind, Diagnostic::error(lost.to_string()))
+    RunError::of(error_kind, Diagnostic::error(lost.text(spelling)))
 }
 
 impl Actor for Lock {

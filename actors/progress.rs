@@ -4,14 +4,16 @@ use crate::cancellation::Cancellation;
 use crate::diagnostics::about;
 use crate::evaluator::client::EvaluatorClient;
 use crossbeam_channel::Sender;
-use pravo_state::{Address, Diagnostic, Event, Operation};
+use pravo_state::{Address, Diagnostic, Event, Operation, Spelling};
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 pub(crate) struct Progress {
     events: Sender<Event>,
+    pub(crate) spelling: Arc<Spelling>,
     /// Knows the secrets that an `id` must not show.
     evaluator: EvaluatorClient,
     cancellation: Rc<Cancellation>,
@@ -22,11 +24,13 @@ pub(crate) struct Progress {
 impl Progress {
     pub(crate) fn new(
         events: Sender<Event>,
+        spelling: Arc<Spelling>,
         evaluator: EvaluatorClient,
         cancellation: Rc<Cancellation>,
     ) -> Self {
         Self {
             events,
+            spelling,
             evaluator,
             cancellation,
             warned: RefCell::default(),
@@ -43,7 +47,7 @@ impl Progress {
     /// is emitted once.
     pub(crate) fn warn(&self, address: &Address, warnings: Vec<Diagnostic>) {
         for warning in warnings {
-            let diagnostic = about(address, warning);
+            let diagnostic = about(address, warning, &self.spelling);
             let text = format!("{}\n{}", diagnostic.summary, diagnostic.detail);
             if self.warned.borrow_mut().insert(text) {
                 let addr = Some(address.clone());

@@ -68,11 +68,12 @@ impl RunError {
 
     /// Creates the error for a run that could not get its locks. `what` is the command, such as
     /// `apply`.
-    pub fn rejected(what: &str, refusal: &pravo_store::LockError) -> Self {
+    pub fn rejected(what: &str, refusal: &pravo_store::LockError, spelling: &Spelling) -> Self {
         match refusal {
             pravo_store::LockError::State(error) => Self::failed(error.to_string()),
             _ => {
-                let mut diagnostic = Diagnostic::error(format!("{what} rejected: {refusal}"));
+                let reason = refusal.text(spelling);
+                let mut diagnostic = Diagnostic::error(format!("{what} rejected: {reason}"));
                 if let pravo_store::LockError::Held { lock, .. } = refusal {
                     diagnostic.address = Some(lock.addr.clone());
                 }

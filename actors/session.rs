@@ -371,6 +371,7 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
     let providers = Rc::new(providers);
     let progress = Rc::new(Progress::new(
         job.events,
+        Arc::clone(&graph.spelling),
         evaluator.clone(),
         Rc::clone(&cancellation),
     ));

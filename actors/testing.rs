@@ -152,7 +152,8 @@ impl World {
     pub(crate) fn load(locker: &Locker, reading: Reading) -> Result<Loaded, RunError> {
         let mut loaded = block_on(Loaded::read(locker, reading)).unwrap()?;
         if moves::unfinished(&loaded.records).next().is_some() {
-            block_on(loaded.finish_moves(locker, reading, &mut Writes::All)).unwrap()?;
+            block_on(loaded.finish_moves(locker, reading, &mut Writes::All, &Default::default()))
+                .unwrap()?;
         }
         Ok(loaded)
     }

@@ -25,8 +25,8 @@ use actix::{
 use pravo_state::policy::Approval;
 use pravo_state::transaction::Scope;
 use pravo_state::{
-    Address, ClockAndRng, Diagnostic, Record, Revision, Status, Time, Touched, Transaction as Log,
-    TransactionId, TransactionKind,
+    Address, ClockAndRng, Diagnostic, Record, Revision, Spelling, Status, Time, Touched,
+    Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{Recovery, Refused};
 use pravo_store::{Error, Locker, OpenTransaction, Version};
@@ -41,6 +41,7 @@ pub(crate) struct Transaction {
     clock: Arc<dyn ClockAndRng>,
     /// The project's directory, where a recovery file is put.
     root: PathBuf,
+    spelling: Arc<Spelling>,
     id: TransactionId,
     kind: TransactionKind,
     started: Time,
@@ -64,6 +65,7 @@ impl Transaction {
         locker: Locker,
         clock: Arc<dyn ClockAndRng>,
         root: PathBuf,
+        spelling: Arc<Spelling>,
         id: TransactionId,
         kind: TransactionKind,
         guard: EndGuard,
@@ -73,6 +75,7 @@ impl Transaction {
             locker,
             clock,
             root,
+            spelling,
             id,
             kind,
             open: None,
@@ -111,7 +114,7 @@ impl Transaction {
 
     /// Saves the failed writes to a recovery file, and returns an error that says how to continue.
     fn save_for_recovery(&mut self, refused: Refused, error: &Error) -> RunError {
-        let address = refused.addr.clone();
+        let address = self.spelling.of(&refused.addr);
         self.refused.push(refused);
         let recovery = Recovery {
             txn: self.id.clone(),

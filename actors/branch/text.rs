@@ -8,7 +8,7 @@ use crate::run::RunError;
 use pravo_plan::OutputValue;
 use pravo_spec::Specified;
 use pravo_state::policy::{Policies, PolicyChange, Rules};
-use pravo_state::{Address, Mode, Output, Outputs, Time, json};
+use pravo_state::{Address, Mode, Output, Outputs, Spelling, Time, json};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,6 +38,12 @@ pub(super) struct Node {
 }
 
 impl Text {
+    /// Returns the spelling of its addresses.
+    pub(super) fn spelling(&self) -> Arc<Spelling> {
+        let spelling = self.graph.as_ref().map(|it| Arc::clone(&it.spelling));
+        spelling.unwrap_or_default()
+    }
+
     /// Evaluates a specification. No provider is asked.
     ///
     /// # Errors

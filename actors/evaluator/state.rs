@@ -404,9 +404,12 @@ impl EvalState {
             return Ok(None);
         };
         let object = node.typed.object(record);
-        object
-            .map(Some)
-            .map_err(|problem| SpecErrors::one(format!("the record of {}: {problem}", record.addr)))
+        object.map(Some).map_err(|problem| {
+            SpecErrors::one(format!(
+                "the record of {}: {problem}",
+                self.graph.spell(&record.addr)
+            ))
+        })
     }
 
     /// Has a node filled in together with the next ones. A local of Terraform that reads all
@@ -511,7 +514,9 @@ impl EvalState {
 
     fn index(&self, address: &Address) -> Result<usize, SpecErrors> {
         let index = self.graph.index(address);
-        index.ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
+        index.ok_or_else(|| {
+            SpecErrors::one(format!("{} is not declared", self.graph.spell(address)))
+        })
     }
 
     fn config_at(&mut self, index: usize) -> Result<Data, SpecErrors> {
@@ -549,7 +554,7 @@ impl EvalState {
         }
         let address = &decl.address;
         let wrong = |what: String| {
-            let origin = graph.conventions.syntax.part_of(address, Term::Import);
+            let origin = graph.spelling.part_of(address, Term::Import);
             let text = format!("{origin}: {what}");
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };

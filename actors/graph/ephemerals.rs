@@ -3,7 +3,7 @@
 use super::{Installed, Typed};
 use crate::run::RunError;
 use pravo_spec::{Declarations, Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
-use pravo_state::{Address, Function};
+use pravo_state::{Address, Function, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -62,10 +62,11 @@ impl Ephemerals {
     pub(super) fn new(
         declared: &Declarations,
         installed: &BTreeMap<String, Installed>,
+        spelling: &Spelling,
     ) -> Result<Self, RunError> {
         let mut list = Vec::with_capacity(declared.ephemerals.len());
         for decl in declared.ephemerals.iter().cloned() {
-            let what = what(&decl, installed)?;
+            let what = what(&decl, installed, spelling)?;
             list.push(EphemeralValue { decl, what });
         }
         // Variables are available from the start, so nothing waits for them.
@@ -143,7 +144,11 @@ impl Ephemerals {
 }
 
 /// Looks up the schema of an ephemeral resource or a function.
-fn what(decl: &EphemeralDecl, installed: &BTreeMap<String, Installed>) -> Result<What, RunError> {
+fn what(
+    decl: &EphemeralDecl,
+    installed: &BTreeMap<String, Installed>,
+    spelling: &Spelling,
+) -> Result<What, RunError> {
     let (resource_type, word) = match &decl.what {
         Ephemeral::Variable(_)
         | Ephemeral::Sensitive(_)
@@ -176,7 +181,10 @@ fn what(decl: &EphemeralDecl, installed: &BTreeMap<String, Installed>) -> Result
     found.ok_or_else(|| {
         RunError::failed(format!(
             "{}: the provider {} v{} has no {word} {}",
-            decl.address, resource_type.source, plugin.version, resource_type.type_name
+            spelling.of(&decl.address),
+            resource_type.source,
+            plugin.version,
+            resource_type.type_name
         ))
     })
 }

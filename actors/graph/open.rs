@@ -8,7 +8,7 @@ use crate::secrets::Secrets;
 use pravo_plan::DecidingValue;
 use pravo_plan::order::Graph;
 use pravo_spec::{FormerName, OpenContainer, OutputDecl, SpecErrors, Specified, Undecided};
-use pravo_state::{Address, Record};
+use pravo_state::{Address, Record, Spelling};
 use pravo_store::Records;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, BTreeSet};
@@ -265,24 +265,24 @@ pub(crate) fn prefixes(address: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the name of a container for messages.
-pub(crate) fn name_of(container: &OpenContainer) -> String {
+pub(crate) fn name_of(container: &OpenContainer, spelling: &Spelling) -> String {
     match (&container.path, &container.position) {
-        (Some(path), _) => path.to_string(),
+        (Some(path), _) => spelling.of(path),
         (None, Some(position)) => position.to_string(),
         (None, None) => "the package".to_owned(),
     }
 }
 
 /// Describes the position of a container and what it waits for.
-pub(crate) fn describe(container: &OpenContainer) -> String {
+pub(crate) fn describe(container: &OpenContainer, spelling: &Spelling) -> String {
     let what = match &container.undecided {
         Undecided::Field(field) => format!("its {field}"),
         _ => "which resources exist".to_owned(),
     };
-    let waits_for: Vec<&str> = container.waits_for.iter().map(Address::as_str).collect();
+    let waits_for = spelling.all(&container.waits_for);
     format!(
         "{}: {what} is known only after {}",
-        name_of(container),
+        name_of(container, spelling),
         waits_for.join(", ")
     )
 }

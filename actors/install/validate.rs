@@ -9,7 +9,7 @@ use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
 use pravo_spec::{Declarations, Ephemeral, Language, Position, ResourceType};
 use pravo_state::{
-    Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity,
+    Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity, Spelling,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,13 +43,15 @@ impl Installer {
             .enable_all()
             .build()
             .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
+        let declared = specification.declarations();
+        let spelling = declared.spelling();
         let mut diagnostics = Vec::new();
-        for (source, users) in users_by_source(&specification.declarations()) {
+        for (source, users) in users_by_source(&declared) {
             let found = self.one(&source)?;
-            let checks = checks(specification, &found.installed.schema, users)?;
-            let answers = runtime.block_on(self.ask(&found, &checks))?;
+            let checks = checks(specification, &found.installed.schema, users, &spelling)?;
+            let answers = runtime.block_on(self.ask(&found, &checks, &spelling))?;
             for (check, answer) in checks.iter().zip(answers) {
-                let explain = |diagnostic| check.explain(diagnostic, specification);
+                let explain = |diagnostic| check.explain(diagnostic, specification, &spelling);
                 diagnostics.extend(answer.into_iter().map(explain));
             }
         }
@@ -57,7 +59,12 @@ impl Installer {
     }
 
     /// Starts a plugin and returns its diagnostics for each check.
-    async fn ask(&self, found: &Found, checks: &[Check]) -> Result<Vec<Vec<Diagnostic>>, RunError> {
+    async fn ask(
+        &self,
+        found: &Found,
+        checks: &[Check],
+        spelling: &Spelling,
+    ) -> Result<Vec<Vec<Diagnostic>>, RunError> {
         let client = Client::launch(&found.located, &self.launch).await;
         let client = client.map_err(|error| RunError::failed(error.to_string()))?;
         let mut answers = Vec::new();
@@ -71,7 +78,7 @@ impl Installer {
                     let diagnostics = Problem::from(error).diagnostics().into_iter();
                     return Err(RunError {
                         error_kind: ErrorKind::Failed,
-                        diagnostics: diagnostics.map(|d| check.masked(d)).collect(),
+                        diagnostics: diagnostics.map(|d| check.masked(d, spelling)).collect(),
                     });
                 }
             }
@@ -116,6 +123,7 @@ fn checks(
     specification: &mut dyn Language,
     schema: &ProviderSchema,
     users: Vec<User>,
+    spelling: &Spelling,
 ) -> Result<Vec<Check>, RunError> {
     let mut checks = Vec::new();
     let keys: BTreeSet<&str> = users
@@ -151,7 +159,8 @@ fn checks(
         };
         let schema = types.get(&type_name).ok_or_else(|| {
             RunError::failed(format!(
-                "{address}: the installed provider has no type {type_name}; run \"pravo init\""
+                "{}: the installed provider has no type {type_name}; run \"pravo init\"",
+                spelling.of(&address)
             ))
         })?;
         let config = specification.evaluate_config(&address, schema)?;
@@ -189,19 +198,24 @@ impl Check {
     }
 
     /// Removes secrets from a diagnostic and adds the address.
-    fn masked(&self, mut diagnostic: Diagnostic) -> Diagnostic {
+    fn masked(&self, mut diagnostic: Diagnostic, spelling: &Spelling) -> Diagnostic {
         diagnostic.map_texts(&|text| self.secrets.mask(text));
-        about(&self.address, diagnostic)
+        about(&self.address, diagnostic, spelling)
     }
 
     /// Like [`Self::masked`], and adds the position to an error.
-    fn explain(&self, diagnostic: Diagnostic, specification: &mut dyn Language) -> Diagnostic {
+    fn explain(
+        &self,
+        diagnostic: Diagnostic,
+        specification: &mut dyn Language,
+        spelling: &Spelling,
+    ) -> Diagnostic {
         let path = diagnostic
             .attribute
             .as_deref()
             .and_then(AttributePath::parse);
         let position = specification.position_of(&self.address, &path.unwrap_or_default());
-        let mut diagnostic = self.masked(diagnostic);
+        let mut diagnostic = self.masked(diagnostic, spelling);
         match (
             position.or_else(|| self.position.clone()),
             diagnostic.severity,

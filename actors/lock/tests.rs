@@ -47,6 +47,7 @@ async fn take(
         locker,
         world.clock.clone(),
         Listener(Rc::clone(cancellation)).start().recipient(),
+        Arc::default(),
     )
 }
 

@@ -227,7 +227,7 @@ impl Run<'_> {
         answer: Result<Result<(), RunError>, MailboxError>,
     ) -> Result<(), Stopped> {
         let Ok(confirmed) = answer else {
-            let error = RunError::failed(format!("{}: its lock ended", self.address));
+            let error = RunError::failed(format!("{}: its lock ended", self.name()));
             return Err(Stopped::Fatal(error));
         };
         confirmed.map_err(Stopped::Fatal)
@@ -236,7 +236,7 @@ impl Run<'_> {
     /// Builds the error for a provider whose new plan differs from the approved one.
     async fn stale_plan_error(&self, difference: &str) -> RunError {
         let difference = self.context.evaluator.mask(difference).await;
-        let reason = format!("{}: {difference}", self.address);
+        let reason = format!("{}: {difference}", self.name());
         if !self.work.is_saved {
             return RunError::stale(false, &[reason]);
         }

@@ -129,7 +129,10 @@ pub(crate) fn refusal(
             advice,
         )
     };
-    let mut error = Diagnostic::error(format!("the record of {} is {was}, not {is}", record.addr));
+    let mut error = Diagnostic::error(format!(
+        "the record of {} is {was}, not {is}",
+        spelling.of(&record.addr)
+    ));
     error.detail = format!("{why}\n{advice}");
     error
 }

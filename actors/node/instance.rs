@@ -11,7 +11,7 @@ use crate::node::context::NodeContext;
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::has_other_provider_config;
-use pravo_state::{Address, Deposed, Diagnostic, ProviderConfig, Record};
+use pravo_state::{Address, Deposed, Diagnostic, ProviderConfig, Record, Spelling};
 use std::sync::Arc;
 
 /// An instance, or `Err(None)` if there is none, or what is wrong with its configuration.
@@ -44,7 +44,8 @@ fn refuse_other_place(
 
     let error = RunError::failed(format!(
         "{}: the test made it with another configuration of the provider {}",
-        record.addr, instance.key
+        graph.spell(&record.addr),
+        graph.spelling.provider(&instance.key)
     ));
     Err(error.with_advice("clean up with the text and the variables that the test had"))
 }
@@ -111,7 +112,7 @@ async fn declared_for(
 
     match (by_key, alike.first()) {
         (Some(by_key), Some(other)) if config.has_other_origins(&by_key.summary) => {
-            Err(ambiguous(record, other))
+            Err(ambiguous(record, other, &context.graph.spelling))
         }
         (Some(by_key), _) => Ok(Some(by_key)),
         (None, _) => Ok(named.filter(|it| it.is_known() && it.summary.digest == config.digest)),
@@ -149,12 +150,13 @@ fn may_stand_in(record: &Record, alike: &[ProviderNow], is_key_declared: bool) -
 }
 
 /// Builds the error for a record whose instance seems to have swapped its name with another.
-fn ambiguous(record: &Record, other: &ProviderNow) -> RunError {
-    let key = &record.origin.provider_key;
+fn ambiguous(record: &Record, other: &ProviderNow, spelling: &Spelling) -> RunError {
+    let key = spelling.provider(&record.origin.provider_key);
     let error = RunError::failed(format!(
         "{}: it is not certain which provider instance has its object: {key} made it, but {} now \
          reads the secrets that {key} read then",
-        record.addr, other.key
+        spelling.of(&record.addr),
+        spelling.provider(&other.key)
     ));
     error.with_advice(&format!(
         "call the instance that has the object {key} for one apply"
@@ -224,7 +226,7 @@ pub(crate) fn missing(
     source: &str,
     addresses: &[Address],
 ) -> RunError {
-    let names: Vec<&str> = addresses.iter().map(Address::as_str).collect();
+    let names = graph.spelling.all(addresses);
     let mut diagnostic = Diagnostic::error(format!(
         "the provider instance {key} ({source}) is not declared, but records need it: {}",
         names.join(", ")

@@ -33,7 +33,7 @@ use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
 use pravo_spec::foreign_references;
-use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity};
+use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Spelling};
 use pravo_store::Versioned;
 use read::Prior;
 use std::sync::Arc;
@@ -47,7 +47,7 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> Report {
         }
         _ => Err(RunError::failed(format!(
             "{}: not planned; the run was stopped",
-            work.address
+            context.graph.spell(&work.address)
         ))),
     };
 
@@ -107,7 +107,7 @@ async fn ask_provider(
 ) -> Result<Planned, RunError> {
     let plugin = match work.provider.acquire().await {
         Ok(plugin) => plugin,
-        Err(problem) => return without_plugin(work, problem, refreshed),
+        Err(problem) => return without_plugin(work, problem, refreshed, &context.graph.spelling),
     };
 
     // Rare paths are boxed here and below, because the future of every node is as large as its
@@ -325,9 +325,10 @@ fn without_plugin(
     work: &PlanWork,
     problem: Problem,
     refreshed: &mut Refreshed,
+    spelling: &Spelling,
 ) -> Result<Planned, RunError> {
     let provider = work.aim.provider();
-    let mut error = not_ready(&provider.key, problem);
+    let mut error = not_ready(&provider.key, problem, spelling);
     if !provider.is_known() {
         for diagnostic in &mut error.diagnostics {
             diagnostic.detail = "  its configuration is known only after other changes of this \
@@ -345,8 +346,9 @@ fn without_plugin(
     }
 
     refreshed.warnings.push(format!(
-        "provider {} can't be configured before other changes are applied; its new resources are planned without it",
-        provider.key
+        "provider {} can't be configured before other changes are applied; its new resources are \
+         planned without it",
+        spelling.provider(&provider.key)
     ));
 
     let block = &work.typed.schema.block;
@@ -370,7 +372,7 @@ fn error_of(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunErro
 
     let diagnostics = errors
         .into_iter()
-        .map(|it| about(&work.address, it))
+        .map(|it| about(&work.address, it, &context.graph.spelling))
         .collect();
     RunError {
         error_kind: ErrorKind::Failed,

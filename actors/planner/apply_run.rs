@@ -352,7 +352,9 @@ impl ApplyRun<'_> {
             records.get(address).map(|stored| &stored.value)
         });
         if !changed.is_empty() {
-            return Err(RunError::stale(self.is_saved, &changed));
+            let spelling = &self.context.graph.spelling;
+            let reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
+            return Err(RunError::stale(self.is_saved, &reasons));
         }
 
         // Records that the plan does not name can forbid a destroy too, such as a new dependent.

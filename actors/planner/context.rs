@@ -74,6 +74,8 @@ impl RunContext {
     pub(super) fn transaction(&self, id: &TransactionId, kind: TransactionKind) -> Transaction {
         let guard = EndGuard::new(Who::Transaction, self.supervisor.clone());
         let (locker, clock) = (self.locker.clone(), Arc::clone(&self.nodes.clock));
-        Transaction::new(locker, clock, self.root.clone(), id.clone(), kind, guard)
+        let root = self.root.clone();
+        let spelling = Arc::clone(&self.graph.spelling);
+        Transaction::new(locker, clock, root, spelling, id.clone(), kind, guard)
     }
 }

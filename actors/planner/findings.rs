@@ -217,7 +217,10 @@ impl Findings {
             return Ok(());
         };
         let object = node.typed.object(record).map_err(|problem| {
-            RunError::failed(format!("the record of {}: {problem}", record.addr))
+            RunError::failed(format!(
+                "the record of {}: {problem}",
+                graph.spell(&record.addr)
+            ))
         })?;
         let object = Arc::new(object);
         if node.decl.mode == Mode::Managed {

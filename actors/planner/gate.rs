@@ -212,7 +212,11 @@ impl Gate {
                 "nothing is destroyed, because it is not known what the $lifecycle at {position} \
                  protects"
             ),
-            _ => format!("{}: would be destroyed, but {objection}", record.addr),
+            _ => format!(
+                "{}: would be destroyed, but {}",
+                self.graph.spell(&record.addr),
+                self.graph.objection_text(&record.addr, objection)
+            ),
         };
         let help = match objection {
             Objection::Protected => self.how_to_unprotect(record),
@@ -297,13 +301,17 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objec
     match objection {
         Objection::Protected => syntax.advice(Problem::ProtectedDestroy).into(),
         Objection::Named(other) => format!(
-            "move the record with \"pravo state mv\" if it belongs to {other}; otherwise remove the \
-             {} that names {address}",
-            syntax.word(Term::Move)
+            "move the record with \"pravo state mv\" if it belongs to {}; otherwise remove the {} \
+             that names {}",
+            graph.spell(other),
+            syntax.word(Term::Move),
+            graph.spell(address)
         ),
         Objection::AlsoHeld(other) => format!(
-            "remove {address} or {other} from the specification; its record is forgotten, and the \
-             object stays"
+            "remove {} or {} from the specification; its record is forgotten, and the object \
+             stays",
+            graph.spell(address),
+            graph.spell(other)
         ),
         Objection::ImportedByTest => {
             "mock or override it, or let the test create an object of its own".into()

@@ -72,7 +72,10 @@ pub(super) async fn gather(
         held.extend(outputs::hold(graph, findings, &mut outputs));
         containers = graph.open.with_work(&findings.left_out, &held);
     }
-    let open: Vec<String> = containers.iter().map(|it| open::describe(it)).collect();
+    let open: Vec<String> = containers
+        .iter()
+        .map(|it| open::describe(it, &graph.spelling))
+        .collect();
 
     let awaiting_provider = if options.destroy || options.drift || options.refresh_only {
         Vec::new()
@@ -99,7 +102,11 @@ pub(super) async fn gather(
     let has_no_entry = |address: &&Address| !expected.expects.contains_key(*address);
     let waiting = held_nodes + awaiting_provider.iter().filter(has_no_entry).count();
     let mut summary = summary::count(graph, findings, &changes, waiting, options);
-    summary.left = summary::left(&[&held[..], &awaiting_provider].concat(), &containers);
+    summary.left = summary::left(
+        &[&held[..], &awaiting_provider].concat(),
+        &containers,
+        &graph.spelling,
+    );
     summary.blast_radius = blast_radius;
     summary.open = !open.is_empty();
     (summary.ephemeral, summary.calls) = context.nodes.ephemerals.counts();
@@ -119,18 +126,18 @@ pub(super) async fn gather(
     warnings.extend(match &options.branch {
         Some(branch) => branch.warning(),
         None if options.refresh_only && matches!(options.selection, Selection::All) => None,
-        None => announce::partial(findings),
+        None => announce::partial(graph, findings),
     });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
     if options.drift {
-        warnings.extend(under_other_config(findings));
+        warnings.extend(under_other_config(graph, findings));
     } else {
         warnings.extend(rename_warnings);
     }
-    warnings.extend(announce::left_behind(&changes, graph.conventions.syntax));
+    warnings.extend(announce::left_behind(graph, &changes));
     warnings.extend(lost_commands);
-    warnings.extend(announce::held(&held));
-    warnings.extend(announce::awaiting_provider(&awaiting_provider));
+    warnings.extend(announce::held(graph, &held));
+    warnings.extend(announce::awaiting_provider(graph, &awaiting_provider));
     warnings.extend(announce::warnings(findings));
 
     let mut plan = Plan {
@@ -341,7 +348,11 @@ fn refuse_reserved(
                 lock: Box::new(lock.value.clone()),
                 others: 0,
             };
-            return Err(RunError::rejected("plan", &refusal));
+            return Err(RunError::rejected(
+                "plan",
+                &refusal,
+                &context.graph.spelling,
+            ));
         }
     }
     Ok(())

@@ -4,9 +4,8 @@ use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use pravo_plan::{Change, Plan, Reason};
-use pravo_state::diagnostic::few;
 use pravo_state::transaction::Renewal;
-use pravo_state::{Address, Event, Lock, LockKind, Mode, Outputs, Record, hash};
+use pravo_state::{Address, Event, Lock, LockKind, Mode, Outputs, Record, Spelling, hash};
 use pravo_store::{LockError, RunningApply};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -118,13 +117,13 @@ pub(super) fn digest<'a>(
 }
 
 /// Says who is at work on what.
-pub(super) fn at_work(apply: &RunningApply) -> String {
-    let nodes = few(&apply.nodes, MOST_NAMED);
+pub(super) fn at_work(apply: &RunningApply, spelling: &Spelling) -> String {
+    let nodes = spelling.few(&apply.nodes, MOST_NAMED);
     format!("{apply}, which is at work on {nodes}")
 }
 
 /// Returns the error for an apply that can't go on before another one has ended.
-pub(super) fn refusal(apply: &RunningApply) -> RunError {
+pub(super) fn refusal(apply: &RunningApply, spelling: &Spelling) -> RunError {
     let addr = apply.nodes.first().unwrap_or(&apply.lock.addr).clone();
     let held = LockError::Held {
         lock: Box::new(Lock {
@@ -134,7 +133,7 @@ pub(super) fn refusal(apply: &RunningApply) -> RunError {
         others: apply.nodes.len().saturating_sub(1),
     };
     let advice = format!("{apply} has to end first; -lock-timeout says how long to wait for that");
-    RunError::rejected("apply", &held).with_advice(&advice)
+    RunError::rejected("apply", &held, spelling).with_advice(&advice)
 }
 
 /// Says that this apply waits for the holder of a lock or a reservation.
@@ -146,14 +145,17 @@ pub(super) fn announce_wait_for(context: &RunContext, lock: &Lock) {
             announce_wait(context, &RunningApply { txn, lock, nodes });
         }
         None => {
-            let message = format!("Waiting, because {}.", lock.refusal());
+            let message = format!(
+                "Waiting, because {}.",
+                lock.refusal(&context.graph.spelling)
+            );
             context.progress.emit(Event::Waiting { message });
         }
     }
 }
 
 fn announce_wait(context: &RunContext, apply: &RunningApply) {
-    let message = format!("Waiting for {}.", at_work(apply));
+    let message = format!("Waiting for {}.", at_work(apply, &context.graph.spelling));
     context.progress.emit(Event::Waiting { message });
 }
 
@@ -186,7 +188,7 @@ pub(super) async fn wait_for_any(
 
         let left = timeout.saturating_sub(started.elapsed());
         if left.is_zero() {
-            return Err(refusal(first));
+            return Err(refusal(first, &context.graph.spelling));
         }
         tokio::time::sleep(pause.min(left)).await;
         pause = (pause * 2).min(LONGEST_PAUSE);

@@ -406,7 +406,8 @@ impl<'a> PlanRun<'a> {
 
         for (key, started) in starting {
             if let Err(problem) = started.await {
-                self.errors.push((LAST, not_ready(key, problem)));
+                self.errors
+                    .push((LAST, not_ready(key, problem, &graph.spelling)));
             }
         }
         Ok(())
@@ -528,6 +529,11 @@ impl<'a> PlanRun<'a> {
 
         self.errors.push((rank, error));
         None
+    }
+
+    /// Spells an address for a message.
+    fn spell(&self, address: &Address) -> String {
+        self.context.graph.spell(address)
     }
 
     /// Removes the node's address from an error that a broken plugin has given many others, so that

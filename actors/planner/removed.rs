@@ -87,17 +87,19 @@ pub(super) fn usable_type(
     record: &Record,
     provider: &ProviderNow,
 ) -> Result<Arc<Typed>, RunError> {
-    let address = &record.addr;
+    let address = || context.graph.spell(&record.addr);
     if !provider.is_known() {
         return Err(RunError::failed(format!(
-            "{address}: its provider {} cannot be configured before other changes are applied",
-            provider.key
+            "{}: its provider {} cannot be configured before other changes are applied",
+            address(),
+            context.graph.spelling.provider(&provider.key)
         )));
     }
     context.graph.type_of(record).cloned().ok_or_else(|| {
         let named = context.graph.named(&record.origin.provider);
         RunError::failed(format!(
-            "{address}: the provider {named} has no resource {}",
+            "{}: the provider {named} has no resource {}",
+            address(),
             record.origin.type_name
         ))
     })

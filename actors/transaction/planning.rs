@@ -10,8 +10,9 @@ use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
 };
-use pravo_state::{Action, Address, Lock, Record, Touched};
+use pravo_state::{Action, Address, Lock, Record, Spelling, Touched};
 use pravo_store::{Ending, Error, LockError, Locker, Purpose, State, Version, Versioned};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Writes a refreshed record under a brief lock, unless another command has changed it.
@@ -82,7 +83,8 @@ impl Handler<Import> for Transaction {
         let locker = self.locker.clone();
         let touched = Touched::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
         let trunk = self.trunk.clone();
-        let work = async move { write_new(&locker, trunk.as_ref(), import.0).await };
+        let spelling = Arc::clone(&self.spelling);
+        let work = async move { write_new(&locker, trunk.as_ref(), import.0, &spelling).await };
         Box::pin(work.into_actor(self).map_ok(move |kept, transaction, _| {
             transaction.touched.push(touched);
             kept
@@ -96,9 +98,10 @@ impl Handler<UndoImport> for Transaction {
     fn handle(&mut self, UndoImport(stored): UndoImport, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
         let touched = Touched::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
+        let spelling = Arc::clone(&self.spelling);
         let work = async move {
             let held = locker.acquire(&stored.addr, &Purpose::default()).await;
-            let held = held.map_err(|refusal| RunError::rejected("plan", &refusal))?;
+            let held = held.map_err(|refusal| RunError::rejected("plan", &refusal, &spelling))?;
             let removed = locker.state().delete_record(&stored.addr, &stored.version);
             let removed = removed.await;
             locker.release(held, Ending::Nothing).await?;
@@ -122,13 +125,15 @@ impl Handler<Move> for Transaction {
     ) -> Self::Result {
         let locker = self.locker.clone();
         let txn = self.id.clone();
+        let spelling = Arc::clone(&self.spelling);
         let trunk = self.trunk.clone();
 
         let work = async move {
             let mut touched = Vec::new();
             let moved = async {
                 let prepared = locker.prepare_moves(txn, moves, lock_timeout).await;
-                let prepared = prepared.map_err(|refusal| RunError::rejected("plan", &refusal))?;
+                let prepared =
+                    prepared.map_err(|refusal| RunError::rejected("plan", &refusal, &spelling))?;
                 if let Err(error) = check_turn(&locker, trunk.as_ref()).await {
                     prepared.call_off().await?;
                     return Err(error);
@@ -168,9 +173,10 @@ async fn write_new(
     locker: &Locker,
     trunk: Option<&Trunk>,
     record: Record,
+    spelling: &Spelling,
 ) -> Result<Versioned<Record>, RunError> {
     let held = locker.acquire(&record.addr, &Purpose::default()).await;
-    let held = held.map_err(|refusal| RunError::rejected("import", &refusal))?;
+    let held = held.map_err(|refusal| RunError::rejected("import", &refusal, spelling))?;
 
     // No job waits for this lock, so the mark is read after the write, and that is taken back.
     let state = locker.state();

@@ -39,7 +39,7 @@ use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
 use pravo_state::transaction::Commit;
-use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
+use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Spelling, Time};
 use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -216,6 +216,15 @@ impl Context {
         match &self.snapshot {
             Some(snapshot) => snapshot.locate(&path),
             None => path,
+        }
+    }
+
+    /// Returns the spelling of the root for a command that does not load it. Without the root's types,
+    /// an address that has two readings stays as it is recorded.
+    pub(crate) fn spelling(&self) -> Spelling {
+        Spelling {
+            syntax: self.kind.syntax(),
+            ..Spelling::default()
         }
     }
 

@@ -4,7 +4,7 @@ use crate::applied::Applied;
 use pravo_actors::{ErrorKind, RunError};
 use pravo_install::InstallError;
 use pravo_spec::SpecErrors;
-use pravo_state::Diagnostic;
+use pravo_state::{Diagnostic, Spelling};
 use pravo_store::LockError;
 
 /// The reason why an operation failed. Each variant has at least one diagnostic, and none of them
@@ -153,7 +153,7 @@ impl From<pravo_store::Error> for Error {
 #[doc(hidden)]
 impl From<LockError> for Error {
     fn from(refusal: LockError) -> Self {
-        RunError::rejected("edit", &refusal).into()
+        RunError::rejected("edit", &refusal, &Spelling::default()).into()
     }
 }
 

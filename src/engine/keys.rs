@@ -6,7 +6,9 @@ use crate::project::Project;
 use crate::schemas::Schemas;
 use pravo_seal::protect::{self, Outcome};
 use pravo_seal::{Access, Identity};
-use pravo_state::{Record, StateLocation, Status, Transaction, TransactionId, TransactionKind};
+use pravo_state::{
+    Record, Spelling, StateLocation, Status, Transaction, TransactionId, TransactionKind,
+};
 use pravo_store::State;
 use std::path::PathBuf;
 
@@ -152,7 +154,7 @@ impl Protection {
         }
         let locker = context.writer_for_protect(stored)?;
         let outcome = context.wait(protect::run(&locker, &self.access, work))?;
-        refuse_unfinished(&outcome)?;
+        refuse_unfinished(&outcome, &context.spelling())?;
         if work == Work::Off {
             context.forget_seen(location);
         }
@@ -175,6 +177,7 @@ fn refuse_unfinished(
     Outcome {
         rewritten, left, ..
     }: &Outcome,
+    spelling: &Spelling,
 ) -> Result<(), Error> {
     if left.is_empty() {
         return Ok(());
@@ -184,7 +187,9 @@ fn refuse_unfinished(
         "{rewritten} {objects} rewritten and {} still to do; run the command again:",
         left.len()
     );
-    let lines = left.iter().map(|why| format!("  - {why}\n"));
+    let lines = left
+        .iter()
+        .map(|why| format!("  - {}\n", why.text(spelling)));
     Err(Error::detailed(summary, String::from_iter(lines)))
 }
 

@@ -343,7 +343,7 @@ impl Run {
 
         let until = self.context.wait(async {
             let reserved = locker.reserve_all(&nodes, span, self.lock_timeout).await;
-            reserved.map_err(|refusal| RunError::rejected("plan", &refusal))
+            reserved.map_err(|refusal| RunError::rejected("plan", &refusal, &self.spelling))
         })?;
 
         self.context.emit(&Event::Reserved {
@@ -363,7 +363,7 @@ impl Run {
         };
         self.context.wait(async {
             let moved = self.locker.move_back(&expected(plan)).await;
-            moved.map_err(|refusal| RunError::rejected("apply", &refusal))
+            moved.map_err(|refusal| RunError::rejected("apply", &refusal, &self.spelling))
         })
     }
 

@@ -2,6 +2,7 @@
 
 use crate::{Action, Change, Order};
 use serde::{Deserialize, Serialize};
+use std::borrow::Borrow;
 
 /// The counts of a plan. A replacement counts in `add`, `destroy` and `replace`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,8 +125,8 @@ impl Summary {
 
     /// Names what is left for the next apply. Returns `None` if nothing is.
     pub fn left_line(&self) -> Option<String> {
-        let names: Vec<&str> = self.left.iter().map(String::as_str).collect();
-        (!names.is_empty()).then(|| format!("Left for the next apply: {}.", some_of(&names)))
+        let names = &self.left;
+        (!names.is_empty()).then(|| format!("Left for the next apply: {}.", some_of(names)))
     }
 
     /// Returns the "No changes" sentence, which depends on how much was read.
@@ -221,7 +222,7 @@ impl Summary {
 }
 
 /// Lists the first few names, and says how many more there are.
-pub fn some_of(names: &[&str]) -> String {
+pub fn some_of(names: &[impl Borrow<str>]) -> String {
     const SHOWN: usize = 10;
     match names.len().checked_sub(SHOWN) {
         Some(more) if more > 1 => format!("{} and {more} more", names[..SHOWN].join(", ")),

@@ -318,6 +318,7 @@ impl Plan {
         Spelling {
             syntax: self.header.syntax,
             types: types.into_iter().map(str::to_owned).collect(),
+            ..Spelling::default()
         }
     }
 

@@ -248,7 +248,8 @@ impl Reason {
             Self::OutcomeUnknown => f.write_str(OUTCOME_UNKNOWN),
             Self::ProviderWaits(key) => write!(
                 f,
-                "not read: the configuration of its provider {key} is known only after apply"
+                "not read: the configuration of its provider {} is known only after apply",
+                spelling.provider(key)
             ),
             Self::Held => f.write_str("left as it is: only an apply decides whether it is wanted"),
             Self::LeftOut => f.write_str("not planned: left out by -only or -except"),

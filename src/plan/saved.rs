@@ -11,7 +11,9 @@ pub use running::RunningPart;
 
 use crate::{Change, Plan};
 use pravo_state::meta::Dialect;
-use pravo_state::{Address, Block, Data, Published, Record, Revision, Time, TransactionId};
+use pravo_state::{
+    Address, Block, Data, Published, Record, Revision, Spelling, Time, TransactionId,
+};
 use serde::{Deserialize, Serialize};
 
 use overview::Overview;
@@ -261,7 +263,7 @@ impl Root<'_> {
                 );
                 reasons.push(format!(
                     "provider {} is {now}, the plan was made with {then}",
-                    provider.key
+                    self.spelling.provider(&provider.key)
                 ));
             }
         }
@@ -272,7 +274,7 @@ impl Root<'_> {
             }
             Some(_) => {
                 let moved = crate::stale::stale(plan, record);
-                reasons.extend(moved.iter().map(ToString::to_string));
+                reasons.extend(moved.iter().map(|it| it.text(self.spelling)));
             }
         }
         reasons
@@ -288,6 +290,8 @@ pub struct Root<'a> {
     pub lineage: Option<&'a str>,
     /// The installed version of each provider, by source.
     pub versions: BTreeMap<&'a str, &'a str>,
+    /// The spelling of its addresses.
+    pub spelling: &'a Spelling,
 }
 
 fn version(text: &str) -> &str {

@@ -2,7 +2,7 @@
 
 use crate::{Action, Change, Plan};
 use pravo_state::record::{Fit, Revision};
-use pravo_state::{Address, Mode, Record};
+use pravo_state::{Address, Mode, Record, Spelling};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A record that is not as the plan expects.
@@ -18,27 +18,24 @@ pub struct Stale {
     pub read_only: bool,
 }
 
-impl std::fmt::Display for Stale {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let address = &self.address;
-        if self.found.fit(&self.expected) == Fit::Recreated {
-            write!(
-                f,
-                "{address} was removed and created again since the plan was made"
-            )?;
+impl Stale {
+    /// Returns the reason why the plan is stale, in the spelling of a root.
+    pub fn text(&self, spelling: &Spelling) -> String {
+        let address = spelling.of(&self.address);
+        let mut text = if self.found.fit(&self.expected) == Fit::Recreated {
+            format!("{address} was removed and created again since the plan was made")
         } else if self.found.count == self.expected.count {
-            write!(f, "another plan has moved a different record to {address}")?;
+            format!("another plan has moved a different record to {address}")
         } else {
-            write!(
-                f,
+            format!(
                 "{address} changed in state (revision {}, plan expected {})",
                 self.found.count, self.expected.count
-            )?;
-        }
+            )
+        };
         if self.read_only {
-            f.write_str("; the plan reads it")?;
+            text.push_str("; the plan reads it");
         }
-        Ok(())
+        text
     }
 }
 

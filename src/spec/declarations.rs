@@ -7,8 +7,9 @@ use crate::{
     AttributeReads, Conventions, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
     ProviderDecl, ResourceType, Settings, Undeclared,
 };
-use pravo_state::Address;
 use pravo_state::policy::Rules;
+use pravo_state::terraform::ProviderName;
+use pravo_state::{Address, Spelling};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
@@ -65,6 +66,22 @@ impl Declarations {
     /// Returns the fingerprint of the root's files, as 64 hexadecimal digits.
     pub fn fingerprint(&self) -> &str {
         &self.fingerprint.whole
+    }
+
+    /// Returns the spelling of the root's addresses and providers.
+    pub fn spelling(&self) -> Spelling {
+        if self.conventions.syntax.is_default() {
+            return Spelling::default();
+        }
+
+        let mut spelling = Spelling::of_folder(self.types.clone().unwrap_or_default());
+        for provider in &self.providers {
+            let name = ProviderName::of_key(&provider.source, &provider.key);
+            spelling
+                .providers
+                .insert(provider.key.clone(), name.as_written());
+        }
+        spelling
     }
 
     /// Returns true if there is no resource, data source or output, and none may still appear.

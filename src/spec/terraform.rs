@@ -175,9 +175,10 @@ impl Folder {
     }
 
     fn node(&self, address: &Address) -> Result<usize, SpecErrors> {
-        self.evaluation
-            .find_node(address)
-            .ok_or_else(|| SpecErrors::one(format!("{address} is not declared")))
+        self.evaluation.find_node(address).ok_or_else(|| {
+            let name = self.declared.spelling().of(address);
+            SpecErrors::one(format!("{name} is not declared"))
+        })
     }
 
     fn provider(&self, key: &str) -> Result<usize, SpecErrors> {

@@ -32,6 +32,7 @@ pub mod policy;
 pub mod record;
 pub mod results;
 pub mod schema;
+mod spelling;
 pub mod syntax;
 pub mod terraform;
 pub mod time;
@@ -58,7 +59,8 @@ pub use schema::{
     Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,
     ProviderSchema, Schema, Type,
 };
-pub use syntax::{Spelling, Syntax, Term};
+pub use spelling::Spelling;
+pub use syntax::{Syntax, Term};
 pub use time::Time;
 pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};
 

@@ -3,7 +3,7 @@
 use crate::holder::{Holder, Host, Liveness, Standing, standing};
 use crate::json::{Fields, Writer};
 use crate::transaction::Commit;
-use crate::{Address, Time, TransactionId};
+use crate::{Address, Spelling, Time, TransactionId};
 use serde_json::{Map, Value};
 use std::sync::Arc;
 
@@ -102,11 +102,11 @@ impl Lock {
 
     /// Describes the lock for an error message: `web is locked by COMMAND (pid P on HOST, HOLDER,
     /// since TIME)` or `web is reserved by WHO (COMMAND until TIME, since TIME)`.
-    pub fn refusal(&self) -> String {
+    pub fn refusal(&self, spelling: &Spelling) -> String {
         let holder = self.holder.escaped();
         let Holder { command, pid, .. } = &holder;
         let (who, since) = (holder.who(), self.since);
-        let addr = &self.addr;
+        let addr = spelling.of(&self.addr);
         match (self.kind, self.expires) {
             (LockKind::Reservation, Some(expires)) => {
                 let plan = holder.plan.as_deref().map_or_else(String::new, |id| {
@@ -127,12 +127,12 @@ impl Lock {
     }
 
     /// Returns the warning that the apply which left this lock had begun to create an object.
-    pub fn cut_off_create(&self) -> String {
+    pub fn cut_off_create(&self, spelling: &Spelling) -> String {
         let holder = self.holder.escaped();
         format!(
             "{}: an apply (txn {}, {} on host {}) stopped while it was being created; look for an \
              object nobody manages",
-            self.addr,
+            spelling.of(&self.addr),
             self.txn.clone().unwrap_or_else(TransactionId::unknown),
             holder.who(),
             holder.host.name()

@@ -3,11 +3,9 @@
 //! Whoever writes a message asks here, and never which language a root has.
 
 use crate::address::push_label;
-use crate::diagnostic::shell_word;
-use crate::terraform::{self, InstanceName};
+use crate::terraform;
 use crate::{Address, Mode, Step};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
 
 /// The language whose words a message uses. Plan files hold it as the flag `is_terraform`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,14 +89,6 @@ impl Syntax {
             (Self::Terraform, Term::Lifecycle) => "lifecycle",
             (Self::Terraform, Term::Move) => "moved",
             (Self::Terraform, Term::Import) => "import",
-        }
-    }
-
-    /// Names a part of a resource's declaration, at the start of a message.
-    pub fn part_of(self, address: &Address, term: Term) -> String {
-        match self {
-            Self::Cue => format!("{address}.{}", self.word(term)),
-            Self::Terraform => format!("{address}: {}", self.word(term)),
         }
     }
 
@@ -203,59 +193,4 @@ pub fn cue_labels(address: &Address) -> String {
         }
     }
     out + ":"
-}
-
-/// Spells addresses whose modes and types are not at hand.
-#[derive(Clone, Debug, Default)]
-pub struct Spelling {
-    /// The language of the root.
-    pub syntax: Syntax,
-    /// The types that the root uses. They tell the key of a module from a type.
-    pub types: BTreeSet<String>,
-}
-
-impl Spelling {
-    /// Returns the spelling of a Terraform folder that uses these types.
-    pub fn of_folder(types: BTreeSet<String>) -> Self {
-        Self {
-            syntax: Syntax::Terraform,
-            types,
-        }
-    }
-
-    /// Spells an address.
-    pub fn of(&self, address: &Address) -> String {
-        let name = self.instance(address);
-        name.map_or_else(|| address.to_string(), |it| it.to_string())
-    }
-
-    /// Spells an address as the argument of a command, quoted for a shell.
-    pub fn argument(&self, address: &Address) -> String {
-        shell_word(&self.of(address))
-    }
-
-    /// Returns the parts of an address in a Terraform folder, unless they are in doubt.
-    pub fn instance(&self, address: &Address) -> Option<InstanceName> {
-        if self.syntax == Syntax::Cue {
-            return None;
-        }
-
-        // The type comes before the name and its key, if there is one.
-        let steps = address.steps();
-        let mut readings = Vec::new();
-        for mode in [Mode::Data, Mode::Managed] {
-            for step in &steps[steps.len().saturating_sub(3)..] {
-                if let Step::Field(kind) = step {
-                    readings.extend(InstanceName::parse(address, mode, kind));
-                }
-            }
-        }
-
-        let of_known_type = readings.iter().find(|it| self.types.contains(&it.kind));
-        match (of_known_type, &readings[..]) {
-            (Some(name), _) => Some(name.clone()),
-            (None, [only]) if only.kind != "ephemeral" => Some(only.clone()),
-            _ => None,
-        }
-    }
 }

@@ -140,8 +140,12 @@ impl EvalState {
                     .0
                     .is_wholly_known();
         let hash = is_known.then(|| hash::config_hash(&config, block, &node.ignored));
-        hash.transpose()
-            .map_err(|problem| SpecErrors::one(format!("{}: {problem}", node.decl.address)))
+        hash.transpose().map_err(|problem| {
+            SpecErrors::one(format!(
+                "{}: {problem}",
+                self.graph.spell(&node.decl.address)
+            ))
+        })
     }
 
     /// Returns true if the provider has to plan a resource that is not read now: this plan has

@@ -56,7 +56,10 @@ impl EvalState {
         }
         let graph = Arc::clone(&self.graph);
         let Some(instance) = graph.instances.get(key) else {
-            return Err(SpecErrors::one(format!("there is no provider {key}")));
+            return Err(SpecErrors::one(format!(
+                "there is no provider {}",
+                self.graph.spelling.provider(key)
+            )));
         };
         self.fill_addresses(&instance.dependencies)?;
         let provider = self.configured(instance)?;
@@ -160,7 +163,12 @@ impl EvalState {
         }
 
         let digest = hash::provider_config(&rest, block)
-            .map_err(|problem| SpecErrors::one(format!("provider {key}: {problem}")))?
+            .map_err(|problem| {
+                SpecErrors::one(format!(
+                    "provider {}: {problem}",
+                    self.graph.spelling.provider(key)
+                ))
+            })?
             .or_else(|| hash::hidden_config(config));
         if digest.is_none() {
             return Ok(Some(ProviderConfig::EMPTY));

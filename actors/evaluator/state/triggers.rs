@@ -56,9 +56,9 @@ impl EvalState {
             };
 
             if path.0.is_empty() {
-                fired.push(address.to_string());
+                fired.push(self.graph.spell(address));
             } else if !part_at(before, path).means(&part_at(object, path)) {
-                fired.push(format!("{address}.{path}"));
+                fired.push(format!("{}.{path}", self.graph.spell(address)));
             }
         }
 

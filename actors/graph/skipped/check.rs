@@ -7,7 +7,6 @@ use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::given_way;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::diagnostic::few;
 use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Diagnostic, Mode, Severity};
 use std::collections::HashMap;
@@ -65,7 +64,10 @@ impl Check<'_> {
                 && !self.skipped.replayed.contains(**home)
         };
         match self.changes.iter().find(is_new) {
-            Some((home, _)) => Err(RunError::stale(false, &[format!("{home} is new")])),
+            Some((home, _)) => Err(RunError::stale(
+                false,
+                &[format!("{} is new", self.graph.spell(home))],
+            )),
             None => Ok(()),
         }
     }
@@ -74,8 +76,14 @@ impl Check<'_> {
     fn objection(&self, home: &Address, trace: &Trace) -> Option<String> {
         let change = self.changes.get(home);
         let is_destroyed = change.is_some_and(|it| it.destroys_object());
-        let destroying =
-            |verb| is_destroyed.then(|| format!("{verb} {home}, which this plan destroys"));
+        let destroying = |verb| {
+            is_destroyed.then(|| {
+                format!(
+                    "{verb} {}, which this plan destroys",
+                    self.graph.spell(home)
+                )
+            })
+        };
 
         match trace.course {
             Course::Destroyed => None,
@@ -87,7 +95,11 @@ impl Check<'_> {
                 match self.destination(&fate.address) {
                     Some(to) if to != planned => {
                         let moved = &trace.address;
-                        Some(format!("moves {home} to {moved}, which this plan can't do"))
+                        Some(format!(
+                            "moves {} to {}, which this plan can't do",
+                            self.graph.spell(home),
+                            self.graph.spell(moved)
+                        ))
                     }
                     None if fate.lifecycle.is_some_and(|it| it.forget) => destroying("keeps"),
                     _ => None,
@@ -101,8 +113,12 @@ impl Check<'_> {
         let address = self.destination(&trace.fate(&self.graph.undeclared).address)?;
         let change = self.changes.get(address)?;
         let is_created = change.action == Action::Create && !change.gone;
-        (is_created && trace.course == Course::Recorded)
-            .then(|| format!("imports {address}, which this plan creates"))
+        (is_created && trace.course == Course::Recorded).then(|| {
+            format!(
+                "imports {}, which this plan creates",
+                self.graph.spell(address)
+            )
+        })
     }
 
     /// Returns the address of the resource that takes the record at an address.
@@ -120,7 +136,7 @@ impl Check<'_> {
             return Ok(Vec::new());
         }
 
-        let names = few(deleted, MOST_NAMED);
+        let names = self.graph.spelling.few(deleted, MOST_NAMED);
         let mut warnings = Vec::new();
         for gap in &self.skipped.gaps {
             let mut gap = gap.clone();

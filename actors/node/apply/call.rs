@@ -97,7 +97,8 @@ impl Run<'_> {
             let mut wrong = Diagnostic::error(format!(
                 "{}: the provider {} did something else than it planned; this is a bug of the \
                  provider",
-                self.address, asked.named
+                self.name(),
+                asked.named
             ));
             wrong.detail = lines.join("\n");
             let found = RunError::of(ErrorKind::Failed, wrong);
@@ -121,8 +122,18 @@ impl Run<'_> {
         }
     }
 
+    /// Spells the address of the node for a message.
+    pub(super) fn name(&self) -> String {
+        self.context.graph.spell(self.address)
+    }
+
+    /// Spells the key of a provider instance for a message.
+    pub(super) fn provider_name(&self, key: &str) -> String {
+        self.context.graph.spelling.provider(key).to_owned()
+    }
+
     pub(super) fn fail(&self, text: impl std::fmt::Display) -> Stopped {
-        Stopped::Failed(RunError::failed(format!("{}: {text}", self.address)))
+        Stopped::Failed(RunError::failed(format!("{}: {text}", self.name())))
     }
 
     /// Adds the node's address to a provider's errors. Warnings are saved for the end.
@@ -130,7 +141,7 @@ impl Run<'_> {
         let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics
             .into_iter()
             .partition(|d| d.severity == Severity::Error);
-        let named = |d| about(self.address, d);
+        let named = |d| about(self.address, d, &self.context.graph.spelling);
         self.report.warnings.extend(warnings.into_iter().map(named));
 
         let diagnostics: Vec<Diagnostic> = errors.into_iter().map(named).collect();

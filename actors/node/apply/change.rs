@@ -330,7 +330,7 @@ impl Run<'_> {
         let mut warning = Diagnostic::warning(format!(
             "{}: the provider stored other values than the configured ones; the next plan that \
              reads it {next}, unless they are configured as they are stored",
-            self.address
+            self.name()
         ));
         warning.detail = lines.join("\n");
         self.report.warnings.push(warning);

@@ -91,11 +91,11 @@ impl Run<'_> {
         if found.data.is_null() {
             let id = shown_id(&within.typed, &stored.data).map(|id| format!(" {id:?}"));
             let text = format!(
-                "{}: the old object{} was not found through the provider {}, so it is forgotten; if \
-                 that provider pointed elsewhere before, the object may still exist there",
-                self.address,
+                "{}: the old object{} was not found through the provider {}, so it is forgotten; \
+                 if that provider pointed elsewhere before, the object may still exist there",
+                self.name(),
                 id.unwrap_or_default(),
-                within.provider.key
+                self.provider_name(&within.provider.key)
             );
             let text = self.context.evaluator.mask(&text).await;
             self.report.warnings.push(Diagnostic::warning(text));
@@ -116,7 +116,7 @@ impl Run<'_> {
         if pair.is_one_object(&typed.block) {
             self.report.warnings.push(Diagnostic::warning(format!(
                 "{}: the old object turned into the new one, so it is not destroyed",
-                self.address
+                self.name()
             )));
             return Ok(DeposedOutcome::Left);
         }
@@ -143,7 +143,8 @@ impl Run<'_> {
             Ok(_) | Err(None) => {
                 let key = &record.origin.provider_key;
                 return Err(self.fail(format!(
-                    "its provider {key} can't be used; declare ${key} as it was"
+                    "its provider {} can't be used; declare ${key} as it was",
+                    self.provider_name(key)
                 )));
             }
         };
@@ -212,7 +213,9 @@ impl Run<'_> {
         let write = Write::Put(Box::new(next), Some(versioned.version));
         self.append(write, Some(touched)).await?;
         Err(self.fail(format!(
-            "the object of {successor} was destroyed too, because both were the same object; run \"pravo apply\" again to create it"
+            "the object of {} was destroyed too, because both were the same object; run \"pravo \
+             apply\" again to create it",
+            self.context.graph.spell(successor)
         )))
     }
 

@@ -130,11 +130,11 @@ impl Run<'_> {
             Err(Some(error)) => return Err(Stopped::Failed(error)),
             Ok(provider) => format!(
                 "the configuration of its provider {} is not known",
-                provider.key
+                self.provider_name(&provider.key)
             ),
             Err(None) => format!(
                 "its provider {} is not declared any more",
-                record.origin.provider_key
+                self.provider_name(&record.origin.provider_key)
             ),
         };
         Err(self.fail(problem))

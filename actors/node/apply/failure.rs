@@ -47,7 +47,7 @@ impl Run<'_> {
             Diagnostic::warning(format!(
                 "{}: whether the object was created is not known; look for an object nobody \
                  manages",
-                self.address
+                self.name()
             )),
         ));
         Stopped::Failed(error)

@@ -79,7 +79,8 @@ impl<'a> Run<'a> {
         let provider = self.evaluate(Configure(key.to_owned())).await?;
         if !provider.is_known() {
             return Err(self.fail(format!(
-                "the configuration of its provider {key} is not known"
+                "the configuration of its provider {} is not known",
+                self.provider_name(key)
             )));
         }
         Ok(provider)
@@ -94,8 +95,9 @@ impl<'a> Run<'a> {
         self.applying = None;
         let providers = &self.context.providers;
         let handle = providers.of_instance(provider, source).acquire().await;
-        let handle =
-            handle.map_err(|problem| Stopped::Failed(not_ready(&provider.key, problem)))?;
+        let spelling = &self.context.graph.spelling;
+        let handle = handle
+            .map_err(|problem| Stopped::Failed(not_ready(&provider.key, problem, spelling)))?;
         self.applying = Some(providers.allow_apply(&provider.key, &handle).await);
         Ok(handle)
     }

@@ -60,7 +60,8 @@ impl Run<'_> {
         let error = RunError::failed(format!(
             "{}: the configuration of the provider {} has changed since the plan, and with it the \
              object {finding}",
-            self.address, provider.key
+            self.name(),
+            self.provider_name(&provider.key)
         ));
         let advice = "the object was left alone; run \"pravo plan\" to see what is to be done now";
         Err(Stopped::Failed(error.with_advice(advice)))

@@ -125,7 +125,7 @@ impl Run<'_> {
 
         let mut failure = Diagnostic::error(format!(
             "{}: the command of its local-exec {problem}",
-            self.address
+            self.name()
         ));
         failure.detail = Vec::from_iter(last_lines.into_iter().rev()).join("\n");
         failure.add_position(command.position.clone());

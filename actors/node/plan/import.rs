@@ -41,9 +41,10 @@ pub(super) async fn import(
     };
     if !task.provider.is_known() {
         return Err(RunError::failed(format!(
-            "{}: can't be imported before the configuration of its provider {} is known; apply the \
-             changes that it waits for first",
-            work.address, task.provider.key
+            "{}: can't be imported before the configuration of its provider {} is known; apply \
+             the changes that it waits for first",
+            context.graph.spell(&work.address),
+            context.graph.spelling.provider(&task.provider.key)
         )));
     }
     let found = find(context, work, &asked, &key).await;
@@ -70,7 +71,7 @@ pub(super) async fn import(
     let mut record = made.map_err(|problem| {
         RunError::failed(format!(
             "{}: could not record the imported object: {problem}",
-            work.address
+            context.graph.spell(&work.address)
         ))
     })?;
     record.applied_at = None;

@@ -7,7 +7,7 @@ use crate::plugin::Problem;
 use pravo_plan::Action;
 use pravo_plan::drift::{Found, ReadBack, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
-use pravo_state::{Action as Done, Data, Operation, Record};
+use pravo_state::{Action as Done, Data, Operation, Record, Spelling};
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]
@@ -129,7 +129,9 @@ impl Prior {
             } else {
                 Found::Same
             });
-            refreshed.warnings.extend(self.warning(work));
+            refreshed
+                .warnings
+                .extend(self.warning(work, &context.graph.spelling));
             return Ok(());
         }
         let mut provider_config = work.aim.provider().summary.clone();
@@ -145,7 +147,9 @@ impl Prior {
                 provider_config = stored.extras.provider_config.clone();
             } else if found != Found::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
-                refreshed.warnings.extend(self.warning(work));
+                refreshed
+                    .warnings
+                    .extend(self.warning(work, &context.graph.spelling));
                 return Ok(());
             }
         } else if found == Found::Same
@@ -182,14 +186,14 @@ impl Prior {
     }
 
     /// Warns of a resource that is not found under a changed provider configuration.
-    fn warning(&self, work: &PlanWork) -> Option<String> {
+    fn warning(&self, work: &PlanWork, spelling: &Spelling) -> Option<String> {
         let is_lost = self.found() == Some(Found::UnderOtherConfig) && self.object.data.is_null();
         is_lost.then(|| {
             format!(
                 "{} is not found with the changed configuration of the provider {}; the recorded \
                  object may still exist, and an apply would leave it unmanaged",
-                work.address,
-                work.aim.provider().key
+                spelling.of(&work.address),
+                spelling.provider(&work.aim.provider().key)
             )
         })
     }

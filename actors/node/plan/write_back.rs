@@ -63,7 +63,7 @@ impl Refreshed {
             Ok(WriteBackOutcome::Moved) => self.warnings.push(format!(
                 "{} was written by another command while the plan read it; its record is left as \
                  it is",
-                work.address
+                context.graph.spell(&work.address)
             )),
             Err(error) => self.unrecorded = Some(error.to_string()),
         }

@@ -166,7 +166,7 @@ impl ApplyRun<'_> {
         let diagnostic = Diagnostic::warning(format!(
             "a destroyed object may have taken others along, and these could not be marked for the \
              next plan to read: {}; run \"pravo drift\"",
-            some_of(&Vec::from_iter(failures.iter().map(String::as_str)))
+            some_of(&failures)
         ));
         self.context.progress.emit(Event::Diagnosed {
             addr: None,
@@ -221,7 +221,7 @@ impl ApplyRun<'_> {
             let error = self.doubt(record).await.err()?;
             Some(format!(
                 "{} ({})",
-                record.addr,
+                self.context.graph.spell(&record.addr),
                 error.diagnostics.first()?.summary
             ))
         };

@@ -65,7 +65,7 @@ pub(super) async fn part(
     let count = |plan: &Plan| plan.changes.iter().filter(|it| it.needs_consent()).count();
     let (free, all) = (count(&part.plan), count(plan));
     if free > 0 && free < all {
-        let other = others::at_work(first);
+        let other = others::at_work(first, &context.graph.spelling);
         let message = format!("Applying {free} of {all} changes now; the rest waits for {other}.");
         context.progress.emit(Event::Waiting { message });
     }

@@ -50,8 +50,13 @@ impl ApplyRun<'_> {
                 }
             }
             let why = decisions.iter().find_map(|decision| decision.objection());
-            let why = why.map(|it| it.text(self.context.graph.syntax_at(&record.addr)));
-            lines.extend(why.map(|why| format!("{} would be destroyed, but {why}", record.addr)));
+            let why = why.map(|it| self.context.graph.objection_text(&record.addr, it));
+            lines.extend(why.map(|why| {
+                format!(
+                    "{} would be destroyed, but {why}",
+                    self.context.graph.spell(&record.addr)
+                )
+            }));
         }
         lines
     }

@@ -69,14 +69,16 @@ impl ApplyRun<'_> {
         if started.elapsed() > LONG_WAIT {
             context.nodes.providers.stop_all().await;
         }
+        let spelling = &context.graph.spelling;
         let held = held.map_err(|refusal| match refusal {
-            LockError::Left { .. } => RunError::stale(self.is_saved, &[refusal]),
-            _ => RunError::rejected("apply", &refusal),
+            LockError::Left { .. } => RunError::stale(self.is_saved, &[refusal.text(spelling)]),
+            _ => RunError::rejected("apply", &refusal, spelling),
         })?;
         let count = self.jobs.len();
         context.progress.emit(Event::LocksAcquired { count });
         let (locker, clock) = (context.locker.clone(), Arc::clone(&context.nodes.clock));
-        self.locks = Lock::start_all(held, locker, clock, context.lost_locks.clone());
+        let planner = context.lost_locks.clone();
+        self.locks = Lock::start_all(held, locker, clock, planner, Arc::clone(spelling));
         Ok(())
     }
 
@@ -112,7 +114,7 @@ impl ApplyRun<'_> {
             .refuse_conflicts(&self.intent, self.locks.keys())
             .await;
         checked.map_err(|refusal| {
-            RunError::rejected("apply", &refusal).with_advice(
+            RunError::rejected("apply", &refusal, &self.context.graph.spelling).with_advice(
                 "one of the two applies destroys a resource that the other builds on; plan again \
                  when that apply has ended",
             )
@@ -131,7 +133,8 @@ impl ApplyRun<'_> {
             for (job, answer) in jobs.iter().zip(asked) {
                 match (answer.await, &job.report) {
                     (Err(_), _) => {
-                        result = Err(actor_ended(&format!("the lock of {}", job.address)))
+                        let name = self.context.graph.spell(&job.address);
+                        result = Err(actor_ended(&format!("the lock of {name}")));
                     }
                     (Ok(_), Some(report)) if report.keep_lock => {}
                     (Ok(held), Some(report)) if report.touched => done.push(held),

@@ -32,7 +32,7 @@ impl ApplyRun<'_> {
         let recorded = Graph::new(used.map(|it| (it.addr.clone(), it.all_dependencies())));
 
         apply_order(&tasks, &self.context.graph.graph, &recorded).map_err(|cycle| {
-            let names: Vec<&str> = cycle.iter().map(Address::as_str).collect();
+            let names = self.context.graph.spelling.all(&cycle);
             RunError::failed(format!(
                 "dependency cycle between {}: no order of creating and destroying them works",
                 names.join(", ")

@@ -6,8 +6,7 @@ use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
-use pravo_plan::some_of;
-use pravo_state::{Address, Data, Diagnostic, Event};
+use pravo_state::{Address, Data, Diagnostic, Event, Spelling};
 use std::collections::{BTreeSet, HashMap};
 
 impl ApplyRun<'_> {
@@ -64,11 +63,11 @@ impl ApplyRun<'_> {
         let outdated = Vec::from_iter(opinion.objections.extract_if(.., is_of_others));
         let mut warnings = Vec::new();
         if !outdated.is_empty() {
-            let names = Vec::from_iter(outdated.iter().map(|(address, _)| address.as_str()));
+            let names = graph.list(outdated.iter().map(|(address, _)| address));
             warnings.push(Diagnostic::warning(format!(
                 "changed by another apply since this plan was made, and now different from this \
                  specification: {}; run \"pravo plan\"",
-                some_of(&names)
+                names
             )));
         }
         if !opinion.objections.is_empty() {
@@ -76,7 +75,12 @@ impl ApplyRun<'_> {
                 "the second opinion disagrees with the result of this apply; run \"pravo plan\" to \
                  see the work that is left",
             );
-            let lines: Vec<String> = opinion.objections.iter().map(line).collect();
+            let lines = Vec::from_iter(
+                opinion
+                    .objections
+                    .iter()
+                    .map(|it| line(it, &graph.spelling)),
+            );
             diagnostic.detail = self.context.evaluator.mask(&lines.join("\n")).await;
             warnings.push(diagnostic);
         }
@@ -87,13 +91,9 @@ impl ApplyRun<'_> {
         let reconfigured = self.context.evaluator.ask(question).await?;
         let left = self.plan.held.iter().chain(new).chain(&reconfigured);
         let left = left.chain(postponed.map(|job| &job.address));
-        let left: BTreeSet<&str> = left.map(Address::as_str).collect();
+        let left = BTreeSet::from_iter(left);
         if !left.is_empty() && self.later.is_empty() {
-            let names = self
-                .context
-                .evaluator
-                .mask(&some_of(&Vec::from_iter(left)))
-                .await;
+            let names = self.context.evaluator.mask(&graph.list(left)).await;
             let advice = if self.plan.open.is_empty() {
                 "; the plan could not know them, so run \"pravo apply\" again"
             } else {
@@ -174,7 +174,7 @@ impl ApplyRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, Objection)) -> String {
+fn line((address, objection): &(Address, Objection), spelling: &Spelling) -> String {
     let text = match objection {
         Objection::Declared
         | Objection::MayBeDeclared
@@ -183,5 +183,5 @@ fn line((address, objection): &(Address, Objection)) -> String {
         Objection::NotDeclared => "is recorded, but no longer declared",
         Objection::Differs => "is recorded with another value than the specification gives it",
     };
-    format!("  {address} {text}")
+    format!("  {} {text}", spelling.of(address))
 }

@@ -14,7 +14,7 @@ use crate::transaction::{Advance, Note};
 use actix::Addr;
 use pravo_plan::order::{Order, Step};
 use pravo_plan::propagation::{Propagation, Visit};
-use pravo_state::{Action, Address, Event, Touched};
+use pravo_state::{Action, Event, Touched};
 use std::collections::HashMap;
 
 impl ApplyRun<'_> {
@@ -48,7 +48,9 @@ impl ApplyRun<'_> {
             let Some(step) = step_of_job.remove(&index) else {
                 continue;
             };
-            let report = report.unwrap_or_else(|| missing_report(&self.jobs[index].address));
+            let report = report.unwrap_or_else(|| {
+                missing_report(&self.context.graph.spell(&self.jobs[index].address))
+            });
 
             self.announce_end(index, &report);
             if report.is_done() {
@@ -191,7 +193,7 @@ impl ApplyRun<'_> {
 }
 
 /// Returns the report for a node that ended without one, so that its outcome is unknown.
-fn missing_report(address: &Address) -> Report {
+fn missing_report(address: &str) -> Report {
     let text = format!("{address}: its work ended without a result; this is a bug");
     let mut report = Report::new(Outcome::Failed(RunError::failed(text)));
     report.keep_lock = true;

@@ -139,7 +139,7 @@ pub(super) async fn take(
 
     if !splits && let Some(first) = awaited.first() {
         if lock_timeout.is_zero() {
-            return Err(others::refusal(first));
+            return Err(others::refusal(first, &context.graph.spelling));
         }
         others::wait_for_any(context, &awaited, lock_timeout).await?;
     }

@@ -5,8 +5,8 @@ use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
-use pravo_plan::{Action, Change, Order, reach, some_of};
-use pravo_state::{Address, Lock, Syntax, Term};
+use pravo_plan::{Action, Change, Order, reach};
+use pravo_state::{Address, Lock, Term};
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway, of which the lock is the only trace. Returns the other
@@ -37,7 +37,7 @@ pub(in crate::planner) async fn stopped_creates(
             .warnings
             .entry(lock.addr.clone())
             .or_default()
-            .push(lock.cut_off_create());
+            .push(lock.cut_off_create(&context.graph.spelling));
     }
     finished
 }
@@ -52,7 +52,10 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
         .collect();
     for (_, record) in findings.records.indexed() {
         if let Some(doubt) = reach::doubt(record, left.get(&record.addr).copied()) {
-            let text = format!("{} was not read, although {doubt}", record.addr);
+            let text = format!(
+                "{} was not read, although {doubt}",
+                context.graph.spell(&record.addr)
+            );
             let all = findings.warnings.entry(record.addr.clone()).or_default();
             all.push(text);
         }
@@ -70,16 +73,19 @@ pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
 }
 
 /// Names the resources whose differences a search for drift can't report as drift.
-pub(in crate::planner) fn under_other_config(findings: &Findings) -> Option<String> {
+pub(in crate::planner) fn under_other_config(
+    graph: &ResourceGraph,
+    findings: &Findings,
+) -> Option<String> {
     let reads = findings.reads.iter();
     let differing = reads.filter(|(_, (_, found))| *found == Found::UnderOtherConfig);
-    let mut names: Vec<&str> = differing.map(|(address, _)| address.as_str()).collect();
-    names.sort_unstable();
+    let mut names = Vec::from_iter(differing.map(|(address, _)| address));
+    names.sort_unstable_by_key(|it| it.as_str());
     (!names.is_empty()).then(|| {
         format!(
             "these differ from their records, which may be due to the changed configuration of \
              their provider and is not counted as drift (run \"pravo plan\"): {}",
-            some_of(&names)
+            graph.list(names)
         )
     })
 }
@@ -97,30 +103,30 @@ fn unrecorded(findings: &Findings) -> Option<String> {
 }
 
 /// Returns a warning about the nodes whose existence is decided only after an apply.
-pub(super) fn held(held: &[Address]) -> Option<String> {
-    let held: Vec<&str> = held.iter().map(Address::as_str).collect();
-    (!held.is_empty()).then(|| format!("left as they are until that is known: {}", some_of(&held)))
+pub(super) fn held(graph: &ResourceGraph, held: &[Address]) -> Option<String> {
+    (!held.is_empty())
+        .then(|| format!("left as they are until that is known: {}", graph.list(held)))
 }
 
 /// Names the resources that can't be planned, because their provider can't be configured yet.
-pub(super) fn awaiting_provider(awaiting: &[Address]) -> Option<String> {
-    let names = Vec::from_iter(awaiting.iter().map(Address::as_str));
+pub(super) fn awaiting_provider(graph: &ResourceGraph, awaiting: &[Address]) -> Option<String> {
+    let names = Vec::from_iter(awaiting);
     (!names.is_empty()).then(|| {
         format!(
             "not checked, because the configuration of their provider is known only after this \
              apply: {}",
-            some_of(&names)
+            graph.list(names)
         )
     })
 }
 
 /// Returns a warning if `-only` or `-except` left something out.
-pub(super) fn partial(findings: &Findings) -> Option<String> {
-    let names: Vec<&str> = findings.unselected().map(Address::as_str).collect();
+pub(super) fn partial(graph: &ResourceGraph, findings: &Findings) -> Option<String> {
+    let names = Vec::from_iter(findings.unselected());
     (!names.is_empty()).then(|| {
         format!(
             "this plan is partial; it leaves out these, which may have changes: {}",
-            some_of(&names)
+            graph.list(names)
         )
     })
 }
@@ -147,17 +153,18 @@ pub(super) fn nothing_declared(
 }
 
 /// Names the replaced resources whose old objects stay without a record.
-pub(super) fn left_behind(changes: &[Change], syntax: Syntax) -> Option<String> {
+pub(super) fn left_behind(graph: &ResourceGraph, changes: &[Change]) -> Option<String> {
+    let syntax = graph.conventions.syntax;
     let leaves =
         |change: &&Change| change.action == Action::Replace && change.order == Order::LeaveOld;
     let left = changes.iter().filter(leaves);
-    let names: Vec<&str> = left.map(|change| change.address.as_str()).collect();
+    let names = Vec::from_iter(left.map(|change| &change.address));
     (!names.is_empty()).then(|| {
         format!(
             "the old objects of these replacements stay where they are, and nobody manages them any \
              more ({}: {}): {}",
 syntax.word(Term::Lifecycle), syntax.keeping(),
-            some_of(&names)
+            graph.list(names)
         )
     })
 }

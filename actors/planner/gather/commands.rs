@@ -7,8 +7,8 @@ use crate::known::Known;
 use crate::planner::context::RunContext;
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::{Action, Change, Order};
-use pravo_state::Diagnostic;
 use pravo_state::command::{ActionTrigger, When};
+use pravo_state::{Diagnostic, Spelling};
 use std::sync::Arc;
 
 /// Returns a warning that names the objects whose commands are no longer there to run.
@@ -21,7 +21,11 @@ pub(super) async fn add(
     let mut without_commands = Vec::new();
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
         if let Some(index) = index {
-            refuse_actions(change, &graph.nodes[*index].decl.extras.action_triggers)?;
+            refuse_actions(
+                change,
+                &graph.nodes[*index].decl.extras.action_triggers,
+                &graph.spelling,
+            )?;
         }
 
         let record = records.get(&change.address);
@@ -66,17 +70,20 @@ pub(super) async fn add(
     }
 
     check_allowed(context, &entries.changes)?;
-    let names = Vec::from_iter(without_commands.iter().map(|it| it.as_str()));
-    Ok((!names.is_empty()).then(|| {
+    Ok((!without_commands.is_empty()).then(|| {
         format!(
             "{} had a provisioner with when = destroy, which can't run without its block; to run \
              it, put the block or the module back with no instances",
-            pravo_plan::some_of(&names)
+            graph.list(&without_commands)
         )
     }))
 }
 
-fn refuse_actions(change: &Change, triggers: &[ActionTrigger]) -> Result<(), RunError> {
+fn refuse_actions(
+    change: &Change,
+    triggers: &[ActionTrigger],
+    spelling: &Spelling,
+) -> Result<(), RunError> {
     let fires = |trigger: &&ActionTrigger| match change.action {
         Action::Create | Action::Replace => trigger.on_create,
         Action::Update => trigger.on_update,
@@ -88,7 +95,7 @@ fn refuse_actions(change: &Change, triggers: &[ActionTrigger]) -> Result<(), Run
 
     let mut error = Diagnostic::error(format!(
         "{}: its change would trigger an action, and pravo does not support actions yet",
-        change.address
+        spelling.of(&change.address)
     ));
     error.add_position(trigger.position.clone());
     error.add_help("take the action_trigger out or make its condition false, and run the action by other means");
@@ -101,13 +108,13 @@ pub(in crate::planner) fn check_allowed(
     changes: &[Change],
 ) -> Result<(), RunError> {
     let with_commands = changes.iter().filter(|it| !it.extras.commands.is_empty());
-    let addresses = Vec::from_iter(with_commands.map(|it| it.address.as_str()));
+    let addresses = Vec::from_iter(with_commands.map(|it| &it.address));
     if addresses.is_empty() || context.nodes.local_exec.is_some() {
         return Ok(());
     }
     let error = RunError::failed(format!(
         "{} would run a local-exec provisioner on this machine",
-        pravo_plan::some_of(&addresses)
+        context.graph.list(addresses)
     ));
     Err(error.with_advice("allow that with -allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1; a plan then shows the commands, and runs none"))
 }

@@ -8,7 +8,6 @@ use crate::planner::findings::Findings;
 use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{Making, ObjectChange, Successor, successors};
 use pravo_plan::{Action, Change, PlannedState};
-use pravo_state::diagnostic::few;
 use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -62,7 +61,7 @@ pub(super) fn note(
     let warnings = [
         renamed(&sure, "has the configuration of", moves, &graph.spelling),
         renamed(&named, "is the same thing as", moves, &graph.spelling),
-        perhaps_renamed(&unsure),
+        perhaps_renamed(&unsure, &graph.spelling),
     ];
     let warnings = warnings.into_iter().flatten().collect();
     for successor in successors {
@@ -186,7 +185,11 @@ fn renamed<'a>(
         let (old, new) = (spelling.argument(old), spelling.argument(new));
         format!("pravo state mv {old} {new}")
     };
-    let alike = format!("{new} {like} {old}, which goes");
+    let alike = format!(
+        "{} {like} {}, which goes",
+        spelling.of(new),
+        spelling.of(old)
+    );
     let alike = match others {
         0 => alike,
         1 => format!("{alike}, and 1 more is like that"),
@@ -194,7 +197,7 @@ fn renamed<'a>(
     };
     let (question, command, kept) = match moves().around(pairs) {
         Some((old, new)) => {
-            let question = format!("was {old} renamed");
+            let question = format!("was {} renamed", spelling.of(&old));
             (
                 question,
                 format!("\"{}\"", command(&old, &new)),
@@ -216,7 +219,7 @@ fn renamed<'a>(
 }
 
 /// Writes the warning about nodes that may have been renamed, where several have one configuration.
-fn perhaps_renamed(pairs: &[Pair<'_>]) -> Option<String> {
+fn perhaps_renamed(pairs: &[Pair<'_>], spelling: &Spelling) -> Option<String> {
     if pairs.is_empty() {
         return None;
     }
@@ -225,9 +228,9 @@ fn perhaps_renamed(pairs: &[Pair<'_>]) -> Option<String> {
     Some(format!(
         "{} {}, and {} {} with the same configuration: if that is a new name, run \"pravo state mv \
          OLD NEW\" before the apply to keep the object",
-        few(old.iter().copied(), MOST_NAMED),
+        spelling.few(old.iter().copied(), MOST_NAMED),
         if old.len() == 1 { "goes" } else { "go" },
-        few(new.iter().copied(), MOST_NAMED),
+        spelling.few(new.iter().copied(), MOST_NAMED),
         if new.len() == 1 { "comes" } else { "come" },
     ))
 }

@@ -8,7 +8,7 @@ use pravo_plan::drift::Found;
 
 use pravo_plan::{Change, Refresh, Summary};
 use pravo_spec::OpenContainer;
-use pravo_state::{Address, Mode};
+use pravo_state::{Address, Mode, Spelling};
 use std::collections::BTreeSet;
 
 pub(super) fn count(
@@ -102,10 +102,16 @@ pub(super) fn scoped_reads(
 }
 
 /// Names the work that is left for the next apply: what is held, and the other open containers.
-pub(super) fn left(held: &[Address], containers: &[&OpenContainer]) -> Vec<String> {
+pub(super) fn left(
+    held: &[Address],
+    containers: &[&OpenContainer],
+    spelling: &Spelling,
+) -> Vec<String> {
     let around: BTreeSet<&str> = held.iter().flat_map(|at| prefixes(at.as_str())).collect();
     let others = containers.iter().filter(|c| !around.contains(path_of(c)));
-    let mut names: BTreeSet<String> = others.map(|container| name_of(container)).collect();
-    names.extend(held.iter().map(Address::to_string));
+    let mut names: BTreeSet<String> = others
+        .map(|container| name_of(container, spelling))
+        .collect();
+    names.extend(spelling.all(held));
     names.into_iter().collect()
 }

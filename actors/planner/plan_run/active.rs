@@ -139,8 +139,10 @@ impl<'a> ActiveNodes<'a> {
                 Some(PhaseMessage::Report(NodeReport::Planned(id, report))) => (id, *report),
                 Some(PhaseMessage::Ended(ended)) => match ended.who {
                     Who::Node(address, id) => {
-                        let text =
-                            format!("{address}: its work ended without a result; this is a bug");
+                        let text = format!(
+                            "{}: its work ended without a result; this is a bug",
+                            self.context.graph.spell(&address)
+                        );
                         (id, Report::failed(RunError::failed(text)))
                     }
                     Who::Evaluator => return Err(RunError::failed("the evaluator ended")),

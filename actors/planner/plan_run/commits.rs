@@ -5,9 +5,8 @@ use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, is_ranked};
 use pravo_plan::Plan;
-use pravo_state::Address;
-use pravo_state::diagnostic::few;
 use pravo_state::transaction::short_hash;
+use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The resources that a plan changes, and the commits that last changed them.
@@ -42,17 +41,22 @@ impl PlanRun<'_> {
             plan.seen.digest = Some(digest);
         }
 
+        let spelling = &self.context.graph.spelling;
         let mut undone = None;
         let mut warnings = Vec::new();
         for (relation, work) in self.work_of_others(rank, plan) {
             match relation {
-                Relation::Newer => undone = Some(work.sentence("which is newer than this one")),
+                Relation::Newer => {
+                    undone = Some(work.sentence("which is newer than this one", spelling))
+                }
                 Relation::Unrelated if !rank.has_number() => {
-                    warnings.push(work.sentence("which this checkout does not contain"));
+                    warnings.push(work.sentence("which this checkout does not contain", spelling));
                 }
                 Relation::Unknown if !rank.has_number() => {
-                    warnings
-                        .push(work.sentence("and git can't tell if this checkout contains that"));
+                    warnings.push(work.sentence(
+                        "and git can't tell if this checkout contains that",
+                        spelling,
+                    ));
                 }
                 _ => {}
             }
@@ -91,8 +95,8 @@ impl PlanRun<'_> {
 }
 
 impl Work<'_> {
-    fn sentence(&self, ending: &str) -> String {
-        let nodes = few(self.nodes.iter().copied(), MOST_NAMED);
+    fn sentence(&self, ending: &str, spelling: &Spelling) -> String {
+        let nodes = spelling.few(self.nodes.iter().copied(), MOST_NAMED);
         let first = short_hash(self.commits.first().unwrap_or(&""));
         let others = if self.commits.len() > 1 {
             "among others "

@@ -5,7 +5,7 @@ use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::run::{ErrorKind, RunError};
 use pravo_plan::Action;
-use pravo_state::{Address, Diagnostic, Mode};
+use pravo_state::{Address, Diagnostic, Mode, Spelling};
 
 impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.
@@ -78,7 +78,11 @@ impl PlanRun<'_> {
         let mut error = Diagnostic::error(
             "the second opinion disagrees with this plan, so nothing will be changed",
         );
-        let lines: String = opinion.objections.iter().map(line).collect();
+        let lines: String = opinion
+            .objections
+            .iter()
+            .map(|it| line(it, &self.context.graph.spelling))
+            .collect();
         error.detail = self.context.evaluator.mask(&lines).await;
         error.detail.push_str(
             "  This is a bug in pravo; please report it. To go on, write the values that these \
@@ -88,7 +92,7 @@ impl PlanRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, Objection)) -> String {
+fn line((address, objection): &(Address, Objection), spelling: &Spelling) -> String {
     let text = match objection {
         Objection::Declared => "destroyed, but a plain evaluation declares it",
         Objection::MayBeDeclared => "destroyed, but an undecided condition may declare it",
@@ -97,5 +101,5 @@ fn line((address, objection): &(Address, Objection)) -> String {
         Objection::NotDeclared => "replaced, but a plain evaluation does not declare it",
         Objection::Differs => "replaced, but a plain evaluation gives it another configuration",
     };
-    format!("  {address} would be {text}\n")
+    format!("  {} would be {text}\n", spelling.of(address))
 }

@@ -70,13 +70,18 @@ impl PlanRun<'_> {
                 DestroyDecision::Destroy => self.check_instance_of_deposed(record, old).await,
                 DestroyDecision::Leave(why) => {
                     self.spared(record).deposed.push(old.key.clone());
-                    let why = why.text(self.context.graph.syntax_at(address));
-                    let text = format!("{address}: a deposed object is forgotten, because {why}");
+                    let why = self.context.graph.objection_text(address, &why);
+                    let text = format!(
+                        "{}: a deposed object is forgotten, because {why}",
+                        self.spell(address)
+                    );
                     self.findings.warn(address, text);
                 }
                 DestroyDecision::Refuse(why) => {
+                    let reason = self.context.graph.objection_text(address, &why);
                     let mut error = Diagnostic::error(format!(
-                        "{address}: a deposed object would be destroyed, but {why}"
+                        "{}: a deposed object would be destroyed, but {reason}",
+                        self.spell(address)
                     ));
                     error.add_help(advice(&self.context.graph, address, &why));
                     self.errors
@@ -158,15 +163,25 @@ impl PlanRun<'_> {
     pub(super) fn warn_of_forgotten(&mut self, record: &Record, why: &Objection) {
         let address = &record.addr;
         if let Objection::AlsoHeld(_) = why {
-            let text = format!("{address} is forgotten and not destroyed, because {why}");
+            let why = self.context.graph.objection_text(address, why);
+            let text = format!(
+                "{} is forgotten and not destroyed, because {why}",
+                self.spell(address)
+            );
             self.findings.warn(address, text);
         }
         if let Some(commit) = self.context.graph.forgotten_by(record) {
-            let text = format!("{address} is forgotten, as the skipped commit {commit} says");
+            let text = format!(
+                "{} is forgotten, as the skipped commit {commit} says",
+                self.spell(address)
+            );
             self.findings.warn(address, text);
         }
         if !record.extras.deposed.is_empty() {
-            let text = format!("{address}: its deposed objects are forgotten with it");
+            let text = format!(
+                "{}: its deposed objects are forgotten with it",
+                self.spell(address)
+            );
             self.findings.warn(address, text);
         }
     }
@@ -180,8 +195,10 @@ impl PlanRun<'_> {
         for twin in Vec::from_iter(twins.filter(|at| !self.findings.gone.contains_key(*at))) {
             let (one, other) = (twin.min(&record.addr), twin.max(&record.addr));
             let text = format!(
-                "{one} and {other} are the same object, so a change of one changes the other; \
-                 remove one of them from the specification"
+                "{} and {} are the same object, so a change of one changes the other; remove one \
+                 of them from the specification",
+                self.spell(one),
+                self.spell(other)
             );
             self.findings.warn(&record.addr, text);
         }
@@ -202,8 +219,10 @@ impl PlanRun<'_> {
             Some(_) => "-replace names it".to_owned(),
             None => "the last apply did not finish it".to_owned(),
         };
+        let reason = self.context.graph.objection_text(address, why);
         let mut error = Diagnostic::error(format!(
-            "{address}: would be replaced, as {because}, but {why}"
+            "{}: would be replaced, as {because}, but {reason}",
+            self.spell(address)
         ));
         let mut lines = Vec::new();
         for path in forcing {

@@ -20,8 +20,9 @@ impl PlanRun<'_> {
 
             for address in blocked.iter().map(|index| graph.graph.address(*index)) {
                 let text = format!(
-                    "{address} has to be replaced, but a resource that waits for the next apply \
-                     uses its object, so it waits too"
+                    "{} has to be replaced, but a resource that waits for the next apply uses its \
+                     object, so it waits too",
+                    graph.spell(address)
                 );
                 self.findings.warn(address, text);
             }

@@ -88,7 +88,10 @@ impl PlanRun<'_> {
             ),
             Some(index) => return Ok(index),
         };
-        Err(RunError::failed(format!("{address} {problem}")))
+        Err(RunError::failed(format!(
+            "{} {problem}",
+            graph.spell(address)
+        )))
     }
 
     /// Evaluates what the node and its provider need for the import.

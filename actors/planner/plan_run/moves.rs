@@ -12,7 +12,7 @@ use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Diagnostic, Mode, Record, Term};
+use pravo_state::{Address, Diagnostic, Mode, Record, Spelling, Term};
 use pravo_store::Versioned;
 use std::collections::{HashMap, HashSet};
 
@@ -89,7 +89,7 @@ impl PlanRun<'_> {
 
         // Such a job would go on to record edges to the old addresses.
         if let Some(older) = self.awaited_applies().first() {
-            return Err(others::refusal(older));
+            return Err(others::refusal(older, &self.context.graph.spelling));
         }
 
         let lock_timeout = self.options.lock_timeout;
@@ -126,10 +126,17 @@ impl PlanRun<'_> {
             }
             let holder = graph.asks_for_move(record).then_some(&record.addr);
             let problem = if *from == record.addr && graph.index(from).is_some() {
-                format!("{from} is still declared; remove it, or this line")
+                format!(
+                    "{} is still declared; remove it, or this line",
+                    graph.spell(from)
+                )
             } else if let Some(other) = claimed.insert(&record.addr, &decl.address).or(holder) {
-                format!("{other} comes from {from} too; one record can move to one address")
-            } else if let Some(misfit) = misfit(record, decl) {
+                format!(
+                    "{} comes from {} too; one record can move to one address",
+                    graph.spell(other),
+                    graph.spell(from)
+                )
+            } else if let Some(misfit) = misfit(record, decl, &graph.spelling) {
                 misfit
             } else {
                 moves.extend(is_wanted(index).then(|| (record.clone(), decl.address.clone())));
@@ -162,17 +169,22 @@ impl PlanRun<'_> {
             };
             let (decl, from) = (&graph.nodes[index].decl, &record.addr);
             let to = &decl.address;
-            let both = format!("{from} cannot move here, because {to} has a record too");
+            let both = format!(
+                "{} cannot move here, because {} has a record too",
+                graph.spell(from),
+                graph.spell(to)
+            );
             let problem = match graph.index(from) {
                 Some(source) if named(source).is_some() => format!(
                     "{both}; swap or shift records with \"pravo state mv\", and remove this line"
                 ),
                 None if !record.forget && !graph.open.keeps(record) => format!(
                     "{both}; forget one of the two with \"pravo state rm\", or remove this line \
-                     to have {from} destroyed"
+                     to have {} destroyed",
+                    graph.spell(from)
                 ),
                 _ => {
-                    let origin = graph.conventions.syntax.part_of(to, Term::Move);
+                    let origin = graph.spelling.part_of(to, Term::Move);
                     let text = format!("{origin}: {both}; remove the line if the move is done");
                     self.findings.warn(to, text);
                     continue;
@@ -185,14 +197,14 @@ impl PlanRun<'_> {
 }
 
 fn wrong(graph: &ResourceGraph, decl: &NodeDecl, problem: &str) -> SpecErrors {
-    let origin = graph.conventions.syntax.part_of(&decl.address, Term::Move);
+    let origin = graph.spelling.part_of(&decl.address, Term::Move);
     let text = format!("{origin}: {problem}");
     SpecErrors::at(text, decl.position.as_ref())
 }
 
 /// Returns the reason why a record can't move to a declared node. Between resources, the provider
 /// decides.
-fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
+fn misfit(record: &Record, decl: &NodeDecl, spelling: &Spelling) -> Option<String> {
     if (record.mode, decl.mode) == (Mode::Managed, Mode::Managed) {
         return None;
     }
@@ -213,6 +225,6 @@ fn misfit(record: &Record, decl: &NodeDecl) -> Option<String> {
     };
     Some(format!(
         "{} is {was}, not {is}; a move keeps the type",
-        record.addr
+        spelling.of(&record.addr)
     ))
 }

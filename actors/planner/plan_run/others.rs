@@ -8,7 +8,6 @@ use crate::trunk::Rank;
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Action, Plan, Reason};
 use pravo_state::Address;
-use pravo_state::diagnostic::few;
 use pravo_state::transaction::Renewal;
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
@@ -154,7 +153,7 @@ impl PlanRun<'_> {
             if !timeout.is_zero() {
                 others::wait_for_any(self.context, std::slice::from_ref(apply), timeout).await?;
             }
-            return Err(others::refusal(apply));
+            return Err(others::refusal(apply, &self.context.graph.spelling));
         }
         Ok(())
     }
@@ -177,7 +176,7 @@ impl PlanRun<'_> {
         }
 
         let warning = |(name, nodes)| {
-            let nodes = few(nodes, MOST_NAMED);
+            let nodes = self.context.graph.spelling.few(nodes, MOST_NAMED);
             format!("{name} is at work on {nodes}; this plan does not know the result")
         };
         found.into_iter().map(warning).collect()

@@ -60,7 +60,10 @@ impl PlanRun<'_> {
             )
         };
         let mut warnings = gather::warnings(&self.findings);
-        warnings.extend(gather::under_other_config(&self.findings));
+        warnings.extend(gather::under_other_config(
+            &self.context.graph,
+            &self.findings,
+        ));
         warnings.extend(self.log(report.as_ref().map(summary)).await);
         Ok((report?, warnings))
     }

@@ -34,10 +34,10 @@ impl PlanRun<'_> {
             if it.gone {
                 format!(
                     "{} was deleted outside pravo; the apply forgets it",
-                    it.address
+                    self.spell(&it.address)
                 )
             } else {
-                format!("{} has changed outside pravo", it.address)
+                format!("{} has changed outside pravo", self.spell(&it.address))
             }
         }));
 
@@ -64,7 +64,10 @@ impl PlanRun<'_> {
 
             let index = graph.index(&record.addr);
             let object = typed.object(record).map_err(|error| {
-                RunError::failed(format!("the record of {}: {error}", record.addr))
+                RunError::failed(format!(
+                    "the record of {}: {error}",
+                    self.spell(&record.addr)
+                ))
             })?;
             entries.push(Change {
                 address: record.addr.clone(),

@@ -69,7 +69,10 @@ impl PlanRun<'_> {
             }
             None => "there is no such resource; \"pravo state list\" names them",
         };
-        Err(RunError::failed(format!("-replace {address}: {problem}")))
+        Err(RunError::failed(format!(
+            "-replace {}: {problem}",
+            self.spell(address)
+        )))
     }
 
     fn is_group(&self, name: &Address) -> bool {
@@ -88,8 +91,9 @@ impl PlanRun<'_> {
         {
             None => Ok(()),
             Some(address) => Err(RunError::failed(format!(
-                "-replace {address}: only an apply decides whether it is wanted; apply the other \
-                 changes first"
+                "-replace {}: only an apply decides whether it is wanted; apply the other changes \
+                 first",
+                self.spell(address)
             ))),
         }
     }

@@ -41,8 +41,9 @@ impl PlanRun<'_> {
                     .is_empty_block(name, &has_nodes)
             {
                 return Err(RunError::failed(format!(
-                    "{flag} {name}: there is no such resource or data source; \"pravo why\" lists \
-                     them"
+                    "{flag} {}: there is no such resource or data source; \"pravo why\" lists \
+                     them",
+                    self.spell(name)
                 )));
             }
             named.extend(below);
@@ -78,7 +79,8 @@ impl PlanRun<'_> {
             .find(|at| left_out.contains(*at))
         {
             return Err(RunError::failed(format!(
-                "-replace {address}: {flag} leaves it out of the plan"
+                "-replace {}: {flag} leaves it out of the plan",
+                self.spell(address)
             )));
         }
         self.findings.left_out = left_out;
@@ -170,9 +172,10 @@ impl PlanRun<'_> {
             let origin = (&change.provider, &change.type_name);
             if let Some(old) = name.and_then(|name| names.get(&(origin, name))) {
                 return Err(RunError::failed(format!(
-                    "the selection is not closed under dependencies: {} also needs {old}, which \
-                     has the same name and is to be destroyed; select both or neither",
-                    change.address
+                    "the selection is not closed under dependencies: {} also needs {}, which has \
+                     the same name and is to be destroyed; select both or neither",
+                    self.spell(&change.address),
+                    self.spell(old)
                 )));
             }
         }
@@ -211,8 +214,9 @@ impl PlanRun<'_> {
             {
                 return Err(RunError::failed(format!(
                     "the selection is not closed under dependencies: {} still uses the object of \
-                     {used} that is destroyed; select both or neither",
-                    user.addr
+                     {} that is destroyed; select both or neither",
+                    self.spell(&user.addr),
+                    self.spell(used)
                 )));
             }
         }

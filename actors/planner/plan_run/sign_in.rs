@@ -29,7 +29,10 @@ impl PlanRun<'_> {
                 && is_due
                 && let Err(error) = self.read_data_source(index).await
             {
-                let text = format!("{} could not be read again: {error}", decl.address);
+                let text = format!(
+                    "{} could not be read again: {error}",
+                    graph.spell(&decl.address)
+                );
                 self.findings.warn(&decl.address, text);
             }
         }

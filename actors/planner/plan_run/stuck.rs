@@ -5,6 +5,7 @@ use super::PlanRun;
 use crate::graph::open::{path_of, prefixes};
 use crate::run::RunError;
 use pravo_spec::{Obstacle, OpenContainer, SpecErrors, Undecided};
+use pravo_state::Address;
 use std::collections::HashMap;
 
 impl PlanRun<'_> {
@@ -29,10 +30,12 @@ impl PlanRun<'_> {
             let path = path_of(container);
             let with_tag = all.get(path).filter(|_| obstacle.is_tag);
             match undeclared.get(path).or(with_tag) {
-                Some(address) => errors.append(SpecErrors::at(
-                    format!("{}, so {address} can't be planned", obstacle.why),
-                    container.position.as_ref(),
-                )),
+                Some(text) => {
+                    let name = Address::parse(text)
+                        .map_or_else(|_| (*text).to_owned(), |it| graph.spell(&it));
+                    let summary = format!("{}, so {name} can't be planned", obstacle.why);
+                    errors.append(SpecErrors::at(summary, container.position.as_ref()));
+                }
                 None if obstacle.is_notable => warnings.push(warning(container, obstacle)),
                 None => {}
             }

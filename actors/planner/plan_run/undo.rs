@@ -24,9 +24,10 @@ impl PlanRun<'_> {
             }
             for (record, to) in &returns {
                 let text = format!(
-                    "{to} takes its record back from {}: a plan moved it there, and no apply has \
+                    "{} takes its record back from {}: a plan moved it there, and no apply has \
                      confirmed that",
-                    record.addr
+                    self.spell(to),
+                    self.spell(&record.addr)
                 );
                 self.findings.warn(to, text);
             }
@@ -71,9 +72,11 @@ impl PlanRun<'_> {
             if let Some(other) = other.filter(|other| is_blocking(other)) {
                 let (home, moved) = (&other.addr, &record.addr);
                 return Err(RunError::failed(format!(
-                    "{home}: a plan moved its record to {moved}, another object was imported in its \
-                     place, and no apply has confirmed either; run \"pravo state rm {}\" to \
-                     forget the import",
+                    "{}: a plan moved its record to {}, another object was imported in its place, \
+                     and no apply has confirmed either; run \"pravo state rm {}\" to forget the \
+                     import",
+                    self.spell(home),
+                    self.spell(moved),
                     self.context.graph.spelling.argument(home)
                 )));
             }
@@ -117,9 +120,9 @@ impl PlanRun<'_> {
                 self.context.nodes.unwritten.add(&record.addr);
             }
             let text = format!(
-                "{}: a plan imported an object here, and no apply has confirmed that; the import is \
-                 undone, because this specification has no such {}",
-                record.addr,
+                "{}: a plan imported an object here, and no apply has confirmed that; the import \
+                 is undone, because this specification has no such {}",
+                self.spell(&record.addr),
                 self.context.graph.conventions.syntax.word(Term::Import)
             );
             self.findings.warn(&record.addr, text);

@@ -218,7 +218,10 @@ impl Context {
             .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
         {
             let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
-            return Err(Error::locked(format!("{}; {advice}", lock.refusal())));
+            return Err(Error::locked(format!(
+                "{}; {advice}",
+                lock.refusal(&self.spelling())
+            )));
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
 use super::start::Start;
-use super::wording::Wording;
+
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
@@ -63,8 +63,15 @@ impl Checkout {
 
         let mut reasons = why_stale(plan, &self.specification, state, records, &self.installed);
         let all = records.values().map(|stored| &stored.value);
-        let in_use = new_dependents(plan, plan.changes.iter(), &[], all).into_iter();
-        reasons.extend(in_use.map(|(used, by)| format!("{by} has come to depend on {used}")));
+        let in_use = new_dependents(plan, plan.changes.iter(), &[], all);
+        let spelling = self.specification.declarations().spelling();
+        for (used, by) in in_use {
+            reasons.push(format!(
+                "{} has come to depend on {}",
+                spelling.of(by),
+                spelling.of(used)
+            ));
+        }
         reasons
     }
 }
@@ -75,7 +82,6 @@ pub(super) fn check_saved(
     start: &mut Start<'_>,
     plan: Plan,
     installed: &BTreeMap<String, Installed>,
-    wording: &Wording,
 ) -> Result<Option<Plan>, Error> {
     let specification = &start.specification;
     let records = &mut start.loaded.records;
@@ -89,9 +95,7 @@ pub(super) fn check_saved(
         installed,
     );
     if !reasons.is_empty() {
-        let mut error = RunError::stale(true, &reasons);
-        wording.error(&mut error);
-        return Err(error.into());
+        return Err(RunError::stale(true, &reasons).into());
     }
 
     let location = &specification.settings().state;
@@ -117,6 +121,7 @@ fn why_stale(
         fingerprint: specification.declarations().fingerprint(),
         lineage: state.lineage(),
         versions: versions.collect(),
+        spelling: &specification.declarations().spelling(),
     };
     root.stale(plan, |address| {
         records.get(address).map(|stored| &stored.value)

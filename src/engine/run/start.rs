@@ -49,12 +49,8 @@ impl<'a> Start<'a> {
         mut options: Options,
         mode: StartMode<'a>,
     ) -> Result<Self, Error> {
-        let types = specification.declarations().types.clone();
-        let spelling = Spelling {
-            syntax: context.kind.syntax(),
-            types: types.clone().unwrap_or_default(),
-        };
-        if let Some(types) = types {
+        let spelling = specification.declarations().spelling();
+        if let Some(types) = specification.declarations().types.clone() {
             context.emit(&Event::FolderLoaded { types });
         }
 
@@ -63,7 +59,7 @@ impl<'a> Start<'a> {
         } else {
             Reading::Records
         };
-        let loaded = read_state(context, &opened, reading, &mut options.writes)?;
+        let loaded = read_state(context, &opened, reading, &mut options.writes, &spelling)?;
         if loaded.records.is_empty() && mode.will_plan() {
             report_empty_state(context, specification.settings());
         }
@@ -90,8 +86,7 @@ impl<'a> Start<'a> {
         let mut baseline = Baseline::default();
         let mut plan_with_moved_records = None;
         if let StartMode::Saved(must_be_current) = self.mode {
-            plan_with_moved_records =
-                checkout::check_saved(self, must_be_current(), &installed, &wording)?;
+            plan_with_moved_records = checkout::check_saved(self, must_be_current(), &installed)?;
         } else {
             baseline = Baseline::of(self.loaded.records.clone());
         }
@@ -197,13 +192,14 @@ fn read_state(
     opened: &Opened,
     reading: Reading,
     writes: &mut Writes,
+    spelling: &Spelling,
 ) -> Result<Loaded, Error> {
     let reader = context.locker(opened.state.clone());
     let mut loaded = context.wait(Loaded::read(&reader, reading))?;
 
     if moves::unfinished(&loaded.records).next().is_some() {
         let locker = locker_for(context, opened, writes)?;
-        context.wait(loaded.finish_moves(&locker, reading, writes))?;
+        context.wait(loaded.finish_moves(&locker, reading, writes, spelling))?;
     }
     Ok(loaded)
 }

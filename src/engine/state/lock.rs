@@ -123,7 +123,7 @@ impl StateEditor {
         }
         let cut_off = released.iter().filter(|one| one.is_create_in_doubt);
         for lock in cut_off.filter_map(|one| one.lock.as_ref()) {
-            let warning = lock.cut_off_create();
+            let warning = lock.cut_off_create(&context.spelling());
             context.warn(&format!(
                 "{warning}, and import or delete it: plans will not warn of it again"
             ));
@@ -157,7 +157,10 @@ fn one(
                      lock with -force"
                 }
             };
-            Err(Error::locked(format!("{}; {advice}", lock.refusal())))
+            Err(Error::locked(format!(
+                "{}; {advice}",
+                lock.refusal(&context.spelling())
+            )))
         }
     }
 }

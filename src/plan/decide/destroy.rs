@@ -9,7 +9,7 @@
 //!
 //! Read next: `actors/planner/gate.rs`.
 
-use pravo_state::{Address, Record, RecordedLifecycle, Syntax, Term};
+use pravo_state::{Address, Record, RecordedLifecycle, Spelling, Syntax, Term};
 
 /// Decides what happens to an object that would be destroyed. The first rule that fits wins.
 pub fn decide(request: &Request<'_>) -> DestroyDecision {
@@ -166,32 +166,22 @@ impl DestroyDecision {
 }
 
 impl Objection {
-    /// Returns its text in the words of a language. `Display` has words that fit every language.
-    pub fn text(&self, syntax: Syntax) -> String {
+    /// Returns its text. `syntax` is the language of the resource, which in a module may differ from
+    /// that of the root.
+    pub fn text(&self, syntax: Syntax, spelling: &Spelling) -> String {
         match self {
+            Self::Protected => "prevent_destroy is set".to_owned(),
             Self::Kept => format!("{} has {}", syntax.word(Term::Lifecycle), syntax.keeping()),
-            other => other.to_string(),
-        }
-    }
-}
-
-impl std::fmt::Display for Objection {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Protected => f.write_str("prevent_destroy is set"),
-            Self::Kept => f.write_str("its lifecycle says to keep it"),
-            Self::UnconfirmedImport => f.write_str("no apply has confirmed its import"),
-            Self::ImportedByTest => f.write_str("the test has only imported it"),
-            Self::AlsoHeld(other) => write!(f, "{other} is the same object"),
-            Self::Named(other) => write!(f, "{other} names its record"),
+            Self::UnconfirmedImport => "no apply has confirmed its import".to_owned(),
+            Self::ImportedByTest => "the test has only imported it".to_owned(),
+            Self::AlsoHeld(other) => format!("{} is the same object", spelling.of(other)),
+            Self::Named(other) => format!("{} names its record", spelling.of(other)),
             Self::UnreadProtection(position) => {
-                write!(f, "the $lifecycle at {position} may protect it")
+                format!("the $lifecycle at {position} may protect it")
             }
             Self::NewDependent(other) => {
-                write!(
-                    f,
-                    "{other} has come to depend on it since the plan was made"
-                )
+                let other = spelling.of(other);
+                format!("{other} has come to depend on it since the plan was made")
             }
         }
     }

@@ -4,10 +4,9 @@
 
 use super::Plan;
 use crate::{Action, Change};
-use pravo_state::diagnostic::few;
 use pravo_state::policy::Policies;
 use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Time, TransactionId};
+use pravo_state::{Address, Spelling, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -49,13 +48,14 @@ impl Plan {
         }
         let resources = self.changes.iter();
         let resources = resources.filter_map(|c| Some((&c.address, c.extras.created.as_ref()?)));
+        let spelling = self.spelling();
         let mut warnings = Vec::new();
-        for (names, last) in recent_work(resources, actor, now) {
+        for (names, last) in recent_work(resources, actor, now, &spelling) {
             warnings.push(format!("destroys {names}, {} {last}", last.verb()));
         }
         let removed = self.policies.iter();
         let removed = removed.filter_map(|change| Some((&change.addr, change.written.as_ref()?)));
-        for (names, last) in recent_work(removed, actor, now) {
+        for (names, last) in recent_work(removed, actor, now, &Spelling::default()) {
             warnings.push(format!("removes the policy {names}, written {last}"));
         }
         self.warnings.extend(warnings.iter().map(|warning| {
@@ -77,6 +77,7 @@ fn recent_work<'a>(
     work: impl Iterator<Item = (&'a Address, &'a Authorship)>,
     actor: &str,
     now: Time,
+    spelling: &Spelling,
 ) -> Vec<(String, &'a Authorship)> {
     let mut by_actor = BTreeMap::<&str, (Vec<&Address>, &Authorship)>::new();
     for (address, author) in work {
@@ -92,6 +93,6 @@ fn recent_work<'a>(
         }
     }
     let all = by_actor.into_values();
-    all.map(|(addresses, last)| (few(addresses, MAX_NAMED), last))
+    all.map(|(addresses, last)| (spelling.few(addresses, MAX_NAMED), last))
         .collect()
 }

@@ -86,7 +86,10 @@ fn each_record_that_moved_is_named() {
         record("same", 1, "T1"),
     ];
     let found = stale(&plan(), |a| now.iter().find(|r| r.addr == *a));
-    let texts: Vec<String> = found.iter().map(ToString::to_string).collect();
+    let texts: Vec<String> = found
+        .iter()
+        .map(|it| it.text(&Default::default()))
+        .collect();
     assert_eq!(
         texts,
         [
@@ -103,7 +106,7 @@ fn a_record_that_went_counts_as_revision_0() {
     let found = stale(&plan(), |a| now.iter().find(|r| r.addr == *a));
     assert_eq!(found.len(), 1);
     assert_eq!(
-        found[0].to_string(),
+        found[0].text(&Default::default()),
         "same changed in state (revision 0, plan expected 1)"
     );
 }

@@ -82,11 +82,11 @@ fn a_reservation_ends_by_its_expiry_alone() {
 fn a_refusal_names_command_process_host_holder_and_time() {
     let lock = Lock::parse(LOCK.as_bytes()).unwrap();
     let want = "c is locked by pravo apply (pid 1234 on ci-1, alice, since 2026-01-01T00:00:00Z)";
-    assert_eq!(lock.refusal(), want);
+    assert_eq!(lock.refusal(&crate::Spelling::default()), want);
     let reservation = Lock::parse(RESERVATION.as_bytes()).unwrap();
     let want = "hello is reserved by ci (pravo plan --reserve 15m --actor ci until \
                 2026-01-01T00:15:00Z, since 2026-01-01T00:00:00Z)";
-    assert_eq!(reservation.refusal(), want);
+    assert_eq!(reservation.refusal(&crate::Spelling::default()), want);
 }
 
 #[test]

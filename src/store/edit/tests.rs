@@ -122,7 +122,7 @@ async fn a_record_that_moved_since_it_was_shown_is_not_removed() {
     fixture.state().put_record(&next, version).await.unwrap();
     let error = fixture.locker.remove_records(&shown).await.unwrap_err();
     let want = "memory/resources/b.json was written by another command in the meantime";
-    assert_eq!(error.to_string(), want);
+    assert_eq!(error.text(&Default::default()), want);
     assert_eq!(fixture.records().await, ["b r2 []"]);
     assert_eq!(
         fixture.edit().await,

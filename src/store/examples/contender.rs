@@ -63,7 +63,8 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
     let addrs = ["a", "b"].iter().map(|addr| Address::parse(addr));
     let addrs = addrs.collect::<Result<_, _>>()?;
     for _ in 0..rounds {
-        let held = locker.acquire_all(&addrs, &purpose).await?;
+        let held = locker.acquire_all(&addrs, &purpose).await;
+        let held = held.map_err(|refusal| refusal.text(&Default::default()))?;
         count(&locker, &held, side).await?;
         locker.release_all(held, Ending::Done).await?;
     }

@@ -1,8 +1,7 @@
 //! The reasons why a lock can't be taken or kept.
 
 use crate::Error;
-use pravo_state::{Address, Holder, Lock};
-use std::fmt;
+use pravo_state::{Address, Holder, Lock, Spelling};
 
 /// The reason why locks could not be taken.
 #[derive(Debug)]
@@ -23,31 +22,30 @@ pub enum LockError {
     State(Error),
 }
 
-impl fmt::Display for LockError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl LockError {
+    /// Returns the message, in the spelling of a root.
+    pub fn text(&self, spelling: &Spelling) -> String {
         match self {
             Self::Held { lock, others } => {
-                f.write_str(&lock.refusal())?;
+                let refusal = lock.refusal(spelling);
                 match others {
-                    0 => Ok(()),
-                    1 => f.write_str("; 1 other node is held as well"),
-                    others => write!(f, "; {others} other nodes are held as well"),
+                    0 => refusal,
+                    1 => format!("{refusal}; 1 other node is held as well"),
+                    others => format!("{refusal}; {others} other nodes are held as well"),
                 }
             }
             Self::Left { lock } => {
-                let addr = &lock.addr;
-                write!(f, "{addr} was left locked by an apply that stopped")?;
-                match &lock.txn {
-                    Some(txn) => write!(f, " (txn {txn})"),
-                    None => Ok(()),
-                }
+                let addr = spelling.of(&lock.addr);
+                let txn = lock.txn.as_ref().map(|txn| format!(" (txn {txn})"));
+                format!(
+                    "{addr} was left locked by an apply that stopped{}",
+                    txn.unwrap_or_default()
+                )
             }
-            Self::State(error) => error.fmt(f),
+            Self::State(error) => error.to_string(),
         }
     }
 }
-
-impl std::error::Error for LockError {}
 
 impl From<Error> for LockError {
     fn from(error: Error) -> Self {
@@ -69,23 +67,22 @@ pub enum LockLost {
     Unconfirmed(Error),
 }
 
-impl fmt::Display for LockLost {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl LockLost {
+    /// Returns the message, in the spelling of a root.
+    pub fn text(&self, spelling: &Spelling) -> String {
         match self {
-            Self::Lost { addr, by: None } => write!(f, "lock lost: {addr} is not held any more"),
+            Self::Lost { addr, by: None } => {
+                format!("lock lost: {} is not held any more", spelling.of(addr))
+            }
             Self::Lost { addr, by: Some(by) } => {
+                let addr = spelling.of(addr);
                 let holder = by.holder.escaped();
                 let Holder { command, pid, .. } = &holder;
                 let host = holder.host.name();
                 let who = holder.who();
-                write!(
-                    f,
-                    "lock lost: {addr} is now held by {command} (pid {pid} on {host}, {who})"
-                )
+                format!("lock lost: {addr} is now held by {command} (pid {pid} on {host}, {who})")
             }
-            Self::Unconfirmed(error) => write!(f, "the locks cannot be confirmed: {error}"),
+            Self::Unconfirmed(error) => format!("the locks cannot be confirmed: {error}"),
         }
     }
 }
-
-impl std::error::Error for LockLost {}

@@ -41,7 +41,7 @@ async fn a_run_that_has_begun_rejects_others_at_once_and_the_smallest_address_is
         .await
         .unwrap_err();
     assert_eq!(
-        refusal.to_string(),
+        refusal.text(&Default::default()),
         "b is locked by pravo apply 1 (pid 1 on here, u, since 2026-01-01T00:00:00Z); \
          1 other node is held as well"
     );
@@ -51,7 +51,7 @@ async fn a_run_that_has_begun_rejects_others_at_once_and_the_smallest_address_is
         .acquire_all(&set(&["d"]), &apply("T2"))
         .await
         .unwrap_err()
-        .to_string();
+        .text(&Default::default());
     assert!(
         refusal.ends_with(", since 2026-01-01T00:00:00Z)"),
         "{refusal}"
@@ -168,7 +168,11 @@ async fn a_renewed_lock_lives_on_and_a_former_holder_changes_nothing() {
     scene.clock.pass(minutes(2));
     two.acquire(&address("a"), &apply("T2")).await.unwrap();
     let after = scene.memory.contents();
-    let lost = one.renew(&mut held[0]).await.unwrap_err().to_string();
+    let lost = one
+        .renew(&mut held[0])
+        .await
+        .unwrap_err()
+        .text(&Default::default());
     assert_eq!(
         lost,
         "lock lost: a is now held by pravo apply 2 (pid 2 on here, v)"
@@ -198,7 +202,7 @@ async fn a_lost_answer_is_no_lost_lock() {
         .memory
         .inject(scene.memory.operations() + 1, Fault::NotDone);
     let unsure = one.renew(&mut held).await.unwrap_err();
-    assert!(matches!(unsure, LockLost::Unconfirmed(_)), "{unsure}");
+    assert!(matches!(unsure, LockLost::Unconfirmed(_)), "{unsure:?}");
     scene.clock.pass(minutes(1));
     one.renew(&mut held).await.unwrap();
     scene
@@ -250,7 +254,7 @@ async fn a_plan_that_does_not_know_of_a_stopped_apply_is_refused() {
         .await
         .unwrap_err();
     let want = "a was left locked by an apply that stopped (txn T1)";
-    assert_eq!(refusal.to_string(), want);
+    assert_eq!(refusal.text(&Default::default()), want);
     assert!(two.acquire_all(&set(&["a"]), &knows(&["T1"])).await.is_ok());
 }
 
@@ -312,7 +316,7 @@ async fn a_lock_that_cannot_be_read_is_named_and_removed_by_hand() {
         .acquire(&address("a"), &apply("T1"))
         .await
         .unwrap_err()
-        .to_string();
+        .text(&Default::default());
     assert!(
         refusal.starts_with("memory/locks/a.lock is not a JSON object"),
         "{refusal}"

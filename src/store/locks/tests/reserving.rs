@@ -19,7 +19,7 @@ async fn a_reserved_node_is_kept_from_other_actors_only() {
         .await
         .unwrap_err();
     assert_eq!(
-        refusal.to_string(),
+        refusal.text(&Default::default()),
         "a is reserved by alice (pravo apply 1 until 2026-01-01T00:10:00Z, since \
          2026-01-01T00:00:00Z); 1 other node is held as well"
     );
@@ -100,8 +100,10 @@ async fn all_nodes_are_reserved_or_none() {
         .await
         .unwrap_err();
     assert!(
-        refusal.to_string().starts_with("c is locked by "),
-        "{refusal}"
+        refusal
+            .text(&Default::default())
+            .starts_with("c is locked by "),
+        "{refusal:?}"
     );
     assert_eq!(scene.lock_keys(), ["locks/c.lock"]);
 }
