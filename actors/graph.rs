@@ -113,7 +113,7 @@ impl ResourceGraph {
         let secrets = spec.open_secrets()?;
         let declared = spec.declarations();
         let conventions = declared.conventions;
-        let spelling = Arc::new(declared.spelling());
+        let spelling = Arc::new(spec.spelling());
         let default_age = Arc::new(age(&declared.settings.refresh));
 
         let mut nodes = declared_nodes(declared, &installed, &types, &default_age, &spelling)?;
@@ -137,7 +137,7 @@ impl ResourceGraph {
         rules.add_skipped_protections(&graph, &mut nodes);
 
         let renewed = graph.needed(created_first(&nodes, records));
-        let instances = provider_instances(declared, &installed)?;
+        let instances = provider_instances(declared, &installed, &spelling)?;
         let outputs = declared.outputs.clone();
 
         let mut warnings = declared.warnings.clone();
@@ -271,6 +271,11 @@ impl ResourceGraph {
     /// Spells an address for a message.
     pub(crate) fn spell(&self, address: &Address) -> String {
         self.spelling.of(address)
+    }
+
+    /// Quotes a command that a message suggests, with the flags of this one.
+    pub(crate) fn command(&self, arguments: &str) -> String {
+        self.spelling.commands.quote(arguments)
     }
 
     /// Lists the first few of some addresses for a message.
@@ -458,7 +463,9 @@ fn find_type(
     let source = decl.resource_type.source.as_str();
     let type_name = &decl.resource_type.type_name;
 
-    let plugin = installed.get(source).ok_or_else(|| not_installed(source))?;
+    let plugin = installed
+        .get(source)
+        .ok_or_else(|| not_installed(source, spelling))?;
     if let Some(typed) = types.get(decl.mode, source, type_name) {
         return Ok(Arc::clone(typed));
     }
@@ -477,11 +484,12 @@ fn find_type(
 fn provider_instances(
     declared: &Declarations,
     installed: &BTreeMap<String, Installed>,
+    spelling: &Spelling,
 ) -> Result<BTreeMap<String, Instance>, RunError> {
     let mut instances = BTreeMap::new();
     for decl in &declared.providers {
         let Some(plugin) = installed.get(&decl.source) else {
-            return Err(not_installed(&decl.source));
+            return Err(not_installed(&decl.source, spelling));
         };
 
         let instance = Instance {
@@ -543,9 +551,10 @@ fn names_with_versions(installed: &BTreeMap<String, Installed>) -> BTreeMap<Stri
         .collect()
 }
 
-fn not_installed(source: &str) -> RunError {
+fn not_installed(source: &str, spelling: &Spelling) -> RunError {
     RunError::failed(format!(
-        "the provider {source} is not installed; run \"pravo init\""
+        "the provider {source} is not installed; run {}",
+        spelling.commands.quote("init")
     ))
 }
 

@@ -101,7 +101,9 @@ impl Installer {
                 Err(_) => {}
             }
         }
-        Ok((all, Processes::new(indexes, self.launch.clone())))
+        let mut processes = Processes::new(indexes, self.launch.clone());
+        processes.commands = self.options.commands.clone();
+        Ok((all, processes))
     }
 
     /// Finds the plugin of one source, with its schema.

@@ -16,7 +16,7 @@ use pravo_provider::{
     MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
 use pravo_state::schema::Unasked;
-use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema};
+use pravo_state::{Attributes, Commands, Data, Diagnostic, Mode, ProviderSchema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -184,6 +184,8 @@ pub trait Plugins: Send + Sync + 'static {
 pub struct Processes {
     located: BTreeMap<String, Located>,
     options: LaunchOptions,
+    /// The flags for the command that installs a missing plugin.
+    pub(crate) commands: Commands,
     /// The processes that may have been started already.
     pub early: std::sync::Weak<EarlyPlugins>,
 }
@@ -194,6 +196,7 @@ impl Processes {
         Self {
             located,
             options,
+            commands: Commands::default(),
             early: Default::default(),
         }
     }
@@ -208,7 +211,8 @@ impl Plugins for Processes {
         Box::pin(async move {
             let located = self.located.get(source).ok_or_else(|| {
                 unstarted(format!(
-                    "the provider {source} is not installed; run \"pravo init\""
+                    "the provider {source} is not installed; run {}",
+                    self.commands.quote("init")
                 ))
             })?;
             if let Some(early) = self.early.upgrade().and_then(|it| it.take(source, located)) {

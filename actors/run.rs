@@ -1,7 +1,9 @@
 //! The errors and results of a run.
 
 use crate::codes;
-use pravo_state::{Address, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId};
+use pravo_state::{
+    Address, Commands, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId,
+};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
@@ -54,11 +56,15 @@ impl RunError {
     }
 
     /// Creates the error for a stale plan, with a line for each reason.
-    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display]) -> Self {
+    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display], commands: &Commands) -> Self {
         let mut diagnostic = Diagnostic::error(if is_saved {
-            "saved plan is stale; run \"pravo plan\" again:"
+            // The command that saved the plan had flags of its own, which are not known here.
+            "saved plan is stale; run \"pravo plan\" again:".to_owned()
         } else {
-            "the plan changed while it waited; run \"pravo apply\" again:"
+            format!(
+                "the plan changed while it waited; run {} again:",
+                commands.quote("apply")
+            )
         });
         for reason in reasons {
             diagnostic.add_cause("- ", Diagnostic::error(reason.to_string()));
@@ -135,7 +141,7 @@ impl RunError {
             let address = spelling.argument(address);
             last.add_command(
                 "if the object is gone or is to stay, forget it with",
-                format!("state rm {address}"),
+                spelling.commands.arguments(&format!("state rm {address}")),
             );
         }
         self

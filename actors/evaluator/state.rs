@@ -572,9 +572,8 @@ impl EvalState {
             None => Ok(Some(id)),
             Some(was) if was.is_empty() || was == id.to_string() => Ok(None),
             Some(was) => self.discreet(wrong(format!(
-                "the object {was:?} was imported here already; to import another one, run \
-                 \"pravo state rm {}\" first",
-                graph.spelling.argument(address)
+                "the object {was:?} was imported here already; to import another one, run {} first",
+                graph.command(&format!("state rm {}", graph.spelling.argument(address)))
             ))),
         }
     }

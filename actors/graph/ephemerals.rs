@@ -160,7 +160,7 @@ fn what(
         Ephemeral::Call(resource_type) => (resource_type, "function"),
     };
     let plugin = installed.get(&*resource_type.source);
-    let plugin = plugin.ok_or_else(|| super::not_installed(&resource_type.source))?;
+    let plugin = plugin.ok_or_else(|| super::not_installed(&resource_type.source, spelling))?;
     let found = match &decl.what {
         Ephemeral::Call(_) => {
             plugin

@@ -44,7 +44,10 @@ impl Installer {
             .build()
             .map_err(|error| RunError::failed(format!("failed to start a runtime: {error}")))?;
         let declared = specification.declarations();
-        let spelling = declared.spelling();
+        let spelling = Spelling {
+            commands: self.options.commands.clone(),
+            ..declared.spelling()
+        };
         let mut diagnostics = Vec::new();
         for (source, users) in users_by_source(&declared) {
             let found = self.one(&source)?;
@@ -159,8 +162,9 @@ fn checks(
         };
         let schema = types.get(&type_name).ok_or_else(|| {
             RunError::failed(format!(
-                "{}: the installed provider has no type {type_name}; run \"pravo init\"",
-                spelling.of(&address)
+                "{}: the installed provider has no type {type_name}; run {}",
+                spelling.of(&address),
+                spelling.commands.quote("init")
             ))
         })?;
         let config = specification.evaluate_config(&address, schema)?;

@@ -238,11 +238,11 @@ impl Run<'_> {
         let difference = self.context.evaluator.mask(difference).await;
         let reason = format!("{}: {difference}", self.name());
         if !self.work.is_saved {
-            return RunError::stale(false, &[reason]);
+            return RunError::stale(false, &[reason], &self.context.graph.spelling.commands);
         }
 
         let mut error = Diagnostic::error(reason);
-        error.add_help("run \"pravo plan\" again");
+        error.add_help(format!("run {} again", self.context.graph.command("plan")));
         RunError::of(ErrorKind::Stale, error)
     }
 }

@@ -99,7 +99,10 @@ pub(crate) fn refusal(
     let (old, new) = (&record.origin, &decl.resource_type);
     let from = spelling.argument(&record.addr);
     let to = spelling.argument(&decl.address);
-    let forget = format!("run \"pravo state rm {from}\"");
+    let forget = format!(
+        "run {}",
+        spelling.commands.quote(&format!("state rm {from}"))
+    );
     let (was, is, advice) = if record.mode != decl.mode {
         let word = |mode| match mode {
             Mode::Managed => "a resource",
@@ -113,8 +116,11 @@ pub(crate) fn refusal(
         )
     } else if old.type_name == new.type_name {
         let advice = format!(
-            "if the provider only has a new name, run \"pravo state replace-provider {} {}\"",
-            old.provider, new.source
+            "if the provider only has a new name, run {}",
+            spelling.commands.quote(&format!(
+                "state replace-provider {} {}",
+                old.provider, new.source
+            ))
         );
         (
             format!("of {}", old.provider),
@@ -122,7 +128,10 @@ pub(crate) fn refusal(
             advice,
         )
     } else {
-        let advice = format!("to keep the object, {forget}, then \"pravo import {to} ID\"");
+        let advice = format!(
+            "to keep the object, {forget}, then {}",
+            spelling.commands.quote(&format!("import {to} ID"))
+        );
         (
             format!("a {}", old.type_name),
             format!("a {}", new.type_name),

@@ -233,8 +233,8 @@ pub(crate) fn missing(
     ));
     diagnostic.detail = match graph.instances.get(key).map(|other| &other.decl.source) {
         Some(other) if other != source => format!(
-            "  ${key} is {other} now; if the provider only has a new name, run \"pravo state \
-             replace-provider {source} {other}\""
+            "  ${key} is {other} now; if the provider only has a new name, run {}",
+            graph.command(&format!("state replace-provider {source} {other}"))
         ),
         // A key leaves out the `$` of its address, and a nested instance need not have one.
         _ if key.contains(['.', '[']) => format!("  put the instance {key} back for one apply"),

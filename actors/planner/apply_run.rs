@@ -354,7 +354,11 @@ impl ApplyRun<'_> {
         if !changed.is_empty() {
             let spelling = &self.context.graph.spelling;
             let reasons = Vec::from_iter(changed.iter().map(|it| it.text(spelling)));
-            return Err(RunError::stale(self.is_saved, &reasons));
+            return Err(RunError::stale(
+                self.is_saved,
+                &reasons,
+                &self.context.graph.spelling.commands,
+            ));
         }
 
         // Records that the plan does not name can forbid a destroy too, such as a new dependent.
@@ -362,7 +366,11 @@ impl ApplyRun<'_> {
             records.extend(others);
             let objections = self.objections(&records);
             if !objections.is_empty() {
-                return Err(RunError::stale(self.is_saved, &objections));
+                return Err(RunError::stale(
+                    self.is_saved,
+                    &objections,
+                    &self.context.graph.spelling.commands,
+                ));
             }
             self.neighbours = Neighbours::find(&self.context.graph, &self.jobs, &records);
         }

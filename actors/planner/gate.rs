@@ -239,8 +239,7 @@ impl Gate {
         };
         self.graph
             .syntax_at(&record.addr)
-            .advice(problem)
-            .to_owned()
+            .advice(problem, &self.graph.spelling.commands)
     }
 }
 
@@ -299,10 +298,10 @@ fn index_new_imports(records: &Known) -> ByKey {
 pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objection) -> String {
     let syntax = graph.syntax_at(address);
     match objection {
-        Objection::Protected => syntax.advice(Problem::ProtectedDestroy).into(),
+        Objection::Protected => syntax.advice(Problem::ProtectedDestroy, &graph.spelling.commands),
         Objection::Named(other) => format!(
-            "move the record with \"pravo state mv\" if it belongs to {}; otherwise remove the {} \
-             that names {}",
+            "move the record with {} if it belongs to {}; otherwise remove the {} that names {}",
+            graph.command("state mv"),
             graph.spell(other),
             syntax.word(Term::Move),
             graph.spell(address)
@@ -321,7 +320,7 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objec
                 .into()
         }
         Objection::Kept | Objection::UnconfirmedImport | Objection::NewDependent(_) => {
-            "run \"pravo plan\" again".into()
+            format!("run {} again", graph.command("plan"))
         }
     }
 }

@@ -9,7 +9,6 @@ use pravo_provider::{
     Applied, ApplyRequest, CallError, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
     Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
-use pravo_state::text::verbatim;
 use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -73,7 +72,7 @@ impl Masked {
             secrets.join(&known);
         }
 
-        let mask = |text: &str| verbatim(&secrets.mask(text));
+        let mask = |text: &str| secrets.mask(text);
         for diagnostic in diagnostics {
             diagnostic.map_texts(&mask);
         }

@@ -105,7 +105,7 @@ impl Handler<UndoImport> for Transaction {
             let removed = locker.state().delete_record(&stored.addr, &stored.version);
             let removed = removed.await;
             locker.release(held, Ending::Nothing).await?;
-            removed.map_err(stale_if_conflict)
+            removed.map_err(|error| stale_if_conflict(error, &spelling))
         };
         let done = work.into_actor(self);
         Box::pin(done.map_ok(move |(), transaction, _| transaction.touched.push(touched)))
@@ -138,7 +138,10 @@ impl Handler<Move> for Transaction {
                     prepared.call_off().await?;
                     return Err(error);
                 }
-                prepared.make(&mut touched).await.map_err(stale_if_conflict)
+                prepared
+                    .make(&mut touched)
+                    .await
+                    .map_err(|error| stale_if_conflict(error, &spelling))
             };
             (moved.await, touched)
         };
@@ -162,9 +165,9 @@ async fn check_turn(locker: &Locker, trunk: Option<&Trunk>) -> Result<(), RunErr
 }
 
 /// A record that another command has written since the plan read it calls for a new plan.
-fn stale_if_conflict(error: Error) -> RunError {
+fn stale_if_conflict(error: Error, spelling: &Spelling) -> RunError {
     match error {
-        Error::Conflict { .. } => RunError::stale(false, &[error]),
+        Error::Conflict { .. } => RunError::stale(false, &[error], &spelling.commands),
         other => other.into(),
     }
 }
@@ -182,7 +185,7 @@ async fn write_new(
     let state = locker.state();
     let written = async {
         let written = state.put_record(&record, None).await;
-        let version = written.map_err(stale_if_conflict)?;
+        let version = written.map_err(|error| stale_if_conflict(error, spelling))?;
         if let Err(error) = check_turn(locker, trunk).await {
             state.delete_record(&record.addr, &version).await?;
             return Err(error);

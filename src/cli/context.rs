@@ -3,7 +3,7 @@
 use crate::args::{Command, Global};
 use crate::exit::Failure;
 use crate::interrupt::Interrupts;
-use crate::render::named;
+
 use crate::report::Reporter;
 use crate::system;
 use crate::ui::Ui;
@@ -42,7 +42,6 @@ impl Context {
         reporter: Arc<dyn Reporter>,
         log_mask: Option<LogMask>,
     ) -> Result<Self, Failure> {
-        named::remember(&global);
         let cancel = CancelToken::default();
         let interrupts = Interrupts::new(ui, Arc::clone(&reporter), cancel.clone());
 
@@ -60,6 +59,7 @@ impl Context {
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;
+        options.suggests_flags = true;
         options.parallelism = usize::try_from(global.parallelism).unwrap_or(usize::MAX);
         options.provider_host = Some(system::program()?);
         options.providers_may_prompt = system::holds_terminal();

@@ -1,6 +1,5 @@
 //! The exit codes, and the failures that lead to them.
 
-use crate::render::named::with_runnable_commands;
 use crate::voice::Voice;
 use pravo_engine::Diagnostic;
 use pravo_render::text::pretty_json;
@@ -97,7 +96,5 @@ pub(crate) fn document(failure: &Failure) -> String {
 /// Converts diagnostics to JSON, with one entry for each mistake.
 pub(crate) fn entries(diagnostics: &[Diagnostic]) -> Vec<serde_json::Value> {
     let mistakes = diagnostics.iter().flat_map(Diagnostic::mistakes);
-    mistakes
-        .map(|mistake| with_runnable_commands(mistake).to_json())
-        .collect()
+    mistakes.map(Diagnostic::to_json).collect()
 }

@@ -2,7 +2,7 @@
 
 use crate::render::download::Progress;
 use crate::render::live::{self, Live};
-use crate::render::{named, progress, steps};
+use crate::render::{progress, steps};
 use crate::system;
 use crate::ui::Ui;
 use pravo_engine::Event;
@@ -125,14 +125,7 @@ impl Terminal {
                 is_empty: false,
                 saved: None,
             } if self.has_shown_plan => self.ui.say("\n"),
-            Event::SavedPlanRead {
-                tags,
-                inject_vars,
-                is_stored,
-            } => {
-                named::remember_tags(tags, *inject_vars);
-                self.applies_stored_plan = *is_stored;
-            }
+            Event::SavedPlanRead { is_stored, .. } => self.applies_stored_plan = *is_stored,
             _ => self.downloads.show(event),
         }
 

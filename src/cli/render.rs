@@ -2,6 +2,5 @@
 
 pub(crate) mod download;
 pub(crate) mod live;
-pub(crate) mod named;
 pub(crate) mod progress;
 pub(crate) mod steps;

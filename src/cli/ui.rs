@@ -7,7 +7,7 @@
 
 use crate::args::{Command, Global, When};
 use crate::exit::Code;
-use crate::render::named::with_runnable_commands;
+
 use crate::system;
 use pravo_engine::{Diagnostic, TextOptions};
 use pravo_render::diagnostic::{for_editor, for_log, for_terminal};
@@ -170,14 +170,13 @@ impl Ui {
 
     /// Prints an error or a warning.
     pub(crate) fn report(self, diagnostic: &Diagnostic) {
-        let diagnostic = with_runnable_commands(diagnostic);
         let text = match self.error_form {
-            ErrorForm::Log => for_log(&diagnostic, self.error_paint),
-            ErrorForm::Excerpt => for_terminal(&diagnostic, self.error_paint, &source_to_quote),
+            ErrorForm::Log => for_log(diagnostic, self.error_paint),
+            ErrorForm::Excerpt => for_terminal(diagnostic, self.error_paint, &source_to_quote),
             ErrorForm::OpenTofu => {
-                pravo_render::opentofu::diagnostic::text(&diagnostic, self.error_paint)
+                pravo_render::opentofu::diagnostic::text(diagnostic, self.error_paint)
             }
-            ErrorForm::Line => for_editor(&diagnostic),
+            ErrorForm::Line => for_editor(diagnostic),
         };
         let mut out = io::stderr().lock();
         let _ = out.write_all(self.error_paint.printable(&text).as_bytes());

@@ -166,7 +166,8 @@ fn warn_of_dropped_guards(context: &Context) {
     if state.is_sealed() {
         context.warn(&format!(
             "{location} is sealed, and the adopted root gets a new state in the clear; put the \
-             readers file back afterwards, and run \"pravo protect init --encrypt\""
+             readers file back afterwards, and run {}",
+            context.command("protect init --encrypt")
         ));
     }
     let policies = context.wait(state.policies()).unwrap_or_default();
@@ -194,10 +195,10 @@ fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(),
 
     match crate::kind::folder::take_over::link(&state) {
         Some(link) if link.has_changes && (link.exported.is_none() || options.state.is_none()) => {
-            Err(Error::failed(
-                "pravo has applied in this folder; run \"pravo state export-tfstate FILE\", and \
-                 adopt with -state FILE",
-            ))
+            Err(Error::failed(format!(
+                "pravo has applied in this folder; run {}, and adopt with -state FILE",
+                context.command("state export-tfstate FILE")
+            )))
         }
         _ => Ok(()),
     }

@@ -4,7 +4,7 @@ use crate::error::Error;
 use pravo_actors::codes;
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
-use pravo_state::{Address, Outputs, TransactionId};
+use pravo_state::{Address, Commands, Outputs, TransactionId};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -36,6 +36,9 @@ pub struct Applied {
     pub is_destroy: bool,
     /// True if something waited for this apply, and can be planned now.
     pub needs_another_apply: bool,
+    /// The quoted command for that apply.
+    #[doc(hidden)]
+    pub next_command: String,
     /// The first names of what waited, with commas between them.
     pub left: Option<String>,
     /// A sentence that names the job with a higher `-sequence`, if one has taken over the work.
@@ -64,13 +67,14 @@ pub struct SavedProgress {
 
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
-    pub(crate) fn expected(plan: &Plan) -> Self {
+    pub(crate) fn expected(plan: &Plan, commands: &Commands) -> Self {
         let imports = plan
             .changes
             .iter()
             .filter_map(pravo_plan::Change::planned_import);
         Self {
             imported: imports.count(),
+            next_command: commands.quote("apply"),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
             needs_another_apply: !plan.open.is_empty() && !plan.is_empty(),

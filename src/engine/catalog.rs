@@ -102,9 +102,10 @@ fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<
     let providers = read_schemas(context)?;
     let modules = pravo_spec::modules::sources(&context.load_options())?;
     if providers.is_empty() && modules.is_empty() {
-        return Err(Error::failed(
-            "this root has no provider schemas; import a provider and run \"pravo init\"",
-        ));
+        return Err(Error::failed(format!(
+            "this root has no provider schemas; import a provider and run {}",
+            context.command("init")
+        )));
     }
 
     let wants_modules = category.is_none_or(|it| it == Category::Module);
@@ -145,20 +146,30 @@ fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<
         if matches.is_empty() || !path.is_empty() {
             let verb = if path.is_empty() { "contains" } else { "is" };
             return Err(Error::failed(format!(
-                "no type has a name that {verb} {name:?}; \"pravo schema\" lists the providers \
-                 that were searched, and \"pravo init\" adds those that the specification imports"
+                "no type has a name that {verb} {name:?}; {} lists the providers that were \
+                 searched, and {} adds those that the specification imports",
+                context.command("schema"),
+                context.command("init")
             )));
         }
         return Ok(Found::Matches(matches.into_iter().map(|it| it.0).collect()));
     };
 
     let mut block = match origin {
-        Origin::Provider(types) => types.find(entry.category, name)?.unwrap_or_default().block,
+        Origin::Provider(types) => {
+            let schema = types.find(entry.category, name);
+            let schema =
+                schema.map_err(|error| format!("{error}; run {}", context.command("init")))?;
+            schema.unwrap_or_default().block
+        }
         Origin::Module(source) => modules::block(context, source)?,
     };
     for step in &path {
         block = inner_block(&block, step).ok_or_else(|| {
-            format!("{name} has no block {step:?}; \"pravo schema {name}\" lists the blocks")
+            format!(
+                "{name} has no block {step:?}; {} lists the blocks",
+                context.command(&format!("schema {name}"))
+            )
         })?;
     }
     Ok(Found::Exact {
@@ -186,7 +197,9 @@ fn read_schemas(context: &Context) -> Result<Vec<(String, StoredTypes)>, Error> 
         let bytes = std::fs::read(&path).map_err(|error| error.to_string());
         let types = bytes.and_then(|bytes| StoredTypes::read(&bytes));
         let path = path.strip_prefix(&context.root).unwrap_or(&path).display();
-        providers.push((source, types.map_err(|error| format!("{path}: {error}"))?));
+        let types =
+            types.map_err(|error| format!("{path}: {error}; run {}", context.command("init")))?;
+        providers.push((source, types));
     }
 
     Ok(providers)

@@ -9,6 +9,7 @@
 //! Read next: `context/specification.rs` loads the root, `context/state.rs` opens its state, and
 //! `run.rs` starts the actors on both.
 
+mod commands;
 mod door;
 mod events;
 mod external;
@@ -39,7 +40,7 @@ use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_plan::saved::{Saved, TerraformInputs};
 use pravo_state::transaction::Commit;
-use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Spelling, Time};
+use pravo_state::{ClockAndRng, Diagnostic, Holder, Host, Time};
 use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -53,6 +54,8 @@ pub(crate) struct Context {
     pub(crate) root: PathBuf,
     /// The directory that providers run in.
     pub(crate) provider_dir: PathBuf,
+    /// The path by which the caller has named the root, unless that is `.`.
+    typed_root: Option<String>,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
 
@@ -120,6 +123,7 @@ impl Context {
         ContextGuard(Self {
             root: project.root.clone(),
             provider_dir: project.provider_dir.clone(),
+            typed_root: project.typed_root.clone(),
             options: Arc::clone(options),
             platform: Arc::clone(&project.platform),
 
@@ -216,15 +220,6 @@ impl Context {
         match &self.snapshot {
             Some(snapshot) => snapshot.locate(&path),
             None => path,
-        }
-    }
-
-    /// Returns the spelling of the root for a command that does not load it. Without the root's types,
-    /// an address that has two readings stays as it is recorded.
-    pub(crate) fn spelling(&self) -> Spelling {
-        Spelling {
-            syntax: self.kind.syntax(),
-            ..Spelling::default()
         }
     }
 

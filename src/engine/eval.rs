@@ -33,9 +33,10 @@ impl Project {
     ) -> Result<Vec<String>, Error> {
         let context = &Context::begin(self);
         if context.is_folder() {
-            return Err(Error::failed(
-                "eval is for CUE; in a Terraform folder, use \"pravo console\"",
-            ));
+            return Err(Error::failed(format!(
+                "eval is for CUE; in a Terraform folder, use {}",
+                context.command("console")
+            )));
         }
 
         // An expression can refer to types that the specification does not.

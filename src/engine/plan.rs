@@ -228,7 +228,7 @@ impl Planned {
             is_empty: plan.is_empty(),
             saved: None,
         });
-        let expected = Applied::expected(&plan);
+        let expected = Applied::expected(&plan, &self.context.commands());
         let open = (!plan.open.is_empty()).then(|| plan.open.join("; "));
 
         // Only the policies of a further round need the changes, which the apply takes.
@@ -353,9 +353,10 @@ impl Planned {
         again.has_paused = self.has_paused;
 
         if !have_same_effects(again.document.plan(), self.document.plan()) {
-            return Err(Error::stale(
-                "the plan has changed since it was shown; run \"pravo apply\" again",
-            ));
+            return Err(Error::stale(format!(
+                "the plan has changed since it was shown; run {} again",
+                again.context.command("apply")
+            )));
         }
         Ok(again)
     }

@@ -80,7 +80,10 @@ impl PlanFile {
             Err(problem) => Err(problem),
         };
         Ok(saved.map_err(|problem| {
-            format!("{self} {problem}; \"pravo plan -out FILE\" saves a plan")
+            format!(
+                "{self} {problem}; {} saves a plan",
+                context.command("plan -out FILE")
+            )
         })?)
     }
 

@@ -30,6 +30,8 @@ pub struct Project {
     pub(crate) root: PathBuf,
     /// The directory that providers run in. It is the root, except during an adoption.
     pub(crate) provider_dir: PathBuf,
+    /// The path by which the caller has named the root, unless that is `.`.
+    pub(crate) typed_root: Option<String>,
     pub(crate) options: Arc<ProjectOptions>,
     pub(crate) platform: Arc<Platform>,
     /// The other roots, if this is one of several that are planned together.
@@ -56,6 +58,7 @@ impl Project {
         Ok(Self {
             provider_dir: root.clone(),
             root,
+            typed_root: Some(dir.display().to_string()).filter(|it| it != "."),
             options: Arc::new(options),
             platform: Arc::new(platform),
             other_roots: None,
@@ -67,6 +70,12 @@ impl Project {
         let mut project = self.clone();
         change(Arc::make_mut(&mut project.options));
         project
+    }
+
+    /// Quotes a command that a message suggests, with the flags that reach this project.
+    #[doc(hidden)]
+    pub fn quote_command(&self, arguments: &str) -> String {
+        Context::begin(self).command(arguments)
     }
 
     /// Returns true if the root is a Terraform folder, and not CUE.

@@ -145,6 +145,7 @@ pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, Str
         reattach: platform.variable("TF_REATTACH_PROVIDERS"),
         root: context.root.clone(),
         lock_file: lock_file(context),
+        commands: context.commands(),
         checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
     };
     let mut launch = LaunchOptions::new(&context.provider_dir, platform.public_variables());

@@ -30,7 +30,7 @@ use pravo_plan::{Header, Plan};
 use pravo_state::diagnostic::shell_word;
 use pravo_state::event::SavedPart;
 use pravo_state::policy::Approved;
-use pravo_state::{Address, Diagnostic, Event};
+use pravo_state::{Address, Commands, Diagnostic, Event};
 use pravo_store::{Locker, State};
 
 /// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown
@@ -104,7 +104,7 @@ fn apply_selection(
     request.announce(context, &name, saved, &part);
 
     let selected = part.count();
-    let mut applied = expected_of(saved, &part);
+    let mut applied = expected_of(saved, &part, &context.commands());
     options.later = Some(part.later);
     let outcome = run.apply(options, part.plan)?;
 
@@ -262,12 +262,12 @@ fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::Cached
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &Saved, part: &Part) -> Applied {
+fn expected_of(saved: &Saved, part: &Part, commands: &Commands) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),
         needs_another_apply: is_last && !saved.plan.open.is_empty(),
-        ..Applied::expected(&part.plan)
+        ..Applied::expected(&part.plan, commands)
     }
 }
 

@@ -38,7 +38,7 @@ use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
 use pravo_seal::{Overview, Sealed};
 use pravo_state::json::canonical;
-use pravo_state::{Address, Outputs, Time, TransactionId};
+use pravo_state::{Address, Commands, Outputs, Time, TransactionId};
 use pravo_store::{Listed, Locker, Records};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -275,8 +275,9 @@ fn hidden() -> Value {
 }
 
 /// Returns the error for an address without a record.
-fn no_record(address: &Address) -> Error {
+fn no_record(address: &Address, commands: &Commands) -> Error {
     Error::failed(format!(
-        "the state has no record of {address}; run \"pravo state list\""
+        "the state has no record of {address}; run {}",
+        commands.quote("state list")
     ))
 }

@@ -90,7 +90,8 @@ impl Installer<'_> {
         Err(format!(
             "the package has none of the checksums in {file}. Either it was changed, or the file \
              was written on another kind of machine from a mirror: if you trust the package, \
-             remove the provider's block from {file} and run \"pravo init\" again"
+             remove the provider's block from {file} and run {} again",
+            self.options.plugins.commands.quote("init")
         ))
     }
 

@@ -161,6 +161,7 @@ impl<'a> Installer<'a> {
                 source,
                 version,
                 constraint,
+                upgrade: plugins.commands.quote("init -upgrade"),
             }));
         }
         let nobody = &mut Vec::new();
@@ -342,8 +343,10 @@ impl<'a> Installer<'a> {
         } else if !lock.has_same_versions(&self.before) {
             return Err(InstallError::file(
                 &path,
-                "it lacks a provider that the root needs; run \"pravo init\" without \
-                 -lockfile=readonly",
+                format!(
+                    "it lacks a provider that the root needs; run {} without -lockfile=readonly",
+                    plugins.commands.quote("init")
+                ),
             ));
         }
         self.lock = lock;

@@ -18,6 +18,7 @@ mod version;
 pub use bucket::{Buckets, Receiver};
 
 use crate::{Event, Installer};
+use pravo_state::Commands;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -121,13 +122,14 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if no copy fits both the call and the lock file.
-    pub fn find(&self, wanted: Wanted<'_>) -> Result<String, String> {
+    pub fn find(&self, wanted: Wanted<'_>, commands: &Commands) -> Result<String, String> {
         let request = Request::parse(wanted)?;
         match self.copy_for(&request) {
             Some(copy) => Ok(copy.dir.clone()),
             None => Err(format!(
-                "{} is not installed in the version that is asked for; run \"pravo init\"",
-                request.source
+                "{} is not installed in the version that is asked for; run {}",
+                request.source,
+                commands.quote("init")
             )),
         }
     }
@@ -253,7 +255,10 @@ impl Modules {
 
         let hash = Some(tree::checked_hash(&new).map_err(|error| error.to_string())?);
         if !agree(&pin.hash, &hash) {
-            return Err(not_as_locked("its files differ from those"));
+            return Err(not_as_locked(
+                "its files differ from those",
+                &installer.options.plugins.commands,
+            ));
         }
         pin.hash = hash;
         let inner = tree::subdirectory(&new, &source.subdirectory)?;
@@ -328,8 +333,11 @@ fn agree(one: &Option<String>, other: &Option<String>) -> bool {
     one.is_none() || other.is_none() || one == other
 }
 
-fn not_as_locked(what: &str) -> String {
-    format!("{what} in {LOCK_FILE}; if you trust the change, run \"pravo init -upgrade\"")
+fn not_as_locked(what: &str, commands: &Commands) -> String {
+    format!(
+        "{what} in {LOCK_FILE}; if you trust the change, run {}",
+        commands.quote("init -upgrade")
+    )
 }
 
 fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, String> {

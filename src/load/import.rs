@@ -299,8 +299,9 @@ impl Set {
             )),
             None => fail(format!(
                 "cannot find package \"{}\": module {base}@{version} is not in the module cache, \
-                 so run \"pravo init\"",
-                parts.unqualified()
+                 so run {}",
+                parts.unqualified(),
+                self.install_command.as_deref().unwrap_or("\"pravo init\"")
             )),
         }
     }

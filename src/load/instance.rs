@@ -66,6 +66,7 @@ pub struct Set {
     /// The directory of modules that others depend on.
     pub(crate) modules: Option<String>,
     pub(crate) no_registry: bool,
+    pub(crate) install_command: Option<String>,
     pub(crate) strict: bool,
     pub(crate) tests: bool,
     read: Vec<String>,
@@ -94,6 +95,7 @@ impl Set {
             embeds: HashMap::new(),
             modules: (request.modules.as_ref()).map(|m| path::clean(&m.to_string_lossy())),
             no_registry: request.no_registry,
+            install_command: request.install_command.clone(),
             strict: request.strict,
             tests: request.tests,
             read: Vec::new(),

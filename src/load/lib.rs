@@ -71,6 +71,8 @@ pub struct Request {
     /// True if there is no registry. Loading fetches nothing, so this only changes the error for
     /// a missing one.
     pub no_registry: bool,
+    /// The quoted command that installs a missing module, if it needs flags.
+    pub install_command: Option<String>,
 }
 
 /// Reads everything that the arguments name, with imports.

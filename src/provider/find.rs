@@ -16,7 +16,7 @@ pub use version::{Constraint, Version};
 use crate::lock::{Lock, LockFile, Locked};
 use crate::package::{self, INSTALLED, Package, platform};
 use config::{Config, Method, PluginSource};
-use pravo_state::ProviderSchema;
+use pravo_state::{Commands, ProviderSchema};
 use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -48,6 +48,8 @@ pub struct Options {
     pub lock_file: LockFile,
     /// The directory in which the checksums of packages are cached.
     pub checksums: Option<PathBuf>,
+    /// The flags for the commands that errors suggest.
+    pub commands: Commands,
 }
 
 /// The kind of location in which a plugin was found.
@@ -146,6 +148,8 @@ pub enum FindError {
         version: String,
         /// The constraint in the specification.
         constraint: String,
+        /// The quoted command that chooses another version.
+        upgrade: String,
     },
     /// A directory of `dev_overrides` holds no executable of the provider.
     Override {
@@ -183,10 +187,11 @@ impl fmt::Display for FindError {
                 source,
                 version,
                 constraint,
+                upgrade,
             } => write!(
                 f,
                 "{} holds {version} of the provider {source}, but the root asks for \
-                 {constraint:?}; run \"pravo init -upgrade\" to choose another",
+                 {constraint:?}; run {upgrade} to choose another",
                 file.name()
             ),
             Self::Override { source, directory } => write!(
@@ -230,6 +235,7 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
                 source,
                 version: locked.version.to_string(),
                 constraint: constraint.to_owned(),
+                upgrade: options.commands.quote("init -upgrade"),
             });
         }
         Some(locked) => chosen(&source, locked, &config, options, &mut looked),
@@ -252,14 +258,14 @@ pub fn on_machine(
     } else {
         (&config.methods[..], &[][..])
     };
-    if let Some(located) = mirrored(source, wanted, before, looked) {
+    if let Some(located) = mirrored(source, wanted, before, &options.commands, looked) {
         return Some(located);
     }
     match bundled(source, wanted, options) {
         Ok(located) => return Some(located),
         Err(reason) => looked.push(reason),
     }
-    mirrored(source, wanted, after, looked)
+    mirrored(source, wanted, after, &options.commands, looked)
 }
 
 /// Returns the plugin that the user has named explicitly, whatever its version: a reattached one,
@@ -312,11 +318,12 @@ fn chosen(
         Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {
             looked.push(format!(
-                "{} names {version}, which is not in ./{INSTALLED}; run \"pravo init\"",
-                options.lock_file.name()
+                "{} names {version}, which is not in ./{INSTALLED}; run {}",
+                options.lock_file.name(),
+                options.commands.quote("init")
             ));
             let wanted = Constraint::exactly(version);
-            mirrored(source, &wanted, &config.methods, looked)
+            mirrored(source, &wanted, &config.methods, &options.commands, looked)
         }
     }?;
     let directory = located.path.parent()?.to_owned();
@@ -330,6 +337,7 @@ fn mirrored(
     source: &Source,
     wanted: &Constraint,
     methods: &[Method],
+    commands: &Commands,
     looked: &mut Vec<String>,
 ) -> Option<Located> {
     let mut best: Option<(Version, PathBuf)> = None;
@@ -338,7 +346,10 @@ fn mirrored(
         let PluginSource::Directory(mirror) = location else {
             looked.push(match location {
                 PluginSource::Unsupported(_) => format!("{location}: is not supported"),
-                _ => format!("{location}: \"pravo init\" installs plugins from there"),
+                _ => format!(
+                    "{location}: {} installs plugins from there",
+                    commands.quote("init")
+                ),
             });
             continue;
         };

@@ -10,6 +10,7 @@ use crate::{Source, Version};
 use aws_lc_rs::digest;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use pravo_state::Commands;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read};
@@ -27,6 +28,7 @@ pub struct Package {
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
     lock_file: LockFile,
+    commands: Commands,
     /// The directory for [`cached_checksum`].
     cache: Option<PathBuf>,
     /// The result of the check, which runs only once.
@@ -40,6 +42,7 @@ impl Package {
             directory,
             hashes,
             lock_file: options.lock_file,
+            commands: options.commands.clone(),
             cache: options.checksums.clone(),
             checked: OnceLock::new(),
         }
@@ -67,9 +70,9 @@ impl Package {
             match self.checksum() {
                 Ok(sum) if self.hashes.contains(&sum) => Ok(()),
                 Ok(_) => Err(format!(
-                    "the files in {directory} are not those whose checksum {} holds; run \
-                     \"pravo init\"",
-                    self.lock_file.name()
+                    "the files in {directory} are not those whose checksum {} holds; run {}",
+                    self.lock_file.name(),
+                    self.commands.quote("init")
                 )),
                 Err(error) => Err(format!("the files in {directory} can't be read: {error}")),
             }

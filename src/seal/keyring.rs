@@ -24,6 +24,8 @@ pub struct Access {
     pub seen_file: String,
     /// The time, by which the end of the log is found.
     pub now: pravo_state::Time,
+    /// The flags for the commands that messages suggest.
+    pub commands: pravo_state::Commands,
 }
 
 /// The work on the state's objects that has to be finished.
@@ -75,8 +77,8 @@ impl Keys {
         let Some(object) = state.objects().get(KEYRING).await? else {
             return Ok(None);
         };
-        let keyring = verified(&object.bytes, &access.readers)
-            .map_err(|problem| state.broken(KEYRING, problem))?;
+        let keyring =
+            verified(&object.bytes, access).map_err(|problem| state.broken(KEYRING, problem))?;
         if state.lineage() != Some(&keyring.lineage) {
             return Err(state.broken(
                 KEYRING,
@@ -109,8 +111,8 @@ impl Keys {
             Error::NotReader {
                 backend: state.location().to_string(),
                 problem: format!(
-                    "{problem}; an admin has to put the key into {READERS_FILE} and run \"pravo \
-                     protect rekey\""
+                    "{problem}; an admin has to put the key into {READERS_FILE} and run {}",
+                    access.commands.quote("protect rekey")
                 ),
             }
         })?;
@@ -195,20 +197,21 @@ pub async fn keyring_signer(state: &State) -> Result<Member, Error> {
     find().map_err(|problem| state.broken(KEYRING, problem))
 }
 
-fn verified(bytes: &[u8], readers: &Readers) -> Result<Keyring, String> {
+fn verified(bytes: &[u8], access: &Access) -> Result<Keyring, String> {
     let Signed {
         keyring,
         signer,
         signature,
     } = json::parse(bytes)?;
-    let Some(admin) = readers
+    let Some(admin) = access
+        .readers
         .find(&signer)
         .filter(|member| member.role == Role::Admin)
     else {
         return Err(format!(
             "is signed by {signer:?}, which is not an admin in {READERS_FILE}; update the \
-             checkout. To remove that admin, another one runs \"pravo protect rekey\" before \
-             the line is changed"
+             checkout. To remove that admin, another one runs {} before the line is changed",
+            access.commands.quote("protect rekey")
         ));
     };
     if !admin.has_signed("roster", keyring.get(), &signature) {

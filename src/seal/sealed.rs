@@ -115,7 +115,8 @@ impl Sealed {
             _ => return None,
         };
         Some(format!(
-            "{problem} let an admin run \"pravo protect rekey\""
+            "{problem} let an admin run {}",
+            self.access.commands.quote("protect rekey")
         ))
     }
 
@@ -143,8 +144,10 @@ impl Sealed {
     }
 
     fn with_advice(&self, problem: &str) -> String {
-        let advice = "put the newest one back, or let an admin restore a copy with \"pravo state \
-                      push DIR -force\"";
+        let advice = format!(
+            "put the newest one back, or let an admin restore a copy with {}",
+            self.access.commands.quote("state push DIR -force")
+        );
         match self.access.seen {
             Some(_) => format!(
                 "{problem}; {advice}. If an admin replaced the whole state, remove {}",
@@ -262,7 +265,8 @@ async fn usable_keys(stored: &State, access: &Access) -> Result<Arc<Keys>, Error
         Phase::Unsealing => "off",
     };
     Err(stored.unfit(format!(
-        "is sealed in part; an admin has to finish \"pravo protect {command}\""
+        "is sealed in part; an admin has to finish {}",
+        access.commands.quote(&format!("protect {command}"))
     )))
 }
 

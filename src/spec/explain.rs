@@ -11,15 +11,14 @@ mod place;
 mod text;
 mod values;
 
-use crate::{Position, SpecErrors};
+use crate::{LoadOptions, Position, SpecErrors};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::print::{
     Explained, Reason, Report, ReportStyle, brief_blocks, position_file, write_brief,
 };
 use pravo_cue::syntax::source::{Pos, Sources};
 use pravo_state::diagnostic::tokens::span_length;
-use pravo_state::text::verbatim;
-use pravo_state::{Diagnostic, Label};
+use pravo_state::{Commands, Diagnostic, Label};
 
 /// The heading of the errors of an evaluation.
 pub(crate) const EVALUATING: &str = "evaluating .:";
@@ -79,7 +78,7 @@ impl Finding {
     }
 
     fn headline(&self) -> Diagnostic {
-        Diagnostic::error(verbatim(&self.message))
+        Diagnostic::error(&self.message)
             .with_code(values::code(&self.reason))
             .with_path(self.report.path.clone())
     }
@@ -93,6 +92,23 @@ fn is_own(file: &str) -> bool {
 /// Returns all positions of a report, the primary one first.
 fn places(report: &Report) -> impl Iterator<Item = Pos> {
     std::iter::once(report.primary).chain(report.more.iter().copied())
+}
+
+/// The facts about the running command that its errors need.
+#[derive(Clone, Default)]
+pub(crate) struct Invocation {
+    /// The directory to which the names of files are relative.
+    pub(crate) directory: String,
+    pub(crate) commands: Commands,
+}
+
+impl Invocation {
+    pub(crate) fn of(options: &LoadOptions) -> Self {
+        Self {
+            directory: options.root.to_string_lossy().into_owned(),
+            commands: options.commands.clone(),
+        }
+    }
 }
 
 /// The sources of an evaluator, and the directory that their names are shown relative to.
@@ -150,9 +166,9 @@ impl<'a> Files<'a> {
 pub(crate) fn evaluating(
     ev: &Evaluator,
     errors: Vec<impl Into<Finding>>,
-    directory: &str,
+    invocation: &Invocation,
 ) -> SpecErrors {
-    let files = Files::new(ev, directory);
+    let files = Files::new(ev, &invocation.directory);
     let findings = causes::reduce(files, errors.into_iter().map(Into::into).collect());
     let reports = Vec::from_iter(findings.iter().map(|it| it.report.clone()));
 
@@ -177,16 +193,17 @@ pub(crate) fn evaluating(
             .clone()
             .or_else(|| place::advice(files, first, &block.positions));
         if let Some(help) = help.or_else(|| values::advice(&first.reason)) {
-            mistake.add_help(verbatim(&help));
+            mistake.add_help(help);
         }
         mistakes.push(mistake);
     }
 
-    let (text, hidden) = write_brief(&reports, &ev.sources, files.style, is_own);
-    let mut text = verbatim(&text);
+    let (mut text, hidden) = write_brief(&reports, &ev.sources, files.style, is_own);
+
     if hidden > FEW_LINES {
         text.push_str(&format!(
-            "{hidden} more lines of positions: \"pravo cue vet\""
+            "{hidden} more lines of positions: {}",
+            invocation.commands.quote("cue vet")
         ));
     }
     Diagnostic::group(EVALUATING, text.trim_end_matches('\n'), mistakes).into()

@@ -310,7 +310,7 @@ fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     let head: Head = serde_json::from_slice(bytes).map_err(broken)?;
     if head.format != FORMAT {
         return Err(format!(
-            "the provider schema has format {}, this pravo reads format {FORMAT}; run \"pravo init\"",
+            "the provider schema has format {}, this pravo reads format {FORMAT}",
             head.format
         ));
     }
@@ -318,7 +318,7 @@ fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
 }
 
 fn broken(error: serde_json::Error) -> String {
-    format!("not a provider schema: {error}; run \"pravo init\"")
+    format!("not a provider schema: {error}")
 }
 
 fn directory(source: &str) -> Result<String, String> {

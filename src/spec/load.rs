@@ -22,8 +22,8 @@ pub use versions::{Versions, provider_versions};
 
 use crate::codes;
 use crate::error::SpecErrors;
-use crate::explain::Files;
 use crate::explain::load::{self as explain, LOADING, Stage};
+use crate::explain::{Files, Invocation};
 use crate::fingerprint::Fingerprint;
 use crate::generate::{built_in_packages, member_of};
 use crate::modules::Library;
@@ -86,7 +86,7 @@ impl Specification {
         require_one_package(&heads)?;
         let (package, set) = loaded?;
 
-        let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+        let mut view = View::new(ev, package, Invocation::of(options));
         view.expect_answers();
         view.unfinished = options.unfinished;
         if let Some(test) = &options.test {
@@ -136,7 +136,7 @@ pub(crate) fn evaluated(options: &LoadOptions) -> Result<View, SpecErrors> {
     let library = Library::of(&disk, options)?;
     let (package, _) = load_package(&mut ev, &disk, options, &library, Some(member_of))?;
 
-    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    let mut view = View::new(ev, package, Invocation::of(options));
     view.expect_answers();
     let root = view.root();
     view.ev.finalize(root);
@@ -169,7 +169,7 @@ fn package_with(
     options: &LoadOptions,
     generated: &Generated,
 ) -> Result<(PackageId, Set), SpecErrors> {
-    let directory = options.root.to_string_lossy();
+    let invocation = Invocation::of(options);
     let request = Request {
         dir: options.root.clone(),
         tags: options.tags.clone(),
@@ -177,18 +177,19 @@ fn package_with(
         modules: options.modules.clone(),
         strict: true,
         tests: options.test.is_some(),
+        install_command: Some(options.commands.quote("init")),
         ..Request::default()
     };
 
     let mut set = pravo_load::load_with(ev, &request, generated, disk)
-        .map_err(|reports| explain::errors(ev, &reports, Stage::Reading, &directory))?;
+        .map_err(|reports| explain::errors(ev, &reports, Stage::Reading, &invocation))?;
     if set.instances.is_empty() {
         return Err(SpecErrors::under(LOADING, "no CUE files in ."));
     }
 
     match set.build(ev, 0) {
         Ok(package) => Ok((package, set)),
-        Err(error) => Err(explain::errors(ev, &error.0, Stage::Building, &directory)),
+        Err(error) => Err(explain::errors(ev, &error.0, Stage::Building, &invocation)),
     }
 }
 
@@ -265,7 +266,7 @@ fn wrong_package(head: &Head, main: Option<&str>) -> Option<Diagnostic> {
 
 /// Refuses fields that refer to themselves because their labels shadow the intended name.
 fn refuse_shadowed_names(view: &View, set: &Set) -> Result<(), SpecErrors> {
-    let files = Files::new(&view.ev, view.directory());
+    let files = Files::new(&view.ev, &view.invocation().directory);
 
     let mut errors = SpecErrors::default();
     for shadow in set.shadows(&view.ev) {

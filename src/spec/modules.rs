@@ -12,7 +12,7 @@ use crate::load::module_sources;
 use crate::terraform::Watched;
 use crate::{LoadOptions, Position, SpecErrors};
 use pravo_load::Disk;
-use pravo_state::Diagnostic;
+use pravo_state::{Commands, Diagnostic};
 use pravo_terraform::{Callable, Configuration, Host, Inputs, Installation, RemoteModule};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -112,7 +112,7 @@ impl Loader {
             let source = sources
                 .iter()
                 .find(|it| it.module.key == name)
-                .ok_or_else(|| unnamed(name))?;
+                .ok_or_else(|| unnamed(name, &options.commands))?;
             modules.insert(name.to_owned(), Arc::new(self.load(source)?));
         }
 
@@ -190,12 +190,13 @@ pub(crate) fn inside(
     message.at(position)
 }
 
-fn unnamed(name: &str) -> Diagnostic {
+fn unnamed(name: &str, commands: &Commands) -> Diagnostic {
     Diagnostic::error(format!(
         "the module {name} is imported, but $settings.modules has no entry for it"
     ))
     .with_help(format!(
-        "add $settings: modules: {name:?}: source: \"…\", and run \"pravo init\""
+        "add $settings: modules: {name:?}: source: \"…\", and run {}",
+        commands.quote("init")
     ))
 }
 

@@ -19,7 +19,7 @@ use crate::{
     ProviderDecl, SecondOpinion, Settings, SpecErrors, Specified,
 };
 use pravo_load::{Disk, Seen, Snapshot};
-use pravo_state::{Address, ProviderConfig};
+use pravo_state::{Address, ProviderConfig, Spelling};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -245,6 +245,13 @@ impl CachedConfig {
 }
 
 impl Specified for CachedConfig {
+    fn spelling(&self) -> Spelling {
+        Spelling {
+            commands: self.options.commands.clone(),
+            ..self.declared.spelling()
+        }
+    }
+
     fn declarations(&self) -> &Declarations {
         &self.declared
     }

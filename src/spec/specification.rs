@@ -151,6 +151,8 @@ pub struct LoadOptions {
     pub called: Option<Arc<crate::modules::Loader>>,
     /// The run of a test that the root is loaded for.
     pub test: Option<crate::suite::Setup>,
+    /// The flags for the commands that errors suggest.
+    pub commands: pravo_state::Commands,
 }
 
 /// Facts about a node or an ephemeral value beyond its declaration.

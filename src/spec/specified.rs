@@ -6,13 +6,18 @@
 
 use crate::saved::{Configured, InputDigest, Subject, UnreadProtection};
 use crate::{Answer, Declarations, Language, Recorded, SecondOpinion, SpecErrors};
-use pravo_state::Address;
+use pravo_state::{Address, Spelling};
 use std::io;
 
 /// A loaded specification, which may not have been evaluated yet.
 pub trait Specified: Send + 'static {
     /// Returns all that the root declares.
     fn declarations(&self) -> &Declarations;
+
+    /// Returns the spelling of the root's addresses, and of the commands that messages suggest.
+    fn spelling(&self) -> Spelling {
+        self.declarations().spelling()
+    }
 
     /// Returns the evaluated root, and evaluates it if that has not happened yet. A plan without
     /// changes must not call this.

@@ -8,7 +8,7 @@ mod references;
 
 pub(crate) use advice::{meant, nearest};
 
-use crate::explain::evaluating;
+use crate::explain::{Invocation, evaluating};
 use crate::fill::{Ambiguous, Filling};
 use crate::waits::SeenReads;
 use crate::{Position, SpecErrors};
@@ -55,7 +55,7 @@ pub(crate) struct View {
     pub(crate) package: PackageId,
     guards: Guards,
     builders: Vec<Label>,
-    directory: String,
+    invocation: Invocation,
     /// Cached, because every extracted attribute needs its file.
     files: RefCell<FxHashMap<FileId, Option<File>>>,
     /// True if resources may lack required fields.
@@ -98,9 +98,8 @@ const BUILDERS: [&str; 4] = ["#Resource", "#Data", "#Ephemeral", "#Function"];
 pub(crate) const GENERATED: &str = "cue.mod/gen/";
 
 impl View {
-    /// Wraps a loaded package. Positions are relative to `directory`, the absolute path of its
-    /// root.
-    pub(crate) fn new(mut ev: Evaluator, package: PackageId, directory: String) -> Self {
+    /// Wraps a loaded package. Positions are relative to the directory of `invocation`.
+    pub(crate) fn new(mut ev: Evaluator, package: PackageId, invocation: Invocation) -> Self {
         let id = ev.package_id(package).to_owned();
         let builders = BUILDERS.iter().map(|name| ev.identifier_label(name, &id));
         let builders = builders.collect();
@@ -111,7 +110,7 @@ impl View {
             package,
             guards,
             builders,
-            directory,
+            invocation,
             files: RefCell::default(),
             unfinished: false,
             has_tests: false,
@@ -131,7 +130,7 @@ impl View {
     /// Returns a copy that has the same answers, and is evaluated from the start at its next use.
     /// Labels that exist by now are the same in both.
     pub(crate) fn fork(&self) -> Self {
-        let mut fork = Self::new(self.ev.clone(), self.package, self.directory.clone());
+        let mut fork = Self::new(self.ev.clone(), self.package, self.invocation.clone());
         fork.answers = self.answers.clone();
         fork.calls = self.calls.clone();
         fork.has_tests = self.has_tests;
@@ -188,9 +187,9 @@ impl View {
         self.check(root)
     }
 
-    /// Returns the directory that positions are relative to.
-    pub(crate) fn directory(&self) -> &str {
-        &self.directory
+    /// Returns the directory that positions are relative to, and the flags for suggested commands.
+    pub(crate) fn invocation(&self) -> &Invocation {
+        &self.invocation
     }
 
     /// # Errors
@@ -205,19 +204,19 @@ impl View {
             return Ok(());
         }
         let reports = explained(self, self.ev.explain(error));
-        Err(evaluating(&self.ev, reports, &self.directory))
+        Err(evaluating(&self.ev, reports, &self.invocation))
     }
 
     /// Formats an evaluation error as the `cue` command does.
     pub(crate) fn errors(&self, error: ErrId) -> SpecErrors {
-        evaluating(&self.ev, self.ev.explain(error), &self.directory)
+        evaluating(&self.ev, self.ev.explain(error), &self.invocation)
     }
 
     /// Does the same for the error of a value, adding the value's position if the error has none.
     pub(crate) fn errors_of(&mut self, v: VId, error: ErrId) -> SpecErrors {
         let reports = self.ev.explain_at(v, error);
         let reports = explained(self, reports);
-        evaluating(&self.ev, reports, &self.directory)
+        evaluating(&self.ev, reports, &self.invocation)
     }
 
     /// Returns the vertex at a path.
@@ -453,7 +452,7 @@ impl View {
         let id = self.ev.sources.file_of(pos)?;
         let shown = || {
             let style = ReportStyle {
-                directory: Some(&self.directory),
+                directory: Some(&self.invocation.directory),
                 ..ReportStyle::default()
             };
             let name = &*position_file(&self.ev.sources.locate(pos)?.name, style);

@@ -14,6 +14,7 @@
 pub mod address;
 pub mod clock;
 pub mod command;
+mod commands;
 pub mod data;
 pub mod diagnostic;
 pub mod event;
@@ -40,6 +41,7 @@ pub mod transaction;
 
 pub use address::{Address, Groups, Step};
 pub use clock::ClockAndRng;
+pub use commands::Commands;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
 pub use event::{Event, Operation};

@@ -5,10 +5,10 @@
 
 use crate::diagnostic::shell_word;
 use crate::terraform::InstanceName;
-use crate::{Address, Mode, Step, Syntax, Term};
+use crate::{Address, Commands, Mode, Step, Syntax, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Spells addresses whose modes and types are not at hand.
+/// Spells addresses whose modes and types are not at hand, and the commands that take them.
 #[derive(Clone, Debug, Default)]
 pub struct Spelling {
     /// The language of the root.
@@ -17,6 +17,8 @@ pub struct Spelling {
     pub types: BTreeSet<String>,
     /// The name that the root gives each provider instance, by its key in records.
     pub providers: BTreeMap<String, String>,
+    /// The flags for the commands that messages suggest.
+    pub commands: Commands,
 }
 
 impl Spelling {

@@ -3,8 +3,8 @@
 //! Whoever writes a message asks here, and never which language a root has.
 
 use crate::address::push_label;
-use crate::terraform;
 use crate::{Address, Mode, Step};
+use crate::{Commands, terraform};
 use serde::{Deserialize, Serialize};
 
 /// The language whose words a message uses. Plan files hold it as the flag `is_terraform`.
@@ -119,15 +119,18 @@ impl Syntax {
     }
 
     /// Returns the way out of a problem.
-    pub fn advice(self, problem: Problem) -> &'static str {
-        match (self, problem) {
+    pub fn advice(self, problem: Problem, commands: &Commands) -> String {
+        let text = match (self, problem) {
             (Self::Cue, Problem::ProtectedDestroy) => {
                 "set $lifecycle: prevent_destroy: false first to allow destroying it"
             }
             (Self::Cue, Problem::ProtectedRemoval) => {
-                "if it has a new name, give that to its record with \"pravo state mv\"\n  to destroy \
-                 it, put the resource back with $lifecycle: prevent_destroy: false, apply, then \
-                 remove it"
+                return format!(
+                    "if it has a new name, give that to its record with {}\n  to destroy it, put \
+                     the resource back with $lifecycle: prevent_destroy: false, apply, then remove \
+                     it",
+                    commands.quote("state mv")
+                );
             }
             (Self::Cue, Problem::ProtectedReplacement) => {
                 "undo the change, or set $lifecycle: prevent_destroy: false"
@@ -148,7 +151,8 @@ impl Syntax {
             (Self::Terraform, Problem::StuckDeposed) => {
                 "to forget the deposed object instead, apply once with lifecycle { destroy = false }"
             }
-        }
+        };
+        text.to_owned()
     }
 
     /// Returns true if a plan tells a read that waits for changes from one with unknown arguments.

@@ -1,7 +1,7 @@
 //! The traits through which an evaluation reaches the world.
 
 use crate::module::resource::Category;
-use pravo_state::{Data, Entries, OutputNames, ProviderSchema, Time};
+use pravo_state::{Commands, Data, Entries, OutputNames, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -27,6 +27,11 @@ pub trait Host: Send + Sync {
 
     /// Returns the absolute path of the directory in which the command was started.
     fn start_directory(&self) -> String;
+
+    /// Returns the flags for the commands that errors suggest.
+    fn commands(&self) -> Commands {
+        Commands::default()
+    }
 
     /// Passes on a file piece by piece. It may stop once that was more than `limit` bytes.
     ///

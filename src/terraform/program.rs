@@ -222,7 +222,10 @@ impl Program {
             None => Err(resource
                 .span
                 .invalid(format!("the provider {source} has no {noun} {kind}"))
-                .with_help("\"pravo schema WORD\" searches its types")
+                .with_help(format!(
+                    "{} searches its types",
+                    self.configuration.host.commands().quote("schema WORD")
+                ))
                 .suggesting(
                     kind,
                     self.installation

@@ -67,6 +67,7 @@ impl Check<'_> {
             Some((home, _)) => Err(RunError::stale(
                 false,
                 &[format!("{} is new", self.graph.spell(home))],
+                &self.graph.spelling.commands,
             )),
             None => Ok(()),
         }

@@ -213,9 +213,10 @@ impl Run<'_> {
         let write = Write::Put(Box::new(next), Some(versioned.version));
         self.append(write, Some(touched)).await?;
         Err(self.fail(format!(
-            "the object of {} was destroyed too, because both were the same object; run \"pravo \
-             apply\" again to create it",
-            self.context.graph.spell(successor)
+            "the object of {} was destroyed too, because both were the same object; run {} again \
+             to create it",
+            self.context.graph.spell(successor),
+            self.context.graph.command("apply")
         )))
     }
 
@@ -240,9 +241,10 @@ impl Run<'_> {
                     .context
                     .graph
                     .syntax_at(&self.work.subject.change.address);
-                Err(Stopped::Failed(
-                    error.with_advice(syntax.advice(syntax::Problem::StuckDeposed)),
-                ))
+                Err(Stopped::Failed(error.with_advice(&syntax.advice(
+                    syntax::Problem::StuckDeposed,
+                    &self.context.graph.spelling.commands,
+                ))))
             }
             None => Ok(()),
         }

@@ -63,8 +63,11 @@ impl Run<'_> {
             self.name(),
             self.provider_name(&provider.key)
         ));
-        let advice = "the object was left alone; run \"pravo plan\" to see what is to be done now";
-        Err(Stopped::Failed(error.with_advice(advice)))
+        let advice = format!(
+            "the object was left alone; run {} to see what is to be done now",
+            self.context.graph.command("plan")
+        );
+        Err(Stopped::Failed(error.with_advice(&advice)))
     }
 
     /// Gives the objects that are to be destroyed the present key of their instance. If there is

@@ -164,9 +164,10 @@ impl ApplyRun<'_> {
         }
 
         let diagnostic = Diagnostic::warning(format!(
-            "a destroyed object may have taken others along, and these could not be marked for the \
-             next plan to read: {}; run \"pravo drift\"",
-            some_of(&failures)
+            "a destroyed object may have taken others along, and these could not be marked for \
+             the next plan to read: {}; run {}",
+            some_of(&failures),
+            self.context.graph.command("drift")
         ));
         self.context.progress.emit(Event::Diagnosed {
             addr: None,

@@ -71,7 +71,11 @@ impl ApplyRun<'_> {
         }
         let spelling = &context.graph.spelling;
         let held = held.map_err(|refusal| match refusal {
-            LockError::Left { .. } => RunError::stale(self.is_saved, &[refusal.text(spelling)]),
+            LockError::Left { .. } => RunError::stale(
+                self.is_saved,
+                &[refusal.text(spelling)],
+                &self.context.graph.spelling.commands,
+            ),
             _ => RunError::rejected("apply", &refusal, spelling),
         })?;
         let count = self.jobs.len();

@@ -21,7 +21,11 @@ impl ApplyRun<'_> {
         if reasons.is_empty() {
             Ok(())
         } else {
-            Err(RunError::stale(self.is_saved, &reasons))
+            Err(RunError::stale(
+                self.is_saved,
+                &reasons,
+                &self.context.graph.spelling.commands,
+            ))
         }
     }
 

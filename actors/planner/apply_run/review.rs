@@ -66,15 +66,17 @@ impl ApplyRun<'_> {
             let names = graph.list(outdated.iter().map(|(address, _)| address));
             warnings.push(Diagnostic::warning(format!(
                 "changed by another apply since this plan was made, and now different from this \
-                 specification: {}; run \"pravo plan\"",
-                names
+                 specification: {}; run {}",
+                names,
+                graph.command("plan")
             )));
         }
         if !opinion.objections.is_empty() {
-            let mut diagnostic = Diagnostic::warning(
-                "the second opinion disagrees with the result of this apply; run \"pravo plan\" to \
-                 see the work that is left",
-            );
+            let mut diagnostic = Diagnostic::warning(format!(
+                "the second opinion disagrees with the result of this apply; run {} to see the \
+                 work that is left",
+                graph.command("plan")
+            ));
             let lines = Vec::from_iter(
                 opinion
                     .objections
@@ -95,9 +97,12 @@ impl ApplyRun<'_> {
         if !left.is_empty() && self.later.is_empty() {
             let names = self.context.evaluator.mask(&graph.list(left)).await;
             let advice = if self.plan.open.is_empty() {
-                "; the plan could not know them, so run \"pravo apply\" again"
+                format!(
+                    "; the plan could not know them, so run {} again",
+                    graph.command("apply")
+                )
             } else {
-                ""
+                String::new()
             };
             warnings.push(Diagnostic::warning(format!(
                 "left for the next apply: {names}{advice}"

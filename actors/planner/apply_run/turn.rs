@@ -145,7 +145,11 @@ pub(super) async fn take(
     }
     if !rank.trunk.is_unattended {
         let reason = "another job has been at work since the plan was made";
-        return Err(RunError::stale(later.is_some(), &[reason]));
+        return Err(RunError::stale(
+            later.is_some(),
+            &[reason],
+            &context.graph.spelling.commands,
+        ));
     }
 
     Ok(Turn::Again(awaited))

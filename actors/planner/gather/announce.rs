@@ -84,7 +84,8 @@ pub(in crate::planner) fn under_other_config(
     (!names.is_empty()).then(|| {
         format!(
             "these differ from their records, which may be due to the changed configuration of \
-             their provider and is not counted as drift (run \"pravo plan\"): {}",
+             their provider and is not counted as drift (run {}): {}",
+            graph.command("plan"),
             graph.list(names)
         )
     })

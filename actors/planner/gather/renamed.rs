@@ -183,7 +183,7 @@ fn renamed<'a>(
     let ((old, new), others) = (pairs.first()?, pairs.len() - 1);
     let command = |old: &Address, new: &Address| {
         let (old, new) = (spelling.argument(old), spelling.argument(new));
-        format!("pravo state mv {old} {new}")
+        spelling.commands.quote(&format!("state mv {old} {new}"))
     };
     let alike = format!(
         "{} {like} {}, which goes",
@@ -198,18 +198,14 @@ fn renamed<'a>(
     let (question, command, kept) = match moves().around(pairs) {
         Some((old, new)) => {
             let question = format!("was {} renamed", spelling.of(&old));
-            (
-                question,
-                format!("\"{}\"", command(&old, &new)),
-                "what is in it",
-            )
+            (question, command(&old, &new), "what is in it")
         }
         None if others == 0 => {
-            let command = format!("\"{}\"", command(old, new));
+            let command = command(old, new);
             ("was it renamed".to_owned(), command, "it")
         }
         None => {
-            let command = format!("\"{}\" and so on", command(old, new));
+            let command = format!("{} and so on", command(old, new));
             ("were they renamed".to_owned(), command, "them")
         }
     };
@@ -226,11 +222,12 @@ fn perhaps_renamed(pairs: &[Pair<'_>], spelling: &Spelling) -> Option<String> {
     let old: BTreeSet<&Address> = pairs.iter().map(|pair| pair.0).collect();
     let new: BTreeSet<&Address> = pairs.iter().map(|pair| pair.1).collect();
     Some(format!(
-        "{} {}, and {} {} with the same configuration: if that is a new name, run \"pravo state mv \
-         OLD NEW\" before the apply to keep the object",
+        "{} {}, and {} {} with the same configuration: if that is a new name, run {} before the \
+         apply to keep the object",
         spelling.few(old.iter().copied(), MOST_NAMED),
         if old.len() == 1 { "goes" } else { "go" },
         spelling.few(new.iter().copied(), MOST_NAMED),
         if new.len() == 1 { "comes" } else { "come" },
+        spelling.commands.quote("state mv OLD NEW")
     ))
 }

@@ -238,8 +238,7 @@ impl PlanRun<'_> {
         let help = match why {
             Objection::Protected => graph
                 .syntax_at(address)
-                .advice(Problem::ProtectedReplacement)
-                .to_owned(),
+                .advice(Problem::ProtectedReplacement, &graph.spelling.commands),
             _ => advice(graph, address, why),
         };
         lines.push(format!("  {help}"));

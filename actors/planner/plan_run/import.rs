@@ -82,9 +82,8 @@ impl PlanRun<'_> {
                 "is a data source; only resources are imported".to_owned()
             }
             Some(_) if self.findings.records.get(address).is_some() => format!(
-                "is recorded already; if it is to be another object, run \"pravo state rm {}\" \
-                 first",
-                graph.spelling.argument(address)
+                "is recorded already; if it is to be another object, run {} first",
+                graph.command(&format!("state rm {}", graph.spelling.argument(address)))
             ),
             Some(index) => return Ok(index),
         };

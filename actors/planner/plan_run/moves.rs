@@ -176,11 +176,13 @@ impl PlanRun<'_> {
             );
             let problem = match graph.index(from) {
                 Some(source) if named(source).is_some() => format!(
-                    "{both}; swap or shift records with \"pravo state mv\", and remove this line"
+                    "{both}; swap or shift records with {}, and remove this line",
+                    graph.command("state mv")
                 ),
                 None if !record.forget && !graph.open.keeps(record) => format!(
-                    "{both}; forget one of the two with \"pravo state rm\", or remove this line \
-                     to have {} destroyed",
+                    "{both}; forget one of the two with {}, or remove this line to have {} \
+                     destroyed",
+                    graph.command("state rm"),
                     graph.spell(from)
                 ),
                 _ => {

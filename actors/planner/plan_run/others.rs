@@ -92,7 +92,11 @@ impl PlanRun<'_> {
         }
 
         match others::wait_for_any(self.context, &older, self.options.lock_timeout).await {
-            Ok(()) => RunError::stale(false, &["an older job has been at work"]),
+            Ok(()) => RunError::stale(
+                false,
+                &["an older job has been at work"],
+                &self.context.graph.spelling.commands,
+            ),
             Err(reason) if reason.has_given_way() => reason,
             Err(_) => error,
         }

@@ -67,7 +67,10 @@ impl PlanRun<'_> {
             None if self.is_group(address) => {
                 "it names a module or a block with keys; give one -replace for each instance"
             }
-            None => "there is no such resource; \"pravo state list\" names them",
+            None => &format!(
+                "there is no such resource; {} names them",
+                graph.command("state list")
+            ),
         };
         Err(RunError::failed(format!(
             "-replace {}: {problem}",

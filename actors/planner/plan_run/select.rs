@@ -41,9 +41,9 @@ impl PlanRun<'_> {
                     .is_empty_block(name, &has_nodes)
             {
                 return Err(RunError::failed(format!(
-                    "{flag} {}: there is no such resource or data source; \"pravo why\" lists \
-                     them",
-                    self.spell(name)
+                    "{flag} {}: there is no such resource or data source; {} lists them",
+                    self.spell(name),
+                    self.context.graph.command("why")
                 )));
             }
             named.extend(below);

@@ -73,11 +73,13 @@ impl PlanRun<'_> {
                 let (home, moved) = (&other.addr, &record.addr);
                 return Err(RunError::failed(format!(
                     "{}: a plan moved its record to {}, another object was imported in its place, \
-                     and no apply has confirmed either; run \"pravo state rm {}\" to forget the \
-                     import",
+                     and no apply has confirmed either; run {} to forget the import",
                     self.spell(home),
                     self.spell(moved),
-                    self.context.graph.spelling.argument(home)
+                    self.context.graph.command(&format!(
+                        "state rm {}",
+                        self.context.graph.spelling.argument(home)
+                    ))
                 )));
             }
         }

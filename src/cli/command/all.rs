@@ -104,8 +104,7 @@ pub(super) fn plan(context: &Context, arguments: &args::Plan) -> Result<Code, Fa
         Some(&arguments.planning),
         &screen,
     )?;
-    let mut options = super::plan::plan_options(context, arguments);
-    options.rewrite_warning = None;
+    let options = super::plan::plan_options(context, arguments);
 
     let report = roots.plan(&options)?.report();
     screen.previews(&report);
@@ -145,7 +144,7 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     let explained = report.explain();
     for (dir, address) in &asked {
         if let Some((_, all)) = explained.iter().find(|(root, _)| root.dir == *dir) {
-            answers.add(Some(dir), all, address.as_slice())?;
+            answers.add(&context.project, Some(dir), all, address.as_slice())?;
         }
     }
     answers.report(context);

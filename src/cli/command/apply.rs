@@ -202,8 +202,9 @@ fn succeeded(
     if must_be_done && applied.needs_another_apply {
         let names = applied.left.as_ref().map(|names| format!(": {names}"));
         let mut failure = Failure::new(format!(
-            "this plan could not know all the work{}; run \"pravo apply\" again",
-            names.unwrap_or_default()
+            "this plan could not know all the work{}; run {} again",
+            names.unwrap_or_default(),
+            applied.next_command
         ));
         failure.code = Code::Stale;
         return Ok(context.reporter.apply_failed(applied, &failure));

@@ -9,9 +9,10 @@ use std::io;
 /// Runs the command.
 pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     if context.global.json {
-        return Err(Failure::new(
-            "console has no --json; use jsonencode(…), or \"pravo eval --json\" for CUE",
-        ));
+        return Err(Failure::new(format!(
+            "console has no --json; use jsonencode(…), or {} for CUE",
+            context.project.quote_command("eval --json")
+        )));
     }
     converse(context, context.project.console()?)
 }

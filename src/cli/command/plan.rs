@@ -12,7 +12,7 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::render::named::runnable;
+
 use pravo_engine::{Error, PlanOptions, Purpose, SaveOptions};
 use std::time::{Duration, Instant};
 
@@ -95,7 +95,7 @@ pub(super) fn plan_options(context: &Context, arguments: &args::Plan) -> PlanOpt
     let is_kept = arguments.out.is_some() || arguments.store || arguments.reserve.is_some();
     options.read_only = arguments.read_only || context.global.folder.takes_no_lock && !is_kept;
     options.include_skipped = arguments.include_skipped;
-    options.rewrite_warning = Some(runnable);
+
     options.cancel = context.cancel.clone();
 
     // A reservation needs a state that lasts, and showing a plan does not take over a folder's.

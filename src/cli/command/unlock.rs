@@ -16,7 +16,8 @@ pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Cod
     locks.retain(|lock| id_of(lock) == id || lock.address().as_str() == id);
     let Some(first) = locks.first() else {
         return Err(Failure::new(format!(
-            "no lock has the ID {id}; \"pravo state locks\" lists those that are held"
+            "no lock has the ID {id}; {} lists those that are held",
+            context.project.quote_command("state locks")
         )));
     };
 

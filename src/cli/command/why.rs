@@ -3,7 +3,7 @@
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use pravo_engine::{Address, Explanation};
+use pravo_engine::{Address, Explanation, Project};
 use serde_json::{Value, json};
 use std::collections::HashMap;
 
@@ -16,7 +16,7 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
 
     let all = context.project.why(&options)?;
     let mut answers = Answers::default();
-    answers.add(None, &all, &arguments.addresses)?;
+    answers.add(&context.project, None, &all, &arguments.addresses)?;
     answers.report(context);
     Ok(Code::Done)
 }
@@ -32,6 +32,7 @@ impl Answers {
     /// Adds the resources of a root that are asked for. One of many roots has a `dir`.
     pub(super) fn add(
         &mut self,
+        project: &Project,
         dir: Option<&str>,
         all: &[Explanation],
         asked: &[Address],
@@ -43,7 +44,7 @@ impl Answers {
             .collect();
 
         let chosen = choose(all, asked).map_err(|path| {
-            let command = dir.map_or("\"pravo why\"", |_| "\"pravo why -all\"");
+            let command = project.quote_command(dir.map_or("why", |_| "why -all"));
             format!("the plan has no resource {prefix}{path}; {command} lists all")
         })?;
         for answer in chosen {

@@ -1,6 +1,5 @@
 //! Prints the closing lines of an apply.
 
-use crate::render::named::runnable;
 use crate::ui::Ui;
 use pravo_engine::Applied;
 use pravo_render::plan::policies_line;
@@ -42,8 +41,9 @@ pub(super) fn next_steps(ui: Ui, applied: &Applied) {
         if let Some(names) = &applied.left {
             ui.say(&format!("Left for the next apply: {names}.\n"));
         }
-        ui.say(&runnable(
-            "What waited for this apply can be planned now: run \"pravo apply\" again.\n",
+        ui.say(&format!(
+            "What waited for this apply can be planned now: run {} again.\n",
+            applied.next_command
         ));
     }
 }

@@ -3,7 +3,7 @@
 use super::{applied, events, export};
 use crate::args::{Formatting, Global};
 use crate::context::Context;
-use crate::render::named::runnable_in;
+
 use crate::render::{download, progress, steps};
 use crate::ui::Ui;
 use pravo_engine::roots::{Report, Root, RootEvent, RootReport, Roots};
@@ -94,9 +94,9 @@ impl ManyRoots {
     /// Prints errors or warnings, with positions and commands that work from the top directory.
     pub(crate) fn diagnostics(&self, root: &Root, all: &[Diagnostic]) {
         for diagnostic in all {
-            let mut diagnostic = runnable_in(&self.global, root, diagnostic);
-            self.emit(root, events::of_diagnostic(&diagnostic));
+            self.emit(root, events::of_diagnostic(diagnostic));
 
+            let mut diagnostic = diagnostic.clone();
             diagnostic.map_positions(&|position| from_top(root, position));
             diagnostic.add_subject(&one_line(&root.dir));
             self.ui.report(&diagnostic);

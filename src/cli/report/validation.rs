@@ -1,6 +1,5 @@
 //! The document of `tofu validate -json`.
 
-use crate::render::named::with_runnable_commands;
 use crate::ui::source_to_quote;
 use pravo_engine::{Diagnostic, Severity};
 use pravo_render::opentofu::diagnostic;
@@ -23,7 +22,7 @@ pub(super) fn document(diagnostics: &[Diagnostic]) -> Value {
 
 /// Returns one mistake as OpenTofu's JSON has it.
 pub(super) fn entry(mistake: &Diagnostic) -> Value {
-    diagnostic::json(&with_runnable_commands(mistake), &source_to_quote)
+    diagnostic::json(mistake, &source_to_quote)
 }
 
 /// Returns the mistakes in the order of their places in the files. Those without one come first.

@@ -111,9 +111,10 @@ impl Context {
             return Ok(());
         }
         Err(Error::failed(format!(
-            "state at {location} is not sealed, and a checkout with {READERS_FILE} writes nothing in \
-             the clear; let an admin run \"pravo protect init --encrypt\", or set {ALLOW_CLEAR}=1 \
-             if this state is meant to be clear"
+            "state at {location} is not sealed, and a checkout with {READERS_FILE} writes nothing \
+             in the clear; let an admin run {}, or set {ALLOW_CLEAR}=1 if this state is meant to \
+             be clear",
+            self.command("protect init --encrypt")
         )))
     }
 
@@ -134,8 +135,9 @@ impl Context {
                 self.forget_seen(location);
             }
             (None, true) => self.warn_once(format!(
-                "state at {location} is not sealed, though there is {READERS_FILE}; run \"pravo \
-                 protect init --encrypt\" or remove the file"
+                "state at {location} is not sealed, though there is {READERS_FILE}; run {} or \
+                 remove the file",
+                self.command("protect init --encrypt")
             )),
             (None, false) => {}
         }
@@ -169,6 +171,7 @@ impl Context {
             seen: seen::load(&file)?,
             seen_file: file.display().to_string(),
             now: self.now(),
+            commands: self.commands(),
         })
     }
 

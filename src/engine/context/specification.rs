@@ -113,6 +113,7 @@ impl Context {
             variables: self.system.clone(),
             modules: self.platform.module_cache_dir(),
             environment: Environment::new(Arc::new(self.clone())),
+            commands: self.commands(),
             unfinished: false,
             terraform: None,
             test: None,

@@ -163,8 +163,8 @@ impl Context {
         };
         if matches!(empty, StateLocation::Bucket(_)) && has_records() {
             self.warn(&format!(
-                "{empty} has no records, and ./pravo.state has; to move them, run \"pravo \
-                 state push pravo.state\""
+                "{empty} has no records, and ./pravo.state has; to move them, run {}",
+                self.command("state push pravo.state")
             ));
         }
     }
@@ -217,7 +217,10 @@ impl Context {
             .iter()
             .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
         {
-            let advice = "wait for that apply, or run \"pravo apply\" if it was cut off";
+            let advice = format!(
+                "wait for that apply, or run {} if it was cut off",
+                self.command("apply")
+            );
             return Err(Error::locked(format!(
                 "{}; {advice}",
                 lock.refusal(&self.spelling())

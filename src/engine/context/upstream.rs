@@ -164,7 +164,8 @@ impl Context {
         };
         match self.changes_in(upstream, &own)?.first() {
             Some(change) => Err(format!(
-                "{change} since the plan was made; run \"pravo plan\" again"
+                "{change} since the plan was made; run {} again",
+                self.command("plan")
             )),
             None => Ok(()),
         }
@@ -257,7 +258,7 @@ impl Context {
         if changes.is_empty() {
             Ok(())
         } else {
-            Err(RunError::stale(is_saved, &changes))
+            Err(RunError::stale(is_saved, &changes, &self.commands()))
         }
     }
 

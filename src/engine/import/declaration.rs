@@ -30,7 +30,8 @@ pub(super) fn write(
             _ => format!("{}: {error}", file.display()),
         };
         let advice = format!(
-            "  {address} is recorded; to try again, run \"pravo state rm {address}\" first"
+            "  {address} is recorded; to try again, run {} first",
+            context.command(&format!("state rm {address}"))
         );
         return Err(Error::detailed(summary, advice));
     }

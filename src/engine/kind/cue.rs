@@ -145,7 +145,8 @@ pub(super) fn refuse_other_language(
     ));
     let help = format!(
         "remove that file, and put settings into {SETTINGS_FILE}; to move to CUE, export the \
-             state and run \"pravo adopt\""
+         state and run {}",
+        context.command("adopt")
     );
     Err(Error::Failed(vec![error.with_help(help)]))
 }

@@ -9,7 +9,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::policies::NamedRules;
 use pravo_plan::Change;
-use pravo_state::{Address, Diagnostic, Event, Revision, Time};
+use pravo_state::{Address, Commands, Diagnostic, Event, Revision, Time};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
@@ -111,7 +111,8 @@ impl Project {
                 Next::PlanOfRest(rest) if options.leaves_no_work() => {
                     rounds += 1;
                     if !has_worked || rounds == MOST_ROUNDS {
-                        return total.followed_by(Err(unfinished(&rest))).map(Some);
+                        let error = unfinished(&rest, &Context::begin(self).commands());
+                        return total.followed_by(Err(error)).map(Some);
                     }
                 }
                 Next::PlanOfRest(_) | Next::Nothing => return Ok(Some(total)),
@@ -125,8 +126,8 @@ impl Project {
     }
 }
 
-fn unfinished(rest: &str) -> Error {
+fn unfinished(rest: &str, commands: &Commands) -> Error {
     let summary = format!("work is left that further applies have not finished: {rest}");
-    let help = "run \"pravo plan\" to see what it waits for";
+    let help = format!("run {} to see what it waits for", commands.quote("plan"));
     Error::Failed(vec![Diagnostic::error(summary).with_help(help)])
 }

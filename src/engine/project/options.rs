@@ -44,6 +44,10 @@ pub struct ProjectOptions {
     pub reason: Option<String>,
     /// The command that they record.
     pub command: String,
+    /// If true, the commands that messages suggest repeat the root, the tags, the workspace and the
+    /// variables as flags.
+    #[doc(hidden)]
+    pub suggests_flags: bool,
     /// The number of provider calls that may run at once. The default is 10.
     pub parallelism: usize,
     /// The program that serves the bundled providers: the `pravo` binary, or one that calls
@@ -78,6 +82,7 @@ impl Default for ProjectOptions {
             actor: None,
             reason: None,
             command: "pravo library".to_owned(),
+            suggests_flags: false,
             parallelism: 10,
             provider_host: None,
             providers_may_prompt: false,

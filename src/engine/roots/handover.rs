@@ -7,7 +7,7 @@ use crate::plan::Planned;
 use pravo_actors::codes;
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::{Block, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
+use pravo_state::{Block, Commands, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -106,24 +106,33 @@ impl Objects {
     }
 
     /// Returns an error for each object that this root destroys, and the root in `dir` takes.
-    pub(super) fn conflicts_with(&self, other: &Self, dir: &str) -> Vec<Diagnostic> {
-        const FORGET: &str = "have this root forget the object: with a removed block that says \
-                              destroy = false, or with \"pravo state rm\"";
+    pub(super) fn conflicts_with(
+        &self,
+        other: &Self,
+        dir: &str,
+        commands: &Commands,
+    ) -> Vec<Diagnostic> {
+        let forget = format!(
+            "have this root forget the object: with a removed block that says destroy = false, or \
+             with {}",
+            commands.quote("state rm")
+        );
+        let forget = forget.as_str();
         const ALONE: &str = "if the object is to go, apply this root first, with -only";
 
         let conflict = |doomed: &Object| {
             let (reason, help) = if let Some(importer) = other.importer_of(doomed) {
-                (format!("imports its object as {importer}"), &[FORGET][..])
+                (format!("imports its object as {importer}"), &[forget][..])
             } else if other.may_import_later(doomed) {
                 (
                     "has an import that waits, and may mean its object".into(),
-                    &[FORGET, ALONE][..],
+                    &[forget, ALONE][..],
                 )
             } else {
                 let namesake = other.namesake_of(doomed)?;
                 (
                     format!("creates {namesake} with the same name"),
-                    &[FORGET, ALONE][..],
+                    &[forget, ALONE][..],
                 )
             };
 

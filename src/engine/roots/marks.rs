@@ -12,7 +12,7 @@ use crate::plan::Planned;
 use crate::search::schedule::{self, Edges, Ending};
 use pravo_actors::{PreviewedTurn, codes};
 use pravo_state::policy::Rules;
-use pravo_state::{Diagnostic, StateLocation};
+use pravo_state::{Commands, Diagnostic, StateLocation};
 use pravo_store::{Locker, State};
 
 /// The facts about a root that its mark needs, and that its preview has found.
@@ -141,7 +141,10 @@ impl Previews<'_> {
             if let Some(first) = first.filter(|_| reports[index].status == Status::Blocked) {
                 match self.number_in_mark(index) {
                     Ok(Some(number)) if number > own => reports[index].status = Status::Superseded,
-                    Ok(_) => reports[index].fail(left_behind(own, self.roots.dir(*first))),
+                    Ok(_) => {
+                        let commands = Context::begin(&self.roots.top).commands();
+                        reports[index].fail(left_behind(own, self.roots.dir(*first), &commands));
+                    }
                     Err(error) => reports[index].fail(error),
                 }
                 is_cut_off[index] = true;
@@ -176,10 +179,13 @@ fn open_for_mark(context: &Context, root: &Markable) -> Result<State, Error> {
     Ok(opened.state)
 }
 
-fn left_behind(own: u64, upstream: &str) -> Error {
+fn left_behind(own: u64, upstream: &str, commands: &Commands) -> Error {
     let summary = format!(
         "a newer job has taken over {upstream} from job {own}, but not this root, which reads it"
     );
-    let help = "run \"pravo apply -all\" for the newest commit, with all roots";
+    let help = format!(
+        "run {} for the newest commit, with all roots",
+        commands.quote("apply -all")
+    );
     Error::Stale(vec![Diagnostic::error(summary).with_help(help)])
 }

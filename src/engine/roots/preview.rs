@@ -10,6 +10,7 @@ use super::link::Exchange;
 use super::marks::Markable;
 use super::report::{Report, RootReport, Status};
 use super::survey::{Writers, Written};
+use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{Earlier, PlanOptions};
 use crate::platform::git::checkout_of;
@@ -243,8 +244,9 @@ impl Previews<'_> {
             .iter()
             .enumerate()
             .filter(|(other, _)| *other != index);
-        let conflicts =
-            others.flat_map(|(_, it)| own.conflicts_with(&it.objects, &it.report.root.dir));
+        let commands = Context::begin(&self.roots.members[index].project).commands();
+        let conflicts = others
+            .flat_map(|(_, it)| own.conflicts_with(&it.objects, &it.report.root.dir, &commands));
         Error::failed_if_any(conflicts.collect())
     }
 

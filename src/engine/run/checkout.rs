@@ -95,7 +95,7 @@ pub(super) fn check_saved(
         installed,
     );
     if !reasons.is_empty() {
-        return Err(RunError::stale(true, &reasons).into());
+        return Err(RunError::stale(true, &reasons, &start.spelling.commands).into());
     }
 
     let location = &specification.settings().state;

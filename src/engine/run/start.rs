@@ -49,7 +49,7 @@ impl<'a> Start<'a> {
         mut options: Options,
         mode: StartMode<'a>,
     ) -> Result<Self, Error> {
-        let spelling = specification.declarations().spelling();
+        let spelling = specification.spelling();
         if let Some(types) = specification.declarations().types.clone() {
             context.emit(&Event::FolderLoaded { types });
         }

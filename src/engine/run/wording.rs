@@ -7,7 +7,6 @@ use pravo_actors::RunError;
 use pravo_spec::{Declarations, NodeDecl};
 use pravo_state::address::step_ends;
 use pravo_state::terraform::ProviderName;
-use pravo_state::text::SUGGESTION;
 use pravo_state::{Address, Diagnostic, Event, Position, Severity, Spelling};
 use pravo_store::Records;
 use pravo_terraform::CONDITION;
@@ -163,6 +162,6 @@ fn command_length(text: &str) -> Option<usize> {
         is_in_word ^= character == '\'';
         character == '"' && !is_in_word
     };
-    let end = text.strip_prefix(SUGGESTION)?.find(ends_command)?;
-    Some(SUGGESTION.len() + end + 1)
+    let end = text.strip_prefix("\"pravo ")?.find(ends_command)?;
+    Some("\"pravo ".len() + end + 1)
 }

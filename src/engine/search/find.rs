@@ -150,6 +150,13 @@ fn used_by(candidates: &Candidates, users: &BTreeSet<PathBuf>) -> BTreeSet<PathB
     used
 }
 
+/// Returns the path of a root as the user of the caller's project would type it.
+fn typed_path(caller: &Project, directory: &Path) -> String {
+    let top = Path::new(caller.typed_root.as_deref().unwrap_or("."));
+    let below = directory.strip_prefix(&caller.root).unwrap_or(directory);
+    pravo_terraform::clean_path(&top.join(below).to_string_lossy())
+}
+
 impl Candidate {
     /// Returns `None` for a directory with no sign of a root. An error says why it is passed over.
     fn read(caller: &Project, directory: &Path) -> Result<Option<Self>, String> {
@@ -168,6 +175,7 @@ impl Candidate {
         let project = Project {
             root: directory.to_owned(),
             provider_dir: directory.to_owned(),
+            typed_root: Some(typed_path(caller, directory)),
             platform: Arc::new(caller.platform.for_root(directory)),
             ..caller.with_options(|it| it.is_terraform = Some(!is_cue))
         };

@@ -108,10 +108,11 @@ impl StateEditor {
             let copied =
                 context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?;
             if source.is_sealed() {
-                context.warn(
-                    "the state now has the key of the copy, which members who have left since can \
-                 read; run \"pravo protect rekey\"",
-                );
+                context.warn(&format!(
+                    "the state now has the key of the copy, which members who have left since \
+                         can read; run {}",
+                    context.command("protect rekey")
+                ));
             }
             copied
         };

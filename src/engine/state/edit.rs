@@ -7,7 +7,7 @@ use crate::project::Project;
 use pravo_actors::plugins::Source;
 use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Mode, Record};
+use pravo_state::{Address, Commands, Mode, Record};
 use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Records, State, Versioned};
 use std::collections::{BTreeSet, HashMap};
@@ -154,7 +154,11 @@ impl StateEditor {
                 format!("-state-out {file}: pravo has applied beside it; name a pulled copy")
             })?;
             let moves = moves_below(context, &context.wait(source.records())?, from, to)?;
-            refuse_taken(&other.wait(target.state.records())?, &moves)?;
+            refuse_taken(
+                &other.wait(target.state.records())?,
+                &moves,
+                &context.commands(),
+            )?;
             Ok::<_, Error>((target, moves))
         };
         if dry_run {
@@ -263,8 +267,8 @@ impl StateEditor {
             let stored = record(context, &edited.state, address)?;
             if !stored.tainted {
                 return Err(Error::failed(format!(
-                    "{address} is not tainted; \"pravo why {}\" says why a plan changes it",
-                    shell_word(address.as_str())
+                    "{address} is not tainted; {} says why a plan changes it",
+                    context.command(&format!("why {}", shell_word(address.as_str())))
                 )));
             }
             context.wait(edited.locker()?.untaint(stored))
@@ -325,7 +329,7 @@ fn prepare_moves(
 ) -> Result<Vec<Move>, Error> {
     let records = context.wait(state.records())?;
     let moves = moves_below(context, &records, from, to)?;
-    refuse_taken(&records, &moves)?;
+    refuse_taken(&records, &moves, &context.commands())?;
 
     // A pulled file may be that of any root.
     if context.options.state_file.is_none() {
@@ -352,17 +356,17 @@ fn moves_below(
     }
 
     if moves.is_empty() {
-        return Err(no_record(from));
+        return Err(no_record(from, &context.commands()));
     }
     Ok(moves)
 }
 
-fn refuse_taken(records: &Records, moves: &[Move]) -> Result<(), Error> {
+fn refuse_taken(records: &Records, moves: &[Move], commands: &Commands) -> Result<(), Error> {
     if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
         return Err(Error::failed(format!(
             "the state has a record of {taken} already; choose another address, or forget that \
-             record first with \"pravo state rm {}\"",
-            shell_word(taken.as_str())
+             record first with {}",
+            commands.quote(&format!("state rm {}", shell_word(taken.as_str())))
         )));
     }
     Ok(())
@@ -394,7 +398,7 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Version
         .filter(|other| other.steps().starts_with(&steps))
         .peekable();
     if below.peek().is_none() {
-        return Err(no_record(address));
+        return Err(no_record(address, &context.commands()));
     }
     Err(Error::failed(format!(
         "{address} has no record of its own; these records are inside it: {}; name each",
@@ -458,8 +462,9 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
     if !others.is_empty() {
         context.warn_once(format!(
             "the specification declares {} with another provider than {to}; change its import and \
-             run \"pravo init\"",
-            few(others, MAX_NAMED)
+             run {}",
+            few(others, MAX_NAMED),
+            context.command("init")
         ));
     }
 }

@@ -84,7 +84,7 @@ impl StateFile {
         let outputs = context.wait(self.state.outputs())?.unwrap_or_default();
         let stamp = &mut self.restored.stamp;
         stamp.serial = stamp.serial.saturating_add(1);
-        let export = tfstate::export(&records, &outputs, &self.restored)?;
+        let export = tfstate::export(&records, &outputs, &self.restored, &context.commands())?;
 
         let place = &self.place;
         let now = read_text(context, place)?.map(|it| sha256_hex(it.as_bytes()));

@@ -4,7 +4,7 @@ use super::{State, no_record};
 use crate::error::Error;
 use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
 use pravo_render::text::quote;
-use pravo_state::{Address, Groups};
+use pravo_state::{Address, Commands, Groups};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ impl State {
     /// # Errors
     /// Fails if there is no record at or below that address.
     pub fn graph(&self, around: Option<&Address>) -> Result<ResourceGraph, Error> {
-        recorded_graph(&self.read_records()?, around).map(ResourceGraph)
+        recorded_graph(&self.read_records()?, around, &self.context.commands()).map(ResourceGraph)
     }
 
     /// Returns the transitive dependents of a record.
@@ -30,7 +30,7 @@ impl State {
     pub fn dependents(&self, start: &Address) -> Result<BTreeSet<Address>, Error> {
         let records = self.read_records()?;
         if !records.contains_key(start) {
-            return Err(no_record(start));
+            return Err(no_record(start, &self.context.commands()));
         }
         let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
         for (from, to) in edges(&records) {
@@ -114,7 +114,11 @@ pub(super) fn edges(records: &Records) -> Vec<(&Address, &Address)> {
     edges
 }
 
-fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, Error> {
+fn recorded_graph(
+    records: &Records,
+    around: Option<&Address>,
+    commands: &Commands,
+) -> Result<Graph, Error> {
     let edges = edges(records).into_iter();
     let all = records.keys().chain(edges.clone().map(|(_, to)| to));
     let addresses = Vec::from_iter(BTreeSet::from_iter(all));
@@ -136,7 +140,7 @@ fn recorded_graph(records: &Records, around: Option<&Address>) -> Result<Graph, 
     };
     let inside = records.keys().filter(|other| other.is_in(path.as_str()));
     match &Vec::from_iter(inside.map(index))[..] {
-        [] => Err(no_record(path)),
+        [] => Err(no_record(path, commands)),
         starts => Ok(graph.around(starts)),
     }
 }

@@ -78,7 +78,8 @@ impl State {
     /// # Errors
     /// Fails if there is none at the address.
     pub fn record(&self, address: &Address) -> Result<RecordedResource, Error> {
-        self.find_record(address)?.ok_or_else(|| no_record(address))
+        self.find_record(address)?
+            .ok_or_else(|| no_record(address, &self.context.commands()))
     }
 
     /// Returns the attributes of a record, without the values that may be sensitive.

@@ -53,11 +53,11 @@ impl State {
             .as_ref()
             .is_some_and(|seal| !seal.requires_policy_list())
         {
-            verified.warnings.push(
-            "an earlier version sealed this state, so a fresh machine may not notice a removed \
-             policy; let an admin run \"pravo protect rekey\""
-                .to_owned(),
-        );
+            verified.warnings.push(format!(
+                "an earlier version sealed this state, so a fresh machine may not notice a \
+                 removed policy; let an admin run {}",
+                self.context.command("protect rekey")
+            ));
         }
 
         let problems = verified.findings.into_iter().map(|it| Problem {

@@ -52,8 +52,9 @@ impl PlanStore {
     pub(crate) fn find(&self, context: &Context, word: &str) -> Result<Summary, Error> {
         let digits = digits_of(word).ok_or_else(|| {
             format!(
-                "{word} is not an id of a stored plan; want at least {SHORTEST} digits of one that \
-             \"pravo plan list\" shows"
+                "{word} is not an id of a stored plan; want at least {SHORTEST} digits of one \
+                 that {} shows",
+                context.command("plan list")
             )
         })?;
         let (start, location) = (format!("plan-{digits}"), self.state().location());
@@ -63,7 +64,8 @@ impl PlanStore {
             [id] => context.wait(self.state().plan_summary(id)),
             [] => Err(Error::failed(format!(
                 "{location} has no stored plan {word}; it may have been removed, or be in the \
-                 state of other tags. Run \"pravo plan list\""
+                 state of other tags. Run {}",
+                context.command("plan list")
             ))),
             many => Err(Error::failed(format!(
                 "{word} fits {}; give more digits",

@@ -67,10 +67,12 @@ impl StoredPlans {
             .find(|it| commit.is_some() && it.commit == commit);
         match last.filter(|it| matches!(it.status, PlanStatus::Applied(_))) {
             Some(applied) if self.has_given_values(applied)? => Ok(applied.id.clone()),
-            _ => Err(Error::stale(
-                "no stored plan fits this checkout and the state; \"pravo plan list\" says why, and \
-                 \"pravo plan --store\" makes a new one",
-            )),
+            _ => Err(Error::stale(format!(
+                "no stored plan fits this checkout and the state; {} says why, and {} makes a new \
+                 one",
+                self.context.command("plan list"),
+                self.context.command("plan --store")
+            ))),
         }
     }
 

@@ -44,8 +44,10 @@ impl Runner<'_> {
                     "another command is running {path}, so its objects are left to it"
                 ))),
                 (Liveness::Unknown, false) => cleanup.diagnostics.push(Diagnostic::warning(format!(
-                    "a command on another machine has objects of {path}; if it has ended, run \"pravo test -cleanup\""
-                ))),
+                    "a command on another machine has objects of {path}; if it has ended, run {}",
+                    self.context.command(
+                    "test -cleanup"
+)))),
             }
         }
         Ok(cleanup)
@@ -90,9 +92,10 @@ impl Runner<'_> {
         if let Err(error) = self.empty(manifest, prepared, cleanup) {
             cleanup.diagnostics.extend_from_slice(error.diagnostics());
             cleanup.diagnostics.push(Diagnostic::warning(format!(
-                "the state of {} stays in {}; mend the cause, and run \"pravo test -cleanup\"",
+                "the state of {} stays in {}; mend the cause, and run {}",
                 manifest.path,
-                self.shelf.place_of(&manifest.id)
+                self.shelf.place_of(&manifest.id),
+                self.context.command("test -cleanup")
             )));
             cleanup
                 .left

@@ -45,7 +45,8 @@ impl Runner<'_> {
             if self.options.keeps_objects {
                 let place = self.shelf.place_of(&manifest.id);
                 let text = format!(
-                    "the objects in {place} are kept; \"pravo test -cleanup\" or the next test destroys them"
+                    "the objects in {place} are kept; {} or the next test destroys them",
+                    self.context.command("test -cleanup")
                 );
                 file.cleanup.diagnostics.push(Diagnostic::warning(text));
             } else {

@@ -7,7 +7,7 @@ use pravo_state::record::{Attributes, Opaque};
 use pravo_state::terraform::{
     InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names, valid_label,
 };
-use pravo_state::{AttributePath, Mode, Outputs, PathStep, Record, Step};
+use pravo_state::{AttributePath, Commands, Mode, Outputs, PathStep, Record, Step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,6 +46,7 @@ pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
     restored: &Restored,
+    commands: &Commands,
 ) -> Result<Export, String> {
     let names = Names::of(
         records
@@ -78,7 +79,11 @@ pub(crate) fn export(
         blocks.entry(block).or_default().push((&name.key, record));
     }
     for (block, instances) in &blocks {
-        check_one_provider(block, instances.iter().map(|(_, it)| (*it, provider(it))))?;
+        check_one_provider(
+            block,
+            instances.iter().map(|(_, it)| (*it, provider(it))),
+            commands,
+        )?;
     }
 
     let creating_first = blocks_that_create_first(records, &names);
@@ -130,6 +135,7 @@ pub(crate) fn export(
 fn check_one_provider<'a>(
     block: &InstanceName,
     instances: impl Iterator<Item = (&'a Record, ProviderName)>,
+    commands: &Commands,
 ) -> Result<(), String> {
     let mut configurations =
         instances.map(|(record, name)| (record, ProviderName { each: None, ..name }));
@@ -141,8 +147,12 @@ fn check_one_provider<'a>(
         None => Ok(()),
         Some((other, _)) => Err(format!(
             "{block} can have only one provider in a state file, but {} belongs to {} and {} to \
-             {}; move one to a name of its own with \"pravo state mv\"",
-            first.addr, first.origin.provider_key, other.addr, other.origin.provider_key
+             {}; move one to a name of its own with {}",
+            first.addr,
+            first.origin.provider_key,
+            other.addr,
+            other.origin.provider_key,
+            commands.quote("state mv")
         )),
     }
 }

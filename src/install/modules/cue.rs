@@ -106,7 +106,10 @@ impl Wanted<'_> {
         let hash =
             tree::checked_hash(self.directory).map_err(|error| format!("{directory}: {error}"))?;
         if pinned.is_some_and(|it| it != hash) {
-            let problem = not_as_locked(&format!("the files in {directory} differ from those"));
+            let problem = not_as_locked(
+                &format!("the files in {directory} differ from those"),
+                &installer.options.plugins.commands,
+            );
             return Err(format!("{problem}, and otherwise remove that directory"));
         }
         Ok(hash)
@@ -156,7 +159,10 @@ impl Wanted<'_> {
             return Err("its archive has no cue.mod/module.cue".to_owned());
         }
         if pinned.is_some_and(|it| it != hash) {
-            return Err(not_as_locked("the files in the registry differ from those"));
+            return Err(not_as_locked(
+                "the files in the registry differ from those",
+                &installer.options.plugins.commands,
+            ));
         }
 
         match fs::rename(&unpacked, self.directory) {

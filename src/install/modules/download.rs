@@ -41,6 +41,7 @@ pub(super) fn fetch(
                 pin.commit.as_deref(),
                 directory,
                 environment,
+                &installer.options.plugins.commands,
             )?);
         }
         Package::Http(url) => {

@@ -4,6 +4,7 @@ use super::not_as_locked;
 use super::source::take_parameter;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use pravo_state::Commands;
 use pravo_state::diagnostic::shell_word;
 use std::ffi::OsString;
 use std::fs;
@@ -37,6 +38,7 @@ pub(super) fn check_out(
     locked: Option<&str>,
     directory: &Path,
     environment: &[(OsString, OsString)],
+    commands: &Commands,
 ) -> Result<String, String> {
     let mut url = url.clone();
     let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());
@@ -62,14 +64,15 @@ pub(super) fn check_out(
     let name = written.unwrap_or_else(|| "HEAD".to_owned());
     let commit = match (git.commit_of(&format!("refs/tags/{name}")), locked) {
         (Some(tagged), Some(locked)) if tagged != locked => {
-            return Err(not_as_locked(&format!(
-                "the tag {name} has moved away from the commit"
-            )));
+            return Err(not_as_locked(
+                &format!("the tag {name} has moved away from the commit"),
+                commands,
+            ));
         }
         (Some(tagged), _) => tagged,
         (None, Some(locked)) => git
             .commit_of(locked)
-            .ok_or_else(|| not_as_locked("the repository no longer has the commit"))?,
+            .ok_or_else(|| not_as_locked("the repository no longer has the commit", commands))?,
         (None, None) => git
             .commit_of(&format!("refs/remotes/origin/{name}"))
             .or_else(|| git.commit_of(&name))

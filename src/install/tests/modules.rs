@@ -110,7 +110,11 @@ fn a_locked_version_stays_until_an_upgrade_or_an_edit() {
     assert_eq!(root.get(NET, Some("~> 1.0")).unwrap(), "1.1.0");
 
     root.options.upgrade = false;
-    assert!(root.modules().find(call(NET, Some(">= 2"))).is_err());
+    assert!(
+        root.modules()
+            .find(call(NET, Some(">= 2")), &Default::default())
+            .is_err()
+    );
     assert_eq!(root.get(NET, Some(">= 2")).unwrap(), "2.0.0");
     assert_eq!(root.get(&format!("{NET}//part"), None).unwrap(), "part");
 }
@@ -123,7 +127,9 @@ fn an_installed_module_needs_no_network() {
 
     root.get(NET, None).unwrap();
     assert_eq!(
-        root.modules().find(call(NET, None)).unwrap(),
+        root.modules()
+            .find(call(NET, None), &Default::default())
+            .unwrap(),
         ".terraform/modules/net/top"
     );
     assert_eq!(server.asked().len(), requests);
@@ -262,7 +268,9 @@ fn a_copy_of_terraform_is_found_under_its_normal_form() {
         fs::create_dir_all(root.path("root/.terraform/modules")).unwrap();
         let manifest = json!({"Modules": [copy]}).to_string();
         fs::write(root.path("root/.terraform/modules/modules.json"), manifest).unwrap();
-        root.modules().find(call(written, None)).expect(written);
+        root.modules()
+            .find(call(written, None), &Default::default())
+            .expect(written);
     }
 }
 
@@ -288,7 +296,11 @@ fn an_edit_to_a_masked_parameter_asks_for_another_download() {
     let source = |key| format!("http://127.0.0.1:{}/a.zip?key={key}", server.port);
     assert_eq!(root.get(&source("zq7731"), None).unwrap(), "zq7731");
 
-    assert!(root.modules().find(call(&source("zq7732"), None)).is_err());
+    assert!(
+        root.modules()
+            .find(call(&source("zq7732"), None), &Default::default())
+            .is_err()
+    );
     assert_eq!(root.get(&source("zq7732"), None).unwrap(), "zq7732");
 
     let lock = fs::read_to_string(root.path("root").join(LOCK_FILE)).unwrap();

@@ -2,7 +2,7 @@
 
 use super::habits::{self, Habit};
 use super::text::Text;
-use super::{Files, is_own, names, places};
+use super::{Files, Invocation, is_own, names, places};
 use crate::generate::package_name;
 use crate::{SpecErrors, codes};
 use pravo_cue::eval::Evaluator;
@@ -11,9 +11,8 @@ use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_load::{Disk, is_damaged_at};
-use pravo_state::Diagnostic;
 use pravo_state::diagnostic::tokens::Kind;
-use pravo_state::text::verbatim;
+use pravo_state::{Commands, Diagnostic};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::Range;
 use std::path::Path;
@@ -38,18 +37,18 @@ pub(crate) fn errors(
     ev: &Evaluator,
     reports: &[Report],
     stage: Stage,
-    directory: &str,
+    invocation: &Invocation,
 ) -> SpecErrors {
-    let files = Files::new(ev, directory);
-    let mut failure = Failure::new(ev, files, stage, Path::new(directory));
+    let files = Files::new(ev, &invocation.directory);
+    let mut failure = Failure::new(ev, files, stage, invocation);
     for report in reports {
         failure.add(report);
     }
 
-    let mut text = verbatim(&match stage {
+    let mut text = match stage {
         Stage::Reading => write_reports(reports, &ev.sources, files.style),
         Stage::Building => write_brief(reports, &ev.sources, files.style, is_own).0,
-    });
+    };
     let mut seen = HashSet::new();
     for help in failure.mistakes.iter().flat_map(Diagnostic::help) {
         if seen.insert(&help.text) {
@@ -75,6 +74,7 @@ struct Failure<'a> {
     files: Files<'a>,
     stage: Stage,
     root: &'a Path,
+    commands: &'a Commands,
     /// The user's files, by their IDs.
     own: BTreeMap<u32, File<'a>>,
     /// The labels in those files.
@@ -84,7 +84,7 @@ struct Failure<'a> {
 }
 
 impl<'a> Failure<'a> {
-    fn new(ev: &Evaluator, files: Files<'a>, stage: Stage, root: &'a Path) -> Self {
+    fn new(ev: &Evaluator, files: Files<'a>, stage: Stage, invocation: &'a Invocation) -> Self {
         let mut own = BTreeMap::new();
         for (id, source) in (0..).zip(files.sources.iter()) {
             if is_own(source.name()) && source.name().ends_with(".cue") {
@@ -110,7 +110,8 @@ impl<'a> Failure<'a> {
         Self {
             files,
             stage,
-            root,
+            root: Path::new(&invocation.directory),
+            commands: &invocation.commands,
             labels: own.values().flat_map(|file| file.text.labels()).collect(),
             own,
             unresolved: ev.unresolved_references().collect(),
@@ -132,7 +133,7 @@ impl<'a> Failure<'a> {
         }
 
         let code = self.code(pos);
-        let mut mistake = Diagnostic::error(verbatim(&report.message))
+        let mut mistake = Diagnostic::error(&report.message)
             .with_code(code)
             .with_path(report.path.clone());
         let others = report
@@ -215,9 +216,11 @@ impl<'a> Failure<'a> {
         };
         let text = &self.file(pos)?.text;
         match (code, import_at(text, offset)) {
-            (codes::UNKNOWN_NAME, _) => {
-                names::advice(source[offset..].lines().next()?, &self.labels)
-            }
+            (codes::UNKNOWN_NAME, _) => names::advice(
+                source[offset..].lines().next()?,
+                &self.labels,
+                self.commands,
+            ),
             (codes::SYNTAX, _) if is_damaged_at(source, offset) => None,
             (codes::SYNTAX, _) => habits::at_error(text, offset).map(str::to_owned),
             (codes::PACKAGE, Some(path)) => self.for_missing_import(path),
@@ -245,7 +248,7 @@ impl<'a> Failure<'a> {
             return Some("begin the path with the name in cue.mod/module.cue".to_owned());
         }
         if pravo_load::module_root(&Disk::default(), self.root).is_none() {
-            return Some("run \"pravo init\" to make it".to_owned());
+            return Some(format!("run {} to make it", self.commands.quote("init")));
         }
 
         let package = package_name(name);
@@ -257,7 +260,10 @@ impl<'a> Failure<'a> {
                 "its package is called {package}: write \"{path}:{package}\""
             ));
         }
-        Some("run \"pravo init\" to generate it".to_owned())
+        Some(format!(
+            "run {} to generate it",
+            self.commands.quote("init")
+        ))
     }
 }
 

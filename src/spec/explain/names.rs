@@ -5,6 +5,7 @@ use crate::functions;
 use crate::generate::{FUNCTIONS_IMPORT, PRAVO_IMPORT};
 use crate::view::nearest;
 use pravo_cue::builtin::by_short_name;
+use pravo_state::Commands;
 use std::collections::BTreeSet;
 
 /// The definitions of a provider instance that hold its types.
@@ -15,7 +16,7 @@ const PREDECLARED: [&str; 7] = ["true", "false", "null", "string", "number", "in
 
 /// Returns advice for the reference that begins a line of text. `labels` are those of the user's
 /// files.
-pub(super) fn advice(line: &str, labels: &BTreeSet<&str>) -> Option<String> {
+pub(super) fn advice(line: &str, labels: &BTreeSet<&str>, commands: &Commands) -> Option<String> {
     let text = Text::new(line);
     let name = text.tokens.first()?.text;
     let steps = Vec::from_iter(text.between(0, text.end_of_chain(0, &["."])).split('.'));
@@ -24,7 +25,7 @@ pub(super) fn advice(line: &str, labels: &BTreeSet<&str>) -> Option<String> {
         let general = "CUE's functions are in packages, such as \"strings\" and \"list\"";
         return Some(functions::instead_of(name).unwrap_or_else(|| general.to_owned()));
     }
-    if let Some(help) = package(&steps, labels).or_else(|| keyword(&steps)) {
+    if let Some(help) = package(&steps, labels, commands).or_else(|| keyword(&steps)) {
         return Some(help);
     }
 
@@ -66,7 +67,7 @@ pub(super) fn advice(line: &str, labels: &BTreeSet<&str>) -> Option<String> {
 }
 
 /// Returns advice if a reference begins with a package or a provider.
-fn package(steps: &[&str], labels: &BTreeSet<&str>) -> Option<String> {
+fn package(steps: &[&str], labels: &BTreeSet<&str>, commands: &Commands) -> Option<String> {
     let [name, member, ..] = *steps else {
         return None;
     };
@@ -81,7 +82,8 @@ fn package(steps: &[&str], labels: &BTreeSet<&str>) -> Option<String> {
                 Some(meant) => format!("did you mean {meant}?"),
                 None => format!(
                     "import \"pravo.dev/providers/NAMESPACE/{provider}\", declare ${provider}: \
-                     {provider}.#Provider, and run \"pravo init\""
+                     {provider}.#Provider, and run {}",
+                    commands.quote("init")
                 ),
             });
         }

@@ -61,7 +61,11 @@ fn a_stored_schema_reads_back() {
 fn a_schema_of_a_newer_form_is_refused() {
     let error = read_schema(br#"{"format": 2, "schema": 7}"#).unwrap_err();
     assert!(error.contains("format 2"), "{error}");
-    assert!(read_schema(b"{").unwrap_err().contains("pravo init"));
+    assert!(
+        read_schema(b"{")
+            .unwrap_err()
+            .contains("not a provider schema")
+    );
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod write;
 use super::load_package;
 use crate::body::Body;
 use crate::config::{Subject, convert};
+use crate::explain::Invocation;
 use crate::fill::{self, Filling, overlay};
 use crate::generate::member_of;
 use crate::modules::Library;
@@ -206,7 +207,7 @@ impl PlainEvaluation {
         let focus = focus.filter(|_| library.modules.is_empty());
         let (package, _) = load_package(&mut ev, disk, options, &library, Some(member_of))?;
         let mut this = Self {
-            view: View::new(ev, package, options.root.to_string_lossy().into_owned()),
+            view: View::new(ev, package, Invocation::of(options)),
             environment: options.environment.clone(),
             answers: Vec::new(),
             written: BTreeMap::new(),

@@ -6,6 +6,7 @@
 
 use super::{package_with, provider_imports};
 use crate::discover::{Found, Kind, discover_despite_errors};
+use crate::explain::Invocation;
 use crate::functions::package::Builtins;
 use crate::generate::{built_in_packages, module_import, module_of_import, package_name};
 use crate::settings::Part;
@@ -110,7 +111,7 @@ pub(super) fn evaluate_early(
         ..Limits::default()
     });
     let (package, _) = package_with(&mut ev, disk, options, generated)?;
-    let mut view = View::new(ev, package, options.root.to_string_lossy().into_owned());
+    let mut view = View::new(ev, package, Invocation::of(options));
     view.expect_answers();
     let mut answers = Answers::default();
     // Errors are reported by the load that has the real packages.

@@ -41,6 +41,7 @@ impl Cache {
             environment: _,
             terraform: _,
             called: _,
+            commands: _,
             unfinished,
         } = options;
         let key = format!(

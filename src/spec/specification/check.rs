@@ -7,7 +7,7 @@ use crate::explain::{EVALUATING, as_cue_prints};
 use crate::graph::{Graph, References};
 use crate::view::{Path, Shape, View, meant};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Diagnostic, Position};
+use pravo_state::{Commands, Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Checks that each element of `$depends_on` leads to a node.
@@ -81,7 +81,13 @@ pub(super) fn wrong_names(
                 let meant = meant(view, &target, wrong);
                 let (name, wrong) = (view.text(&path), view.label(wrong));
                 let summary = format!("{name}: undefined field: {wrong}");
-                errors.append(undefined_field(summary, meant, view.locate(pos).as_ref()));
+                let commands = &view.invocation().commands;
+                errors.append(undefined_field(
+                    summary,
+                    meant,
+                    view.locate(pos).as_ref(),
+                    commands,
+                ));
             }
         }
         let children = if deep {
@@ -209,6 +215,7 @@ fn undefined_field(
     summary: String,
     help: Option<String>,
     position: Option<&Position>,
+    commands: &Commands,
 ) -> SpecErrors {
     let mut mistake = Diagnostic::error(&summary)
         .with_code(codes::UNDEFINED_FIELD)
@@ -219,7 +226,10 @@ fn undefined_field(
             line.push_str(&format!(" ({help})"));
             mistake.add_help(help);
         }
-        None => mistake.add_command("list the attributes of its type with", "schema TYPE"),
+        None => mistake.add_command(
+            "list the attributes of its type with",
+            commands.arguments("schema TYPE"),
+        ),
     }
     Diagnostic::group(EVALUATING, as_cue_prints(&line, position), vec![mistake]).into()
 }

@@ -4,7 +4,7 @@ use super::Showing;
 use super::mask::MASK;
 use super::show::{Shown, sound};
 use crate::SpecErrors;
-use crate::explain::evaluating;
+use crate::explain::{Invocation, evaluating};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::altered::Instead;
@@ -83,7 +83,7 @@ pub fn export(name: &str, text: String) -> Result<Value, SpecErrors> {
     let root = ev.root(shown.package);
     ev.finalize(root);
     match ev.error_of_value(root) {
-        Some(error) => Err(evaluating(&ev, ev.explain(error), "")),
+        Some(error) => Err(evaluating(&ev, ev.explain(error), &Invocation::default())),
         None => Answer {
             ev,
             shown,
@@ -105,16 +105,16 @@ fn single_file(
     let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
     let source = PackageSource {
         id: "_".to_owned(),
-        files: vec![Arc::new(sound(ev, parsed, "")?)],
+        files: vec![Arc::new(sound(ev, parsed, &Invocation::default())?)],
         ..PackageSource::default()
     };
     let package = ev.add_package(source).map_err(|messages| {
         let reports = ev.message_reports(&messages);
-        evaluating(ev, reports, "")
+        evaluating(ev, reports, &Invocation::default())
     })?;
     Ok(Shown {
         package,
-        directory: String::new(),
+        invocation: Invocation::default(),
         showing: Showing {
             all: true,
             ..showing
@@ -178,7 +178,7 @@ impl Answer {
             _ => None,
         };
         match error {
-            Some(error) => Err(evaluating(&ev, ev.explain(error), "")),
+            Some(error) => Err(evaluating(&ev, ev.explain(error), &Invocation::default())),
             None => Ok(Self { ev, shown, value }),
         }
     }

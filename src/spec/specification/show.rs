@@ -3,7 +3,7 @@
 use super::Specification;
 use super::mask::PRINTED_MASK;
 use crate::SpecErrors;
-use crate::explain::{EVALUATING, evaluating};
+use crate::explain::{EVALUATING, Invocation, evaluating};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::package::PackageId;
@@ -41,7 +41,7 @@ impl Specification {
         self.evaluate_for_show()?;
         let shown = Shown {
             package: self.view.package,
-            directory: self.view.directory().to_owned(),
+            invocation: self.view.invocation().clone(),
             showing,
         };
         if expressions.is_empty() {
@@ -69,7 +69,7 @@ impl Specification {
 /// The values that are to be formatted.
 pub(super) struct Shown {
     pub(super) package: PackageId,
-    pub(super) directory: String,
+    pub(super) invocation: Invocation,
     pub(super) showing: Showing,
 }
 
@@ -78,10 +78,10 @@ impl Shown {
         let too_large = |_| SpecErrors::one("the expression is too large");
         let file = ev.sources.add("--expression", text).map_err(too_large)?;
         let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());
-        let tree = Arc::new(sound(ev, parsed, &self.directory)?);
+        let tree = Arc::new(sound(ev, parsed, &self.invocation)?);
         let v = ev.eval_in(self.package, tree).map_err(|messages| {
             let reports = ev.message_reports(&messages);
-            evaluating(ev, reports, &self.directory)
+            evaluating(ev, reports, &self.invocation)
         })?;
         let v = ev.selected(v);
         let config = Config {
@@ -90,7 +90,7 @@ impl Shown {
         };
         let error = ev.validate(v, config);
         if error != ErrId::default() {
-            return Err(evaluating(ev, ev.explain(error), &self.directory));
+            return Err(evaluating(ev, ev.explain(error), &self.invocation));
         }
         Ok(Val::bare(Data::Vertex(v)))
     }
@@ -108,7 +108,7 @@ impl Shown {
             ..Profile::eval(&package)
         };
         let text = print_value(ev, value, &profile, Style::default())
-            .map_err(|error| evaluating(ev, ev.explain(error), &self.directory))?;
+            .map_err(|error| evaluating(ev, ev.explain(error), &self.invocation))?;
         Ok(text.replace(PRINTED_MASK, "_ // (sensitive)"))
     }
 
@@ -121,7 +121,9 @@ impl Shown {
                 };
                 Ok(write_json(&data, style) + "\n")
             }
-            Err(DataError::Error(error)) => Err(evaluating(ev, ev.explain(error), &self.directory)),
+            Err(DataError::Error(error)) => {
+                Err(evaluating(ev, ev.explain(error), &self.invocation))
+            }
             Err(DataError::NotData(e)) => Err(SpecErrors::under(EVALUATING, e.text)),
         }
     }
@@ -131,7 +133,7 @@ impl Shown {
 pub(super) fn sound(
     ev: &Evaluator,
     parsed: Parsed,
-    directory: &str,
+    invocation: &Invocation,
 ) -> Result<pravo_cue::syntax::tree::Tree, SpecErrors> {
     if parsed.errors.is_empty() {
         return Ok(parsed.tree);
@@ -139,6 +141,6 @@ pub(super) fn sound(
     Err(evaluating(
         ev,
         parsed.errors.iter().map(Report::of_syntax).collect(),
-        directory,
+        invocation,
     ))
 }

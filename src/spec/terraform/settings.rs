@@ -4,7 +4,7 @@ use super::Options;
 use super::backend::Backend;
 use crate::specification::load_file;
 use crate::{Declarations, LoadOptions, Settings, SpecErrors, Specification};
-use pravo_state::Diagnostic;
+use pravo_state::{Commands, Diagnostic};
 use pravo_terraform::{Configuration, Host};
 use std::io::ErrorKind;
 use std::path::Path;
@@ -60,7 +60,7 @@ pub(super) fn declare(
     if !backend.is_state_named {
         let tfstate = backend.place.tfstate.as_ref();
         declared.settings.state = tfstate
-            .ok_or_else(|| unsupported(&backend))?
+            .ok_or_else(|| unsupported(&backend, &options.commands))?
             .state_beside(host);
     }
     declared.settings.backend = Some(backend);
@@ -86,11 +86,11 @@ pub(super) fn declare_for_test(
     Ok(declared)
 }
 
-fn unsupported(backend: &Backend) -> SpecErrors {
+fn unsupported(backend: &Backend, commands: &Commands) -> SpecErrors {
     let kind = &backend.place.kind;
     let help = format!(
-        "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to \"pravo \
-         state import-tfstate\""
+        "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to {}",
+        commands.quote("state import-tfstate")
     );
     Diagnostic::error(format!("pravo does not support the backend {kind} yet"))
         .with_code("unsupported")

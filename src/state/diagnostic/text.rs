@@ -4,33 +4,16 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// The start of a command that a message suggests. The flags of the running command are added to
-/// such suggestions when the message is printed.
-pub const SUGGESTION: &str = "\"pravo ";
-
-/// The same words in quoted text. The mark is a noncharacter, which Unicode reserves for use inside
-/// a program; [`printable`] removes it.
-const NO_SUGGESTION: &str = "\"\u{fdd0}pravo ";
-
-/// Returns text to be quoted in a message, in which nothing is taken for a [`SUGGESTION`].
-pub fn verbatim(text: &str) -> String {
-    text.replace(SUGGESTION, NO_SUGGESTION)
-}
-
-/// Returns text to be quoted within one line: [`verbatim`], with line breaks and all other control
-/// characters escaped.
+/// Returns text to be quoted within one line, with line breaks and all other control characters
+/// escaped.
 pub fn one_line(text: &str) -> String {
-    escape(&verbatim(text), |_| false).into_owned()
+    escape(text, |_| false).into_owned()
 }
 
 /// Returns finished output with control characters escaped, except for line feeds and tabs. The
 /// escapes are valid in the strings of JSON and CUE.
 pub fn printable(text: &str) -> Cow<'_, str> {
-    let escaped = escape(text, |character| matches!(character, '\n' | '\t'));
-    if escaped.contains(NO_SUGGESTION) {
-        return escaped.replace(NO_SUGGESTION, SUGGESTION).into();
-    }
-    escaped
+    escape(text, |character| matches!(character, '\n' | '\t'))
 }
 
 fn escape(text: &str, is_kept: impl Fn(char) -> bool) -> Cow<'_, str> {
@@ -59,7 +42,7 @@ fn controls_layout(character: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{SUGGESTION, one_line, printable};
+    use super::{one_line, printable};
 
     const ODD: &str = "a\n\r\t\u{1b}[2J\u{7f}\u{9b}\u{2028}\u{202e}é\u{fdd0}";
 
@@ -75,12 +58,5 @@ mod tests {
         let document = serde_json::to_string_pretty(&[ODD]).unwrap();
         let read: [String; 1] = serde_json::from_str(&printable(&document)).unwrap();
         assert_eq!(read, [ODD]);
-    }
-
-    #[test]
-    fn a_quoted_command_is_no_suggestion_and_prints_unchanged() {
-        let text = "No \"pravo apply\" today";
-        assert!(!one_line(text).contains(SUGGESTION));
-        assert_eq!(printable(&one_line(text)), text);
     }
 }

@@ -45,9 +45,10 @@ impl<'a> Constants<'a> {
             let error = expression
                 .span()
                 .invalid("this value has to be known before a plan");
-            return Err(error.with_help(
-                "give the variables that it reads their values, also for \"pravo init\"",
-            ));
+            return Err(error.with_help(format!(
+                "give the variables that it reads their values, also for {}",
+                self.host().commands().quote("init")
+            )));
         }
         Ok(value)
     }

@@ -8,7 +8,6 @@ use crate::syntax::{Body, Expression};
 use crate::value::Value;
 use pravo_state::Type;
 use pravo_state::terraform::checks::Status;
-use pravo_state::text::verbatim;
 
 /// The maximum number of values that the error of a condition shows.
 const MAX_VALUES: usize = 5;
@@ -92,7 +91,7 @@ impl Condition {
             return Ok(None);
         }
 
-        let message = verbatim(&self.message(scope)?);
+        let message = self.message(scope)?;
         let error = Error::new(codes::CONDITION, message).at(self.condition.span());
         Ok(Some(match self.values_read(scope).join(", ") {
             values if values.is_empty() => error,

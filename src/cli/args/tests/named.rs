@@ -63,6 +63,26 @@ fn named(text: &str) -> Vec<String> {
         let end = ends.iter().filter_map(|end| rest.find(end)).min();
         found.push(rest[..end.unwrap_or(rest.len())].to_owned());
     }
+
+    // A suggested command is written without the name of the program.
+    for call in [
+        "commands.quote(",
+        "commands().quote(",
+        "quote_command(",
+        "graph.command(",
+        "context.command(",
+        "self.command(",
+    ] {
+        for (at, _) in text.match_indices(call) {
+            let rest = text[at + call.len()..].trim_start_matches("&format!(");
+            let literal = rest.trim_start().strip_prefix('"');
+            found.extend(
+                literal
+                    .and_then(|it| it.split('"').next())
+                    .map(str::to_owned),
+            );
+        }
+    }
     found
 }
 

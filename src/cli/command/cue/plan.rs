@@ -62,6 +62,7 @@ impl Plan {
         let reads_stdin = flags.args.iter().any(|a| a == "-");
         let request = Request {
             tests: false,
+            install_command: None,
             dir: context.dir.clone(),
             args: flags.args.clone(),
             tags: flags.inject.clone(),

@@ -155,8 +155,9 @@ pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
     }
     if left > 0 {
         let mut failure = Failure::new(format!(
-            "{left} of {} records no longer matched; compare them with \"pravo state show\"",
-            results.len()
+            "{left} of {} records no longer matched; compare them with {}",
+            results.len(),
+            context.project.quote_command("state show")
         ));
         failure.errors[0].detail = lines.lines().map(|line| format!("  {line}\n")).collect();
         return Err(failure);

@@ -37,8 +37,9 @@ pub(super) fn run(context: &Context) -> Result<Code, Failure> {
     }
     context.reporter.diagnostic(&Diagnostic::error(format!(
         "state at {} is not as its writers left it; put the objects back, or restore a copy with \
-         \"pravo state push DIR -force\"",
-        state.location()
+         {}",
+        state.location(),
+        context.project.quote_command("state push DIR -force")
     )));
     Ok(Code::Error)
 }

@@ -36,7 +36,8 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     if context.root.join(TERRAFORM_LOCK_FILE).exists() && !context.root.join(LOCK_FILE).exists() {
         context.warn(&format!(
             "{TERRAFORM_LOCK_FILE} is not read; to keep its versions, copy it to {LOCK_FILE} and \
-             run \"pravo init\" again"
+             run {} again",
+            context.command("init")
         ));
     }
     let mut work = Work {
@@ -56,7 +57,8 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     for instance in &versions.undecided {
         context.warn(&format!(
             "{instance}.$version has no value, so it does not limit the version; if it comes from \
-             a tag, give that to \"pravo init\" too"
+             a tag, give that to {} too",
+            context.command("init")
         ));
     }
     work.install_with_modules(imports.into_keys().collect(), versions.constraints)?;

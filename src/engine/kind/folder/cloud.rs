@@ -34,7 +34,8 @@ impl Folder<'_> {
         if selected != DEFAULT {
             return Err(Error::failed(format!(
                 "the workspace {selected} is selected, and the cloud block names {name}; unset \
-                 TF_WORKSPACE, or run \"pravo workspace select {name}\""
+                 TF_WORKSPACE, or run {}",
+                self.command(&format!("workspace select {name}"))
             )));
         }
         Ok(name.clone())
@@ -43,10 +44,11 @@ impl Folder<'_> {
     /// Fails if a new state would be that of `default`, which a server does not have.
     pub(super) fn require_cloud_workspace(&self, place: &Place) -> Result<(), Error> {
         if place.workspace == DEFAULT && matches!(self.server(), Some(Server::Selected)) {
-            return Err(Error::failed(
+            return Err(Error::failed(format!(
                 "the cloud block names no workspace, and none is selected; set TF_WORKSPACE, or \
-                 run \"pravo workspace new NAME\"",
-            ));
+                 run {}",
+                self.command("workspace new NAME")
+            )));
         }
         Ok(())
     }

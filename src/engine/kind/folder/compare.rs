@@ -8,7 +8,7 @@ use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::meta::TakeOver;
 use pravo_state::terraform::Stamp;
-use pravo_state::{Diagnostic, Mode};
+use pravo_state::{Commands, Diagnostic, Mode};
 use pravo_store::{ObjectStore, Records};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -156,7 +156,12 @@ pub(crate) fn supersedes(file: &Stamp, link: &TakeOver) -> bool {
 }
 
 /// Returns the error for a file that has changed and can't be imported unasked, with what differs.
-pub(super) fn conflict(name: &str, file: &Whole, records: &Records) -> Diagnostic {
+pub(super) fn conflict(
+    name: &str,
+    file: &Whole,
+    records: &Records,
+    commands: &Commands,
+) -> Diagnostic {
     let addresses = BTreeSet::from_iter(file.records.keys().chain(records.keys()));
     let differences = Vec::from_iter(addresses.into_iter().filter_map(|address| {
         let (record, difference) = match (file.records.get(address), records.get(address)) {
@@ -183,7 +188,8 @@ pub(super) fn conflict(name: &str, file: &Whole, records: &Records) -> Diagnosti
             Diagnostic::error(format!("and {} more", differences.len() - MAX_NAMED)),
         );
     }
-    error.with_help(
-        "choose one with \"pravo state import-tfstate -prefer=tfstate\" or -prefer=pravo",
-    )
+    error.with_help(format!(
+        "choose one with {} or -prefer=pravo",
+        commands.quote("state import-tfstate -prefer=tfstate")
+    ))
 }

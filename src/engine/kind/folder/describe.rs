@@ -68,13 +68,16 @@ impl Project {
 
         for source in with_installed_modules(context)?.requirements().into_keys() {
             let bytes = std::fs::read(schema_path(&context.schema_directory(), &source)?);
-            let bytes = bytes.map_err(|error| {
-                format!("cannot read the schema of {source}: {error}; run \"pravo init\"")
+            let stored = bytes
+                .map_err(|error| error.to_string())
+                .and_then(|it| read_schema(&it));
+            let stored = stored.map_err(|error| {
+                format!(
+                    "cannot read the schema of {source}: {error}; run {}",
+                    context.command("init")
+                )
             })?;
-            all.insert(
-                Folder::of(context).dialect().spell(&source),
-                read_schema(&bytes)?.schema,
-            );
+            all.insert(Folder::of(context).dialect().spell(&source), stored.schema);
         }
         Ok(schemas::providers(&all))
     }

@@ -7,6 +7,10 @@ use std::fs;
 use std::io::{self, ErrorKind, Read};
 
 impl Host for Context {
+    fn commands(&self) -> pravo_state::Commands {
+        Self::commands(self)
+    }
+
     fn root(&self) -> String {
         self.provider_dir.display().to_string()
     }

@@ -127,8 +127,11 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         {
             context.warn(&format!(
                 "pravo uses {} of {}, and {TERRAFORM_LOCK_FILE} has {}; to follow that, delete \
-                 {LOCK_FILE} and run \"pravo init\" again",
-                located.version, located.source, theirs.version
+                 {LOCK_FILE} and run {} again",
+                located.version,
+                located.source,
+                theirs.version,
+                context.command("init")
             ));
         }
     }

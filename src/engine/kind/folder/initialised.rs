@@ -229,10 +229,12 @@ impl Initialised {
                 error.add_cause("", Diagnostic::error(text));
             }
         }
-        error.with_help(
-            "run \"pravo init -migrate-state\" to take the state along, or \"pravo init \
-             -reconfigure\" to leave it where it is; repeat any -backend-config",
-        )
+        error.with_help(format!(
+            "run {} to take the state along, or {} to leave it where it is; repeat any \
+                 -backend-config",
+            context.command("init -migrate-state"),
+            context.command("init -reconfigure")
+        ))
     }
 
     /// Says which state of a place has resources, if any has.
@@ -272,8 +274,8 @@ impl Folder<'_> {
         let files = Initialised::read(self)?;
         if files.is_doubtful(self) {
             self.warn_once(format!(
-                "{EARLIER_FILE} names {place} for every TF_DATA_DIR; run \"pravo init \
-                 -backend-config\" once for each"
+                "{EARLIER_FILE} names {place} for every TF_DATA_DIR; run {} once for each",
+                self.command("init -backend-config")
             ));
         }
         match files.former_place(self, place, Some(&settings.state))? {
@@ -358,7 +360,8 @@ fn read_file(context: &Context, path: &str) -> Result<Option<BackendFile>, Error
     };
     let damaged = |_| {
         Error::failed(format!(
-            "{path} is damaged; run \"pravo init -reconfigure\""
+            "{path} is damaged; run {}",
+            context.command("init -reconfigure")
         ))
     };
     let text = pravo_spec::decode(bytes).text;

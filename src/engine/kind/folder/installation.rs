@@ -78,7 +78,9 @@ impl Installation for Installed {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
         let modules = self.modules.get_or_init(|| self.read_modules());
         match (
-            modules.as_ref()?.find(wanted(module)),
+            modules
+                .as_ref()?
+                .find(wanted(module), &self.context.commands()),
             &self.context.snapshot,
         ) {
             (Err(_), Some(snapshot)) => self

@@ -14,7 +14,7 @@ use crate::tfstate::Whole;
 use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::{Dialect, TakeOver};
-use pravo_state::{Address, Diagnostic, Severity, StateLocation};
+use pravo_state::{Address, Commands, Diagnostic, Severity, StateLocation};
 use pravo_store::{Locker, MemoryStore, State};
 use std::collections::HashMap;
 use std::path::Path;
@@ -111,9 +111,9 @@ impl Folder<'_> {
                 return Ok(None);
             }
             return Err(Error::failed(format!(
-                "pravo can't read the backend {}; give a pulled copy of its state to \"pravo state \
-                 import-tfstate\"",
-                backend.place.kind
+                "pravo can't read the backend {}; give a pulled copy of its state to {}",
+                backend.place.kind,
+                self.command("state import-tfstate")
             )));
         };
         let Some(file) = read_if_changed(self, place, link.tfstate.as_ref())? else {
@@ -128,6 +128,7 @@ impl Folder<'_> {
             &place.to_string(),
             &file,
             &self.wait(state.records())?,
+            &self.commands(),
         )]))
     }
 
@@ -144,8 +145,10 @@ impl Folder<'_> {
                     let error = Diagnostic::error(format!(
                         "{empty} is empty, and {location} has the records of {place}"
                     ));
-                    let help = "run \"pravo init -migrate-state\" to copy them, with any \
-                                -backend-config";
+                    let help = format!(
+                        "run {} to copy them, with any -backend-config",
+                        self.command("init -migrate-state")
+                    );
                     return Err(Error::Stale(vec![error.with_help(help)]));
                 }
                 Err(error) => self.warn_once(format!(
@@ -165,11 +168,9 @@ impl Folder<'_> {
             let error = Diagnostic::error(format!(
                 "the folder asks for encryption, and {location} is not sealed"
             ));
-            return Err(Error::Failed(vec![
-                error
-                    .at(Some(position))
-                    .with_help("run \"pravo protect init --encrypt\""),
-            ]));
+            return Err(Error::Failed(vec![error.at(Some(position)).with_help(
+                format!("run {}", self.command("protect init --encrypt")),
+            )]));
         }
 
         // A state beside the file belongs to it by lying there, also after both were moved.
@@ -182,7 +183,7 @@ impl Folder<'_> {
                 link.workspace
             ))),
             Some(link) if link.place.as_ref().is_some_and(is_other_place) => {
-                Err(belongs_elsewhere(location, backend))
+                Err(belongs_elsewhere(location, backend, &self.commands()))
             }
             Some(link) => Ok(link.clone()),
             None if self.is_of_cue(state)? => Err(Error::stale(format!(
@@ -284,8 +285,9 @@ impl Folder<'_> {
         if opened.tfstate.is_some() && !opened.has_changes {
             self.warn_once(format!(
                 "{} is out of date from now on, also for any terraform_remote_state that reads \
-                 it; before you use Terraform here again, run \"pravo state export-tfstate\"",
-                name_of(backend)
+                 it; before you use Terraform here again, run {}",
+                name_of(backend),
+                self.command("state export-tfstate")
             ));
         }
         Ok(())
@@ -312,6 +314,7 @@ impl Folder<'_> {
                 "the state file",
                 &file,
                 &self.wait(state.records())?,
+                &self.commands(),
             )]));
         }
         if dry_run {
@@ -343,15 +346,16 @@ impl Folder<'_> {
     }
 }
 
-fn belongs_elsewhere(location: &str, backend: &Backend) -> Error {
+fn belongs_elsewhere(location: &str, backend: &Backend, commands: &Commands) -> Error {
     let error = Diagnostic::error(format!(
         "{location} belongs to another place than {}",
         name_of(backend)
     ));
     let help = format!(
-        "give each environment its own $settings.state in {SETTINGS_FILE}; if the state has moved, \
-         run \"pravo init -reconfigure\" for the old place, and then \"pravo init -migrate-state\" \
-         for the new one"
+        "give each environment its own $settings.state in {SETTINGS_FILE}; if the state has \
+         moved, run {} for the old place, and then {} for the new one",
+        commands.quote("init -reconfigure"),
+        commands.quote("init -migrate-state")
     );
     Error::Failed(vec![error.with_help(help)])
 }

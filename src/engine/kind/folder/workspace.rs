@@ -277,7 +277,8 @@ fn require(project: &Project, name: &str) -> Result<(), Error> {
         return Ok(());
     }
     Err(Error::failed(format!(
-        "there is no workspace {name}; \"pravo workspace list\" shows them"
+        "there is no workspace {name}; {} shows them",
+        project.quote_command("workspace list")
     )))
 }
 

@@ -174,9 +174,10 @@ impl Previewer<'_> {
             Some(problem) => {
                 let error =
                     Diagnostic::error(format!("{problem}, so the roots can't be put in order"));
-                Err(Error::Failed(vec![error.with_help(
-                    "destroy this root first, with \"pravo destroy\"",
-                )]))
+                Err(Error::Failed(vec![error.with_help(format!(
+                    "destroy this root first, with {}",
+                    context.command("destroy")
+                ))]))
             }
             None => Ok(()),
         }
@@ -193,8 +194,8 @@ fn require_workspace(project: &Project) -> Result<(), Error> {
     let asked = workspace::overriding(&Context::begin(project));
     match asked.filter(|_| project.is_terraform()) {
         Some(name) if !project.workspaces().exists(&name)? => Err(Error::failed(format!(
-            "there is no workspace {name}; make it with \"pravo workspace new {name}\", or leave \
-             this root out with -except"
+            "there is no workspace {name}; make it with {}, or leave this root out with -except",
+            project.quote_command(&format!("workspace new {name}"))
         ))),
         _ => Ok(()),
     }

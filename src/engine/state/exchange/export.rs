@@ -60,7 +60,7 @@ impl StateEditor {
             names,
             outputs: renamed_outputs,
             providers,
-        } = tfstate::export(&records, &outputs, &restored)?;
+        } = tfstate::export(&records, &outputs, &restored, &context.commands())?;
         write_new(&context.root.join(path), &json::pretty(&file)).map_err(|error| {
             match error.kind() {
                 io::ErrorKind::AlreadyExists => format!(
@@ -131,9 +131,9 @@ impl Contents {
     }
 
     /// Returns the text of the state file.
-    pub(super) fn text(&self) -> Result<String, Error> {
+    pub(super) fn text(&self, context: &Context) -> Result<String, Error> {
         let records = Vec::from_iter(&self.records);
-        let export = tfstate::export(&records, &self.outputs, &self.restored)?;
+        let export = tfstate::export(&records, &self.outputs, &self.restored, &context.commands())?;
         Ok(json::pretty(&export.file))
     }
 }
@@ -242,10 +242,11 @@ fn keep_configured_marks(context: &Context, records: &mut [Record]) {
         return;
     }
     let Ok(mut specification) = context.load() else {
-        context.warn(
+        context.warn(&format!(
             "the specification can't be evaluated, so all sensitive marks are exported and \
-             Terraform may plan updates that only remove one; run \"pravo validate\" to see why",
-        );
+                 Terraform may plan updates that only remove one; run {} to see why",
+            context.command("validate")
+        ));
         return;
     };
     for record in records

@@ -29,7 +29,7 @@ impl State {
         }
         let stamp = stamp(&self.context, &self.state)?;
         Contents::read(&self.context, &self.state, stamp)?
-            .text()
+            .text(&self.context)
             .map(Some)
     }
 }
@@ -81,7 +81,8 @@ impl StateEditor {
         context.edit(Door::Push, |edited| {
             // The state takes the same way as the file, so that only real differences are left.
             let stamp = stamp(context, &edited.state)?;
-            let mut present = parse(&Contents::read(context, &edited.state, stamp)?.text()?)?;
+            let mut present =
+                parse(&Contents::read(context, &edited.state, stamp)?.text(context)?)?;
             present.link(&edges);
             push(context, edited, &file, present, force)
         })

@@ -2,7 +2,7 @@
 
 use super::check::{DEMAND, mistakes};
 use crate::SpecErrors;
-use crate::explain::evaluating;
+use crate::explain::{Invocation, evaluating};
 use crate::specification::show::sound;
 use crate::view::{Shape, View};
 use pravo_cue::builtin::StandardLibrary;
@@ -102,17 +102,19 @@ fn evaluate(rule: &str, plan: &str) -> Result<(View, VId), SpecErrors> {
             .add(name, text)
             .map_err(|_| SpecErrors::under("", format!("the {name} is too large")))?;
         let parsed = parse_file(&ev.sources, file, &mut ev.names, &Options::default());
-        files.push(Arc::new(sound(&ev, parsed, "")?));
+        files.push(Arc::new(sound(&ev, parsed, &Invocation::default())?));
     }
     let package = ev.add_package(PackageSource {
         id: "_".to_owned(),
         files,
         ..PackageSource::default()
     });
-    let package = package.map_err(|messages| evaluating(&ev, ev.message_reports(&messages), ""))?;
+    let package = package.map_err(|messages| {
+        evaluating(&ev, ev.message_reports(&messages), &Invocation::default())
+    })?;
     let root = ev.root(package);
     ev.finalize(root);
-    let mut view = View::new(ev, package, String::new());
+    let mut view = View::new(ev, package, Invocation::default());
     let field = view
         .named(root, "plan")
         .ok_or_else(|| SpecErrors::under("", "the rule is damaged"))?;
@@ -132,7 +134,11 @@ fn validate(view: &mut View, top: VId) -> Result<(), SpecErrors> {
         },
     );
     if error != ErrId::default() {
-        return Err(evaluating(&view.ev, view.ev.explain(error), ""));
+        return Err(evaluating(
+            &view.ev,
+            view.ev.explain(error),
+            &Invocation::default(),
+        ));
     }
     let mut open = vec![top];
     while let Some(v) = open.pop() {

@@ -109,7 +109,10 @@ impl<'a> Written<'a> {
             Some(text) if is_valid(&text) => Ok(text),
             Some(_) => Err(format!("the {name} is not valid")),
             None => Err(format!(
-                "{name} is not set; run \"pravo init -backend-config={name}=VALUE\""
+                "{name} is not set; run {}",
+                self.host
+                    .commands()
+                    .quote(&format!("init -backend-config={name}=VALUE"))
             )),
         }
     }

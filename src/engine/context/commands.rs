@@ -1,0 +1,54 @@
+//! Tells the messages of an operation how to write addresses, and the commands that they suggest.
+
+use super::Context;
+use pravo_state::diagnostic::shell_word;
+use pravo_state::{Commands, Spelling};
+use pravo_terraform::Assignment;
+
+impl Context {
+    /// Returns the flags with which another command reaches the same root and state.
+    pub(crate) fn commands(&self) -> Commands {
+        let options = &self.options;
+        let mut commands = Commands::default();
+        if !options.suggests_flags {
+            return commands;
+        }
+
+        let flag = |name: &str, value: &String| format!("{name} {}", shell_word(value));
+        commands.root = self.typed_root.as_ref().map(|it| flag("-C", it));
+
+        let state = &mut commands.state;
+        state.extend(self.tags.iter().map(|it| flag("-t", it)));
+        state.extend(options.workspace.iter().map(|it| flag("-workspace", it)));
+        if self.inject_vars {
+            state.push("-T".to_owned());
+        }
+
+        for given in &options.variables {
+            commands.planning.push(match given {
+                Assignment::File(path) => flag("-var-file", path),
+                // The value may be a secret.
+                Assignment::Value(name, _) => format!("-var {name}=VALUE"),
+            });
+        }
+        if options.allow_local_exec {
+            commands.planning.push("-allow-local-exec".to_owned());
+        }
+        commands
+    }
+
+    /// Quotes a command that a message suggests, with those flags.
+    pub(crate) fn command(&self, arguments: &str) -> String {
+        self.commands().quote(arguments)
+    }
+
+    /// Returns the spelling of the root for a command that does not load it. Without the root's types,
+    /// an address that has two readings stays as it is recorded.
+    pub(crate) fn spelling(&self) -> Spelling {
+        Spelling {
+            syntax: self.kind.syntax(),
+            commands: self.commands(),
+            ..Spelling::default()
+        }
+    }
+}

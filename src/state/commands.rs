@@ -1,0 +1,66 @@
+//! Writes the commands that messages suggest.
+//!
+//! A suggested command needs the flags of the running command, such as `-C` and `-t`. Without them
+//! it would reach another state. So whoever suggests a command hands its arguments to
+//! [`Commands::quote`], and nothing changes a finished message.
+
+/// The commands that evaluate the root, and therefore need its variables.
+const PLANNING: [&str; 6] = ["plan", "apply", "destroy", "drift", "why", "import"];
+
+/// The flags that a suggested command has to repeat, each quoted for a shell. The default has none.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Commands {
+    /// The flag that selects the root.
+    pub root: Option<String>,
+    /// The flags that select its state: the tags and the workspace.
+    pub state: Vec<String>,
+    /// The flags for variables and provisioners, which only the commands that plan need.
+    pub planning: Vec<String>,
+}
+
+impl Commands {
+    /// Puts the flags before the arguments of a command: `-C dev state list` for `state list`.
+    pub fn arguments(&self, command: &str) -> String {
+        let name = command.split(' ').next().unwrap_or_default();
+        let mut words = Vec::from_iter(self.root.as_deref());
+
+        // `pravo cue` takes its tags after the subcommand.
+        if name != "cue" {
+            words.extend(self.state.iter().map(String::as_str));
+        }
+        if PLANNING.contains(&name) {
+            words.extend(self.planning.iter().map(String::as_str));
+        }
+
+        words.push(command);
+        words.join(" ")
+    }
+
+    /// Returns the whole command line in double quotes, as a message has it.
+    pub fn quote(&self, command: &str) -> String {
+        format!("\"pravo {}\"", self.arguments(command))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Commands;
+
+    #[test]
+    fn each_command_gets_the_flags_that_it_needs() {
+        let commands = Commands {
+            root: Some("-C dev".to_owned()),
+            state: vec!["-t env=prod".to_owned()],
+            planning: vec!["-var-file a.tfvars".to_owned()],
+        };
+        for (command, want) in [
+            ("state mv a b", "-C dev -t env=prod state mv a b"),
+            ("plan", "-C dev -t env=prod -var-file a.tfvars plan"),
+            ("cue vet", "-C dev cue vet"),
+        ] {
+            assert_eq!(commands.arguments(command), want);
+            assert_eq!(Commands::default().arguments(command), command);
+        }
+        assert_eq!(Commands::default().quote("init"), "\"pravo init\"");
+    }
+}
