@@ -2,6 +2,7 @@
 //! errors.
 
 mod folder;
+mod help;
 mod hints;
 mod keys;
 mod plans;
@@ -24,12 +25,12 @@ pub(crate) use refusal::EarlyExit;
 pub(crate) use spelling::asks_for_help;
 pub(crate) use state::{GraphFormat, State};
 use std::path::PathBuf;
-pub(crate) use terraform::FolderFlags;
+pub(crate) use terraform::flags::FolderFlags;
 
-/// Plans and applies infrastructure from CUE or a Terraform folder, as a graph of resources.
+/// Plans and applies a Terraform folder or CUE, as a graph of resources.
 #[derive(Debug, Parser)]
 #[command(name = "pravo", version, args_override_self = true)]
-#[command(after_help = "Example:\n  pravo init && pravo plan && pravo apply")]
+
 pub(crate) struct Cli {
     /// Flags of every command.
     #[command(flatten)]
@@ -43,7 +44,7 @@ pub(crate) struct Cli {
 /// flags; `refusal` puts these at its end.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Global {
-    /// Run in this directory, the root of a specification
+    /// Run in this directory; a Terraform folder also takes -chdir
     #[arg(short = 'C', global = true, hide = true, value_name = "DIR")]
     #[arg(default_value = ".", hide_default_value = true)]
     pub(crate) root: PathBuf,
@@ -212,19 +213,19 @@ impl Command {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Find the providers of the specification and generate their CUE packages
+    /// Install the providers and modules
     #[command(after_help = "Example:\n  pravo -C network init")]
     Init(Init),
     /// Translate a Terraform configuration into CUE, take over its state, and check both by a plan
     #[command(after_help = "Example:\n  pravo adopt infra -var-file prod.tfvars")]
     Adopt(Adopt),
-    /// Evaluate the specification and find its resources, without the state
-    #[command(after_help = "Example:\n  pravo validate -t env=prod")]
+    /// Check the configuration, without the state
+    #[command(after_help = "Example:\n  pravo validate")]
     Validate(Validate),
-    /// Run the tests in _test.cue or .tftest.hcl files, and destroy what they have made
+    /// Run the tests in .tftest.hcl or _test.cue files
     #[command(after_help = "Example:\n  pravo test -filter main.tftest.hcl")]
     Test(test::Test),
-    /// Lay out the files of both languages in their standard style
+    /// Format .tf and .cue files in the standard style
     #[command(after_help = "Example:\n  pravo fmt -check -recursive")]
     Fmt(Fmt),
     /// Search the providers' types, or print one with its attributes and a skeleton
@@ -236,8 +237,8 @@ pub(crate) enum Command {
     /// Try expressions, one a line: of CUE in a CUE root, and else of Terraform
     #[command(after_help = "Example:\n  pravo console")]
     Console,
-    /// Show what apply would do, or manage the plans that are stored in the state
-    #[command(after_help = "Example:\n  pravo plan -t env=prod")]
+    /// Show what an apply would do, or manage stored plans
+    #[command(after_help = "Example:\n  pravo plan -var-file prod.tfvars -out next.plan")]
     Plan(Plan),
     /// Say why each resource is changed or left alone
     #[command(after_help = "Example:\n  pravo why web")]
@@ -248,7 +249,7 @@ pub(crate) enum Command {
     /// Show the resources, plans and log in the browser
     #[command(after_help = "Example:\n  pravo view plan-3fa1c2")]
     View(View),
-    /// Create, update and destroy resources to match the specification
+    /// Create, update and destroy resources to match the configuration
     #[command(after_help = "Example:\n  pravo apply -reason 'more room for logs'")]
     Apply(Apply),
     /// Destroy everything that the state records
@@ -453,9 +454,10 @@ pub(crate) struct Parsed {
     pub(crate) recorded: String,
 }
 
-/// Returns the grammar including hidden flags, for completions and man pages.
+/// Returns the grammar with the flags of every command and those of a folder,
+/// for completions and man pages.
 pub(crate) fn whole_grammar() -> clap::Command {
-    Cli::command().mut_args(|arg| arg.hide(false))
+    terraform::flags::declare(Cli::command().mut_args(|arg| arg.hide(false)), "")
 }
 
 /// Returns the voice that a command line gets if this one is asked for.
@@ -491,41 +493,58 @@ fn built_grammar() -> clap::Command {
 pub(crate) fn parse(arguments: &[String], voice: Voice) -> Result<Parsed, EarlyExit> {
     let mut grammar = built_grammar();
     let translated = terraform::translate(&grammar, arguments, voice).map_err(EarlyExit::Usage)?;
-    let (words, folder) = translated.unzip();
-    let arguments = words.as_deref().unwrap_or(arguments);
+    let arguments = translated.as_ref().map_or(arguments, |it| &it.words);
 
     let mut line = spelling::read(&grammar, arguments);
 
     // `fmt` has OpenTofu's flags in any directory.
-    line.is_terraform = folder.is_some() && line.command != "fmt";
+    line.is_terraform = translated.is_some() && line.command != "fmt";
     let first = line.command.split(' ').next().unwrap_or_default();
     if folder::COMMANDS.contains(&first) && !line.is_terraform && !asks_for_help(arguments) {
         return Err(refusal::only_in_folders(first));
     }
 
-    let words = std::iter::once("pravo").chain(line.words.iter().map(String::as_str));
-    let matches = grammar.try_get_matches_from_mut(words);
-    if let Ok(matches) = &matches {
-        refusal::flags_before_subcommand(matches)?;
+    // The help is the same in every directory.
+    if translated.is_some() || first == "help" || asks_for_help(arguments) {
+        grammar = terraform::flags::declare(Cli::command(), "");
     }
-    match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(mut cli) => {
-            // `--json` wins over `-raw`.
-            if let Command::Output(output) = &mut cli.command {
-                output.raw &= !cli.global.json;
-            }
-            cli.global.is_terraform = line.is_terraform;
-            cli.global.folder = folder.unwrap_or_default();
-            cli.global.voice = voice;
-            refusal::missing_in_cue(&cli)?;
-            refusal::unfit_for_json(&cli)?;
-            Ok(Parsed {
-                cli,
-                recorded: line.recorded(),
-            })
-        }
-        Err(error) => Err(refusal::of(&error, &line, arguments)),
+    let folder_words = match &translated {
+        Some(translated) if first != "help" => &translated.folder_words[..],
+        _ => &[],
+    };
+
+    // Flags have to come before a `--`.
+    let (before, after) = line
+        .words
+        .split_at(line.words.iter().take_while(|it| *it != "--").count());
+    let words = before
+        .iter()
+        .chain(folder_words)
+        .chain(after)
+        .map(String::as_str);
+    let matches = grammar.try_get_matches_from_mut(std::iter::once("pravo").chain(words));
+    let refuse = |error| refusal::of(&error, &line, arguments);
+    let matches = matches.map_err(refuse)?;
+    refusal::flags_before_subcommand(&matches)?;
+    let mut cli = Cli::from_arg_matches(&matches).map_err(refuse)?;
+
+    // `--json` wins over `-raw`.
+    if let Command::Output(output) = &mut cli.command {
+        output.raw &= !cli.global.json;
     }
+    if let Some(translated) = &translated {
+        cli.global.folder = translated.flags.clone();
+        cli.global.folder.read(&matches).map_err(EarlyExit::Usage)?;
+    }
+    cli.global.is_terraform = line.is_terraform;
+    cli.global.voice = voice;
+
+    refusal::missing_in_cue(&cli)?;
+    refusal::unfit_for_json(&cli)?;
+    Ok(Parsed {
+        cli,
+        recorded: line.recorded(),
+    })
 }
 
 #[cfg(test)]

@@ -17,6 +17,11 @@ const FOR_NEW_PLANS: [&str; 7] = [
     "reserve",
 ];
 
+/// The headings in the help.
+const SELECTING: &str = "Selecting";
+const SAVING: &str = "Saving";
+const OUTPUT: &str = "Output";
+
 /// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
 pub(crate) struct Planning {
@@ -33,19 +38,21 @@ pub(crate) struct Planning {
 #[derive(Debug, Args)]
 pub(crate) struct Scope {
     /// Destroy everything that the state records
-    #[arg(long)]
+    #[arg(long, help_heading = SELECTING)]
     pub(crate) destroy: bool,
     /// Only read the infrastructure and bring the outputs up to date; change no object
-    #[arg(long)]
+    #[arg(long, help_heading = SELECTING)]
     refresh_only: bool,
     /// Ask the providers about every resource, also about those that did not change
-    #[arg(long)]
+    #[arg(long, help_heading = SELECTING)]
     full: bool,
     /// Destroy these resources and create them again; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "destroy")]
+    #[arg(help_heading = SELECTING)]
     replace: Vec<Addresses>,
     /// Plan only what this branch has edited since it left REF, such as origin/main
     #[arg(long, value_name = "REF", conflicts_with_all = ["destroy", "only", "except"])]
+    #[arg(help_heading = SELECTING)]
     base: Option<String>,
     /// The flags that select a part.
     #[command(flatten)]
@@ -56,10 +63,11 @@ pub(crate) struct Scope {
 #[derive(Debug, Args)]
 pub(crate) struct Part {
     /// Take only these resources or the fields that hold them; may be repeated
-    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses)]
+    #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, help_heading = SELECTING)]
     only: Vec<Addresses>,
     /// Leave out these resources, and those that need them; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, conflicts_with = "only")]
+    #[arg(help_heading = SELECTING)]
     except: Vec<Addresses>,
 }
 
@@ -67,10 +75,10 @@ pub(crate) struct Part {
 #[derive(Debug, Args)]
 pub(crate) struct AllRoots {
     /// Take all roots at and below the directory; --only and --except then name directories
-    #[arg(long)]
+    #[arg(long, help_heading = SELECTING)]
     pub(crate) all: bool,
     /// With --all: run at most this many roots at once [default: 4]
-    #[arg(long, value_name = "N", requires = "all")]
+    #[arg(long, value_name = "N", requires = "all", help_heading = SELECTING)]
     pub(crate) parallel_roots: Option<std::num::NonZeroUsize>,
 }
 
@@ -79,13 +87,15 @@ pub(crate) struct AllRoots {
 pub(crate) struct Formatting {
     /// Print the plan as markdown, html or terraform-json, and all else on standard error
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "json")]
+    #[arg(help_heading = OUTPUT)]
     pub(crate) format: Option<Format>,
     /// With --format markdown: leave out details to stay below this size [default: 65000]
     #[arg(long, value_name = "N", requires = "format")]
     #[arg(value_parser = clap::value_parser!(u32).range(MIN_BYTES as i64..))]
+    #[arg(help_heading = OUTPUT)]
     pub(crate) max_bytes: Option<u32>,
     /// With --json or --format terraform-json: hide sensitive values
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     pub(crate) redact: bool,
 }
 
@@ -113,28 +123,29 @@ pub(crate) struct Plan {
     #[command(flatten)]
     pub(crate) roots: AllRoots,
     /// Save the plan in this file, for "pravo apply FILE"
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = SAVING)]
     pub(crate) out: Option<PathBuf>,
     /// Store the plan in the state, for "pravo apply ID"
-    #[arg(long)]
+    #[arg(long, help_heading = SAVING)]
     pub(crate) store: bool,
     /// With --store: let the plan expire after this time [default: 7d]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "store")]
+    #[arg(help_heading = SAVING)]
     pub(crate) ttl: Option<Duration>,
     /// Also check the policies in this file or directory; may be repeated
     #[arg(long, value_name = "PATH")]
     pub(crate) policy: Vec<PathBuf>,
     /// Keep others from changing what the plan changes for this time, such as 15m
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, help_heading = SAVING)]
     pub(crate) reserve: Option<Duration>,
     /// Write nothing to the state: no reads, moves, imports or locks
-    #[arg(long, conflicts_with_all = ["store", "reserve"])]
+    #[arg(long, conflicts_with_all = ["store", "reserve"], help_heading = SAVING)]
     pub(crate) read_only: bool,
     /// Exit with 2 when there are changes
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     pub(crate) detailed_exitcode: bool,
     /// With --json: list the resources that the plan left alone too
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     pub(crate) include_skipped: bool,
     /// The output format.
     #[command(flatten)]

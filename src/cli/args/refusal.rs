@@ -1,7 +1,7 @@
 //! Formats help texts and usage errors.
 
 use super::spelling::Line;
-use super::{Cli, Command, Global, Show, State, hints};
+use super::{Cli, Command, Show, State, help, hints};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args, Error};
 use std::error::Error as _;
@@ -19,12 +19,10 @@ pub(crate) enum EarlyExit {
 pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit {
     EarlyExit::Usage(match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            let further = if line.is_terraform {
-                super::terraform::HELP
-            } else {
-                ""
-            };
-            return EarlyExit::Help(format!("{error}\n{}{further}", shared_flags()));
+            return EarlyExit::Help(match line.command.as_str() {
+                "" | "help" => help::overview(),
+                _ => help::page(error),
+            });
         }
         ErrorKind::DisplayVersion => return EarlyExit::Help(error.to_string()),
         ErrorKind::MissingSubcommand => {
@@ -110,16 +108,6 @@ pub(super) fn missing_in_cue(cli: &Cli) -> Result<(), EarlyExit> {
         _ => return Ok(()),
     };
     Err(EarlyExit::Usage(text.to_owned()))
-}
-
-/// Returns the flags of every command, for the end of a help text.
-fn shared_flags() -> String {
-    let flags = Global::augment_args(clap::Command::new("pravo"))
-        .mut_args(|arg| arg.hide(false))
-        .disable_help_flag(true)
-        .help_template("Flags of every command:\n{options}\n")
-        .render_help();
-    flags.to_string()
 }
 
 /// Returns clap's own message, without its advice.

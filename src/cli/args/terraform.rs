@@ -1,12 +1,14 @@
 //! Lets a command line that was written for `tofu` run in a Terraform folder.
 //!
-//! [`translate`] rewrites it into pravo's own before the grammar sees it, and takes out the flags
-//! that only such a folder has. So the value of a `-var` never reaches a lock, the log or a
-//! message. A root in CUE is not affected, unless `-all` may bring folders in.
+//! [`translate`] is the one pass before the grammar. It adds the words of `TF_CLI_ARGS`, reads flags
+//! by the rules of Go, and gives OpenTofu's names and addresses their spelling in pravo. A root in
+//! CUE is not affected, unless `-all` may bring folders in.
 //!
-//! Read next: `table.rs` lists OpenTofu's flags.
+//! Read next: `table.rs` lists OpenTofu's flags, and `flags.rs` declares those that only a folder
+//! has.
 
 mod all;
+pub(super) mod flags;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -16,24 +18,11 @@ use super::plans::between_commas;
 use crate::system;
 use crate::voice::Voice;
 use clap::Command;
-use pravo_engine::{Assignment, BackendChange, parse_duration, parse_terraform_address};
-use std::path::{Path, PathBuf};
-use std::time::Duration;
+use flags::FolderFlags;
+use pravo_engine::{parse_duration, parse_terraform_address};
+use std::path::Path;
 use table::{Effect, Form};
 use words::{Word, command_of, root_of, split};
-
-/// The end of each help text in a folder.
-pub(super) const HELP: &str = "
-Flags in a Terraform folder:
-      --var <NAME=VALUE>        Set a variable; may be repeated
-      --var-file <FILE>         Set the variables in a file; may be repeated
-      --workspace <NAME>        Use this workspace
-      --backend-config <VALUE>  With init: complete the backend by NAME=VALUE or a file
-      --reconfigure             With init: take a changed backend, and leave the old state
-      --migrate-state           With init: take a changed backend, and copy the state to it
-      --chdir, --target and --exclude are other names of -C, --only and --except
-      OpenTofu's other flags are accepted too, or refused with a reason
-";
 
 /// The commands whose arguments are addresses. `import` has only one.
 const WITH_ADDRESSES: [&str; 10] = [
@@ -49,35 +38,13 @@ const WITH_ADDRESSES: [&str; 10] = [
     "state mv",
 ];
 
-/// The flags that only a Terraform folder has.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct FolderFlags {
-    pub(crate) variables: Vec<Assignment>,
-    pub(crate) workspace: Option<String>,
-    pub(crate) state_file: Option<String>,
-    /// The state file into which `state mv` moves, and the file that gets a copy of it before.
-    pub(crate) state_out: Option<String>,
-    pub(crate) backup_out: Option<PathBuf>,
-    /// The file that gets a copy of the state before the command.
-    pub(crate) backup: Option<PathBuf>,
-    /// The time for which an edit of records waits for their locks.
-    pub(crate) lock_timeout: Duration,
-    /// The `id` that `state list` looks for.
-    pub(crate) id: Option<String>,
-    pub(crate) shows_secrets: bool,
-    pub(crate) is_dry_run: bool,
-    pub(crate) allows_missing: bool,
-    pub(crate) takes_no_lock: bool,
-    /// True if a saved plan has to be that of a destroy.
-    pub(crate) expects_destroy: bool,
-    /// The roots that a command with `-all` names.
-    pub(crate) roots: all::RootNames,
-
-    pub(crate) backend: Option<Vec<Assignment>>,
-    pub(crate) backend_change: BackendChange,
-    pub(crate) plugin_dirs: Option<Vec<PathBuf>>,
-    pub(crate) is_lock_file_readonly: bool,
-    pub(crate) keeps_modules: bool,
+/// A command line of a Terraform folder, in the words of pravo's grammar.
+pub(super) struct Translated {
+    pub(super) words: Vec<String>,
+    /// The flags that only a folder has. They are kept apart, so that no log records them.
+    pub(super) folder_words: Vec<String>,
+    /// The facts that are no flag of the grammar.
+    pub(super) flags: FolderFlags,
 }
 
 /// Returns the voice of a command line. `-all` and a root in CUE have only pravo's own.
@@ -100,7 +67,7 @@ pub(super) fn translate(
     grammar: &Command,
     arguments: &[String],
     voice: Voice,
-) -> Result<Option<(Vec<String>, FolderFlags)>, String> {
+) -> Result<Option<Translated>, String> {
     let words = split(grammar, arguments);
     let command = command_of(&words);
     let root = root_of(&words);
@@ -127,6 +94,7 @@ pub(super) fn translate(
         voice,
         has_saved_plan: command == "apply"
             && words.iter().any(|it| matches!(it, Word::Argument(_))),
+        folder_words: Vec::new(),
         flags,
     };
 
@@ -149,7 +117,11 @@ pub(super) fn translate(
             }
         }
     }
-    Ok(Some((line, translator.flags)))
+    Ok(Some(Translated {
+        words: line,
+        folder_words: translator.folder_words,
+        flags: translator.flags,
+    }))
 }
 
 /// Translates the flags of one command. Each method returns the word for pravo's grammar, unless it
@@ -159,6 +131,7 @@ struct Translator<'a> {
     root: &'a Path,
     voice: Voice,
     has_saved_plan: bool,
+    folder_words: Vec<String>,
     flags: FolderFlags,
 }
 
@@ -176,96 +149,50 @@ impl Translator<'_> {
                 "pravo does not support -{name} of {}: {reason}",
                 self.command
             )),
-            (Some((_, Form::Value)), Some(text), _) => self.with_value(name, text),
+            (Some((Effect::Folder, Form::Value)), Some(text), _) => {
+                let text = if name == "lock-timeout" {
+                    &own_duration(text)
+                } else {
+                    text
+                };
+                self.folder_words.push(format!("--{name}={text}"));
+                Ok(None)
+            }
+            (Some((Effect::Folder, Form::Switch)), _, Some(is_on)) => {
+                self.folder_words.extend(flags::switch_word(name, is_on));
+                Ok(None)
+            }
+            (Some((_, Form::Value)), Some(text), _) if name == "config" => {
+                self.require_root(text).map(|()| None)
+            }
+            (Some((_, Form::Value)), Some(text), _) => self.rewritten(name, text).map(Some),
 
             // pravo's own value may follow as the next word.
             (_, None, _) if name == "refresh" && self.voice == Voice::Pravo => {
                 Ok(Some(flag.into()))
             }
-            (Some((_, Form::Switch)), _, Some(is_on)) => self.switch(name, is_on),
-            _ => Ok(self.own(flag, value)),
+            (Some((_, Form::Switch)), _, Some(is_on)) => Ok(self.switch(name, is_on)),
+            _ => Ok(Some(own_flag(flag, value))),
         }
     }
 
-    fn own(&mut self, flag: &str, value: Option<&str>) -> Option<String> {
-        match (flag.trim_start_matches('-'), value) {
-            ("workspace", Some(name)) => {
-                self.flags.workspace = Some(name.to_owned());
+    fn switch(&mut self, name: &str, is_on: bool) -> Option<String> {
+        match (name, is_on) {
+            ("refresh", _) if self.has_saved_plan => None,
+            // Clients write out this default, which must not overrule the settings of the folder.
+            ("refresh", true) if self.voice == Voice::OpenTofu => None,
+            ("refresh", true) => Some("--refresh=all".to_owned()),
+            ("refresh", false) => Some("--refresh=false".to_owned()),
+            ("list" | "write", false) => Some(format!("--no-{name}")),
+            ("concise", true) => Some("--quiet".to_owned()),
+            ("json", true) if self.command == "show" => Some("--format=terraform-json".to_owned()),
+            ("destroy", true) if self.has_saved_plan => {
+                self.flags.expects_destroy = true;
                 None
             }
-            (name @ ("only" | "except" | "replace"), Some(text)) => {
-                Some(format!("--{name}={}", own_spellings(text)))
-            }
-            ("refresh", Some("true")) => Some("--refresh=all".to_owned()),
-            (_, Some(text)) => Some(format!("{flag}={text}")),
-            (_, None) => Some(flag.to_owned()),
+            ("list" | "write", _) | (_, false) => None,
+            (_, true) => Some(format!("--{name}")),
         }
-    }
-
-    fn switch(&mut self, name: &str, is_on: bool) -> Result<Option<String>, String> {
-        let flags = &mut self.flags;
-        match (name, is_on) {
-            ("refresh", _) if self.has_saved_plan => {}
-            // Clients write out this default, which must not overrule the settings of the folder.
-            ("refresh", true) if self.voice == Voice::OpenTofu => {}
-            ("refresh", true) => return Ok(Some("--refresh=all".to_owned())),
-            ("refresh", false) => return Ok(Some("--refresh=false".to_owned())),
-            ("list" | "write", false) => return Ok(Some(format!("--no-{name}"))),
-            ("concise", true) => return Ok(Some("--quiet".to_owned())),
-            ("json", true) if self.command == "show" => {
-                return Ok(Some("--format=terraform-json".to_owned()));
-            }
-
-            ("destroy", true) if self.has_saved_plan => flags.expects_destroy = true,
-            ("lock", _) => flags.takes_no_lock = !is_on,
-            ("get", _) => flags.keeps_modules = !is_on,
-            ("show-sensitive", _) => flags.shows_secrets = is_on,
-            ("dry-run", _) => flags.is_dry_run = is_on,
-            ("allow-missing", _) => flags.allows_missing = is_on,
-            ("reconfigure", true) => flags.change_backend(BackendChange::Reconfigure)?,
-            ("migrate-state" | "force-copy", true) => {
-                flags.change_backend(BackendChange::MigrateState)?;
-            }
-            ("backend", false) if flags.backend_change == BackendChange::Refuse => {
-                flags.backend_change = BackendChange::Ignore;
-            }
-
-            ("backend" | "list" | "write", _) | (_, false) => {}
-            (_, true) => return Ok(Some(format!("--{name}"))),
-        }
-        Ok(None)
-    }
-
-    fn with_value(&mut self, name: &str, text: &str) -> Result<Option<String>, String> {
-        let flags = &mut self.flags;
-        match name {
-            "var" => {
-                let given = assignment(text).ok_or("-var: want NAME=VALUE")?;
-                flags.variables.push(given);
-            }
-            "var-file" => flags.variables.push(Assignment::File(text.to_owned())),
-            "backend-config" if text.is_empty() => drop(flags.backend.get_or_insert_default()),
-            "backend-config" => {
-                let given = assignment(text).unwrap_or_else(|| Assignment::File(text.to_owned()));
-                flags.backend.get_or_insert_default().push(given);
-            }
-            "plugin-dir" => flags.plugin_dirs.get_or_insert_default().push(text.into()),
-            "lockfile" if matches!(text, "readonly" | "") => {
-                flags.is_lock_file_readonly = !text.is_empty();
-            }
-            "lockfile" => return Err(format!("invalid -lockfile value {text:?}: want readonly")),
-            "state" => flags.state_file = (!text.is_empty()).then(|| text.to_owned()),
-            "backup" => flags.backup = (!matches!(text, "-" | "")).then(|| text.into()),
-            "state-out" => flags.state_out = (!text.is_empty()).then(|| text.to_owned()),
-            "backup-out" => flags.backup_out = (!matches!(text, "-" | "")).then(|| text.into()),
-            "id" => flags.id = Some(text.to_owned()),
-            "config" => self.require_root(text)?,
-            "lock-timeout" if table::is_edit(self.command) => {
-                flags.lock_timeout = parse_duration(&own_duration(text))?;
-            }
-            _ => return self.rewritten(name, text).map(Some),
-        }
-        Ok(None)
     }
 
     fn rewritten(&self, name: &str, text: &str) -> Result<String, String> {
@@ -307,21 +234,16 @@ impl Translator<'_> {
     }
 }
 
-impl FolderFlags {
-    fn change_backend(&mut self, change: BackendChange) -> Result<(), String> {
-        let before = std::mem::replace(&mut self.backend_change, change);
-        if before != change && !matches!(before, BackendChange::Refuse | BackendChange::Ignore) {
-            return Err(
-                "-reconfigure leaves the state and -migrate-state copies it; give one".into(),
-            );
+/// Returns a flag that OpenTofu lacks, with Terraform's addresses in pravo's spelling.
+fn own_flag(flag: &str, value: Option<&str>) -> String {
+    match (flag.trim_start_matches('-'), value) {
+        (name @ ("only" | "except" | "replace"), Some(text)) => {
+            format!("--{name}={}", own_spellings(text))
         }
-        Ok(())
+        ("refresh", Some("true")) => "--refresh=all".to_owned(),
+        (_, Some(text)) => format!("{flag}={text}"),
+        (_, None) => flag.to_owned(),
     }
-}
-
-fn assignment(text: &str) -> Option<Assignment> {
-    let (name, value) = text.split_once('=')?;
-    Some(Assignment::Value(name.to_owned(), value.to_owned()))
 }
 
 /// Rewrites a duration that only Go can read.

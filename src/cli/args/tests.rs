@@ -165,7 +165,10 @@ fn habits_from_the_peers_are_told_the_way_it_is_done_here() {
 fn every_command_has_help_that_begins_with_its_own_flags() {
     let mut grammar = Cli::command();
     grammar.build();
-    let mut open: Vec<(String, &clap::Command)> = vec![(String::new(), &grammar)];
+    let commands = grammar
+        .get_subcommands()
+        .filter(|it| it.get_name() != "help");
+    let mut open = Vec::from_iter(commands.map(|it| (it.get_name().to_owned(), it)));
     let mut count = 0;
     while let Some((path, command)) = open.pop() {
         count += 1;
@@ -194,6 +197,33 @@ fn every_command_has_help_that_begins_with_its_own_flags() {
 }
 
 #[test]
+fn the_overview_names_every_command_once_and_fits_one_screen() {
+    let overview = help::overview();
+    assert!(overview.lines().count() < 24, "{overview}");
+    assert!(overview.lines().all(|line| line.len() < 80), "{overview}");
+
+    let (_, lists) = overview.split_once("Daily work:\n").unwrap();
+    let mut named = Vec::new();
+    for line in lists.lines() {
+        match line.strip_prefix("  ") {
+            Some(daily) => named.extend(daily.split(' ').next()),
+            None => named.extend(
+                line.split_once(':')
+                    .into_iter()
+                    .flat_map(|(_, it)| it.trim().split(", ")),
+            ),
+        }
+    }
+    named.sort_unstable();
+
+    let grammar = built_grammar();
+    let visible = grammar.get_subcommands().filter(|it| !it.is_hide_set());
+    let mut all = Vec::from_iter(visible.map(clap::Command::get_name));
+    all.sort_unstable();
+    assert_eq!(named, all);
+}
+
+#[test]
 fn the_value_of_refresh_may_be_left_out() {
     for (line, want) in [
         ("plan", None),
@@ -219,6 +249,8 @@ fn shells_and_man_get_every_command_and_flag() {
         page.contains("stale") && page.contains("parallelism"),
         "{page}"
     );
+    let page = std::fs::read_to_string(folder.join("pravo-plan.1")).unwrap();
+    assert!(page.contains("var\\-file"), "{page}");
     std::fs::remove_dir_all(&folder).unwrap();
     for shell in [
         clap_complete::Shell::Bash,
@@ -226,7 +258,14 @@ fn shells_and_man_get_every_command_and_flag() {
         clap_complete::Shell::Fish,
     ] {
         let script = crate::command::shell::completions(shell);
-        for word in ["unlock", "auto-approve", "parallelism"] {
+        for word in [
+            "unlock",
+            "auto-approve",
+            "parallelism",
+            "var-file",
+            "target",
+            "backend-config",
+        ] {
             assert!(script.contains(word), "{shell} lacks {word}");
         }
     }

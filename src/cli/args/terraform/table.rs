@@ -1,7 +1,7 @@
 //! The flags of OpenTofu 1.11, each with its commands and its effect in pravo. A test compares the
 //! table with OpenTofu's help.
 
-use Effect::{Ignored, Kept, Refused};
+use Effect::{Folder, Ignored, Kept, Refused};
 use Form::{Switch, Value};
 
 /// A flag of some commands.
@@ -24,6 +24,8 @@ pub(super) enum Form {
 pub(super) enum Effect {
     /// It has the meaning that it has in OpenTofu.
     Kept,
+    /// It has that meaning, and only a folder has the flag. `flags.rs` declares it.
+    Folder,
     /// It is accepted, and has nothing to do in pravo.
     Ignored,
     /// It is refused with this reason.
@@ -57,19 +59,19 @@ const ONE_STATE: &str = "it writes the state that it reads; copy the file first,
 const ONLY_PLANS_AND_STATES: &str = "the JSON of a plan has the configuration";
 
 const FLAGS: &[Flag] = &[
-    flag("allow-missing", Switch, Kept, &["taint", "untaint"]),
+    flag("allow-missing", Switch, Folder, &["taint", "untaint"]),
     flag(
         "auto-approve",
         Switch,
         Kept,
         &["apply", "destroy", "state replace-provider"],
     ),
-    flag("backend", Switch, Kept, &["init"]),
-    flag("backend-config", Value, Kept, &["init"]),
+    flag("backend", Switch, Folder, &["init"]),
+    flag("backend-config", Value, Folder, &["init"]),
     flag("backup", Value, Ignored, &["plan"]),
-    flag("backup", Value, Kept, PLANS),
-    flag("backup", Value, Kept, EDITS),
-    flag("backup-out", Value, Kept, &["state mv"]),
+    flag("backup", Value, Folder, PLANS),
+    flag("backup", Value, Folder, EDITS),
+    flag("backup-out", Value, Folder, &["state mv"]),
     flag("chdir", Value, Kept, ALL),
     flag("check", Switch, Kept, &["fmt"]),
     flag("compact-warnings", Switch, Ignored, ALL),
@@ -83,7 +85,7 @@ const FLAGS: &[Flag] = &[
     flag("detailed-exitcode", Switch, Kept, &["plan"]),
     flag("diff", Switch, Kept, &["fmt"]),
     flag("draw-cycles", Switch, Ignored, &["graph"]),
-    flag("dry-run", Switch, Kept, &["state mv", "state rm"]),
+    flag("dry-run", Switch, Folder, &["state mv", "state rm"]),
     flag("exclude", Value, Kept, ALL),
     flag("exclude-file", Value, Kept, PLANS),
     flag(
@@ -92,7 +94,7 @@ const FLAGS: &[Flag] = &[
         Kept,
         &["force-unlock", "state push", "workspace delete"],
     ),
-    flag("force-copy", Switch, Kept, &["init"]),
+    flag("force-copy", Switch, Folder, &["init"]),
     flag(
         "from-module",
         Value,
@@ -105,19 +107,19 @@ const FLAGS: &[Flag] = &[
         Refused("write the resource block; \"pravo schema TYPE\" lists its arguments"),
         &["plan"],
     ),
-    flag("get", Switch, Kept, &["init"]),
-    flag("id", Value, Kept, &["state list"]),
+    flag("get", Switch, Folder, &["init"]),
+    flag("id", Value, Folder, &["state list"]),
     flag("ignore-remote-version", Switch, Ignored, ALL),
     flag("input", Switch, Ignored, ALL),
     flag("json", Switch, Kept, ALL),
     flag("list", Switch, Kept, &["fmt"]),
-    flag("lock", Switch, Kept, &["plan"]),
+    flag("lock", Switch, Folder, &["plan"]),
     flag("lock", Switch, Ignored, ALL),
     flag("lock-timeout", Value, Kept, PLANS),
-    flag("lock-timeout", Value, Kept, EDITS),
+    flag("lock-timeout", Value, Folder, EDITS),
     flag("lock-timeout", Value, Ignored, WITHOUT_LOCKS),
-    flag("lockfile", Value, Kept, &["init"]),
-    flag("migrate-state", Switch, Kept, &["init"]),
+    flag("lockfile", Value, Folder, &["init"]),
+    flag("migrate-state", Switch, Folder, &["init"]),
     flag("module", Value, Refused(ONLY_PLANS_AND_STATES), &["show"]),
     flag("module-depth", Value, Ignored, &["graph"]),
     flag("no-color", Switch, Kept, ALL),
@@ -132,23 +134,23 @@ const FLAGS: &[Flag] = &[
         Refused("\"pravo view FILE\" draws a plan"),
         &["graph"],
     ),
-    flag("plugin-dir", Value, Kept, &["init"]),
+    flag("plugin-dir", Value, Folder, &["init"]),
     flag("raw", Switch, Kept, &["output"]),
-    flag("reconfigure", Switch, Kept, &["init"]),
+    flag("reconfigure", Switch, Folder, &["init"]),
     flag("recursive", Switch, Kept, &["fmt"]),
     flag("refresh", Switch, Kept, PLANS),
     flag("refresh-only", Switch, Kept, &["plan", "apply"]),
     flag("replace", Value, Kept, &["plan", "apply"]),
-    flag("show-sensitive", Switch, Kept, PLANS),
+    flag("show-sensitive", Switch, Folder, PLANS),
     flag(
         "show-sensitive",
         Switch,
-        Kept,
+        Folder,
         &["output", "show", "state show"],
     ),
-    flag("state", Value, Kept, PLANS),
-    flag("state", Value, Kept, EDITS),
-    flag("state", Value, Kept, READS),
+    flag("state", Value, Folder, PLANS),
+    flag("state", Value, Folder, EDITS),
+    flag("state", Value, Folder, READS),
     flag("state", Switch, Ignored, &["show"]),
     flag(
         "state",
@@ -156,7 +158,7 @@ const FLAGS: &[Flag] = &[
         Refused("create it, then use \"state push\""),
         &["workspace new"],
     ),
-    flag("state-out", Value, Kept, &["state mv"]),
+    flag("state-out", Value, Folder, &["state mv"]),
     flag("state-out", Value, Refused(ONE_STATE), ALL),
     flag("suppress-forget-errors", Switch, Ignored, PLANS),
     flag("target", Value, Kept, ALL),
@@ -173,8 +175,10 @@ const FLAGS: &[Flag] = &[
     flag("type", Value, Ignored, &["graph"]),
     flag("update", Switch, Kept, &["get"]),
     flag("upgrade", Switch, Kept, &["init"]),
-    flag("var", Value, Kept, ALL),
-    flag("var-file", Value, Kept, ALL),
+    flag("var", Value, Folder, ALL),
+    flag("var-file", Value, Folder, ALL),
+    // This flag is pravo's own.
+    flag("workspace", Value, Folder, ALL),
     flag("write", Switch, Kept, &["fmt"]),
 ];
 
@@ -196,9 +200,4 @@ const fn flag(
 pub(super) fn find(command: &str, name: &str) -> Option<&'static Flag> {
     let has_command = |flag: &Flag| flag.commands.is_empty() || flag.commands.contains(&command);
     FLAGS.iter().find(|it| it.name == name && has_command(it))
-}
-
-/// Returns true if a command changes records without a plan.
-pub(super) fn is_edit(command: &str) -> bool {
-    EDITS.contains(&command)
 }

@@ -3,6 +3,7 @@
 use super::table;
 use crate::args::{EarlyExit, parse};
 use crate::voice::Voice;
+use pravo_engine::Assignment;
 use std::process::Command;
 
 /// OpenTofu's commands that pravo has, each with the arguments that it needs.
@@ -67,6 +68,22 @@ fn flags_follow_the_rules_of_go() {
     ] {
         assert_eq!(recorded(line), want);
     }
+}
+
+#[test]
+fn variables_keep_their_order_and_stay_out_of_the_recorded_line() {
+    let line = "-var a=-1 plan -var-file x.tfvars -out p --var=b=hunter2";
+    let words = Vec::from_iter(line.split(' ').map(str::to_owned));
+    let parsed = parse(&words, Voice::OpenTofu).unwrap();
+
+    let value = |name: &str, text: &str| Assignment::Value(name.to_owned(), text.to_owned());
+    let file = Assignment::File("x.tfvars".to_owned());
+    assert_eq!(
+        parsed.cli.global.folder.variables,
+        [value("a", "-1"), file, value("b", "hunter2")]
+    );
+    assert_eq!(parsed.recorded, "pravo plan --out p");
+    assert_eq!(recorded("plan -var hunter2"), "-var: want NAME=VALUE");
 }
 
 #[test]

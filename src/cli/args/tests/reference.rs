@@ -30,8 +30,7 @@ fn reference() -> String {
     let grammar = whole_grammar();
     let mut page = format!("{INTRODUCTION}\n## Flags of every command\n");
     page += &argument_table(&grammar);
-    let folder_flags = crate::args::terraform::HELP.trim();
-    page += &format!("\n```text\n{folder_flags}\n```\n");
+
     page += "\n## All commands\n\n| Command | Description |\n|---|---|\n";
     for command in visible_subcommands(&grammar) {
         let (name, about) = (command.get_name(), about(command));
