@@ -7,6 +7,7 @@ pub(crate) use part::{without_comments, words};
 pub use pravo_state::StateLocation;
 
 use pravo_state::meta::Dialect;
+use pravo_state::time::saturating_seconds;
 use serde::{Deserialize, Serialize};
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.
@@ -29,7 +30,7 @@ impl Age {
         match text {
             "always" => Some(Self::Always),
             "never" => Some(Self::Never),
-            _ => Some(Self::Every(parse_duration(text)?, text.to_owned())),
+            _ => Some(Self::Every(saturating_seconds(text)?, text.to_owned())),
         }
     }
 
@@ -41,30 +42,6 @@ impl Age {
             Self::Every(_, text) => text,
         }
     }
-}
-
-/// Parses a duration such as `15m` or `1h30m` into seconds, saturating at 64 bits. The units are
-/// `w`, `d`, `h`, `m` and `s`. Returns `None` for invalid text.
-pub fn parse_duration(text: &str) -> Option<u64> {
-    let mut total: u64 = 0;
-    let mut number: Option<u64> = None;
-    for character in text.chars() {
-        if let Some(digit) = character.to_digit(10) {
-            let so_far = number.unwrap_or(0).saturating_mul(10);
-            number = Some(so_far.saturating_add(digit.into()));
-            continue;
-        }
-        let unit = match character {
-            'w' => 7 * 86_400,
-            'd' => 86_400,
-            'h' => 3_600,
-            'm' => 60,
-            's' => 1,
-            _ => return None,
-        };
-        total = total.saturating_add(number.take()?.saturating_mul(unit));
-    }
-    (number.is_none() && !text.is_empty()).then_some(total)
 }
 
 /// The settings of a root.

@@ -122,26 +122,30 @@ const UNITS: [(char, u64); 5] = [
 /// # Errors
 /// Fails if the text is invalid, or the seconds do not fit in 64 bits.
 pub fn parse_span(text: &str) -> Result<Duration, String> {
-    let wrong =
-        || format!("{text:?} is not a duration: want one such as \"15m\", \"1h\" or \"7d\"");
-    let mut seconds: u64 = 0;
-    let mut digits = String::new();
+    let seconds = seconds_in(text).and_then(|it| u64::try_from(it).ok());
+    seconds.map(Duration::from_secs).ok_or_else(|| {
+        format!("{text:?} is not a duration: want one such as \"15m\", \"1h\" or \"7d\"")
+    })
+}
+
+/// Like [`parse_span`], but gives seconds, and the largest number for a duration that is longer.
+pub fn saturating_seconds(text: &str) -> Option<u64> {
+    seconds_in(text).map(|it| u64::try_from(it).unwrap_or(u64::MAX))
+}
+
+fn seconds_in(text: &str) -> Option<u128> {
+    let mut total: u128 = 0;
+    let mut count: Option<u128> = None;
     for character in text.chars() {
-        if character.is_ascii_digit() {
-            digits.push(character);
-            continue;
+        if let Some(digit) = character.to_digit(10) {
+            let tens = count.unwrap_or(0).saturating_mul(10);
+            count = Some(tens.saturating_add(digit.into()));
+        } else {
+            let (_, size) = UNITS.iter().find(|(letter, _)| *letter == character)?;
+            total = total.saturating_add(count.take()?.saturating_mul((*size).into()));
         }
-        let unit = UNITS.iter().find(|(letter, _)| *letter == character);
-        let (_, size) = unit.ok_or_else(wrong)?;
-        let count: u64 = digits.parse().map_err(|_| wrong())?;
-        let part = count.checked_mul(*size).ok_or_else(wrong)?;
-        seconds = seconds.checked_add(part).ok_or_else(wrong)?;
-        digits.clear();
     }
-    if text.is_empty() || !digits.is_empty() {
-        return Err(wrong());
-    }
-    Ok(Duration::from_secs(seconds))
+    (count.is_none() && !text.is_empty()).then_some(total)
 }
 
 /// Formats a duration in its largest unit, rounded down: `3s`, `4m`, `2h`, `5d`.

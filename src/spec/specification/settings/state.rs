@@ -1,7 +1,6 @@
 //! Reads a field `state`, of `$settings` or of remote outputs.
 
 use super::{may_be_struct, may_be_text, setting};
-use crate::settings::parse_duration;
 use crate::view::{Shape, View};
 use crate::{Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
@@ -10,6 +9,7 @@ use pravo_state::meta::{
     AssumeRole, Cloud, Encryption, SettingKind, is_account_name, is_bucket_name, is_endpoint,
     is_plain_name, is_prefix,
 };
+use pravo_state::time::saturating_seconds;
 use pravo_state::{BucketLocation, StateLocation, StaticKeys};
 
 const EITHER: &str = "want {path: FOLDER} or {bucket: NAME}";
@@ -162,7 +162,9 @@ fn wanted(view: &View, cloud: Option<Cloud>, field: &str, v: VId) -> Option<&'st
             "the ID, ARN or alias of a key",
         ),
         "duration" => (
-            text(|text| parse_duration(text).is_some_and(|time| (900..=43_200).contains(&time))),
+            text(|text| {
+                saturating_seconds(text).is_some_and(|time| (900..=43_200).contains(&time))
+            }),
             "a duration from \"15m\" to \"12h\"",
         ),
         _ if is_flag => (
@@ -289,7 +291,7 @@ fn assume_role(view: &mut View, top: &[Label]) -> Result<Option<AssumeRole>, Spe
         role_arn: text("role_arn")?.unwrap_or_default(),
         session_name: text("session_name")?,
         external_id: text("external_id")?,
-        duration: text("duration")?.and_then(|text| parse_duration(&text)),
+        duration: text("duration")?.and_then(|text| saturating_seconds(&text)),
         policy: text("policy")?,
         ..AssumeRole::default()
     }))

@@ -1,10 +1,9 @@
 //! Reads the backend `s3`.
 
 use super::{ENDPOINT, Names, Tfstate, Written, endpoint_url, is_key, names, store_name};
-use crate::settings::parse_duration;
 use pravo_load::path::clean;
 use pravo_state::meta::{AssumeRole, Encryption, is_bucket_name};
-use pravo_state::time::seconds_in_go;
+use pravo_state::time::{saturating_seconds, seconds_in_go};
 use pravo_state::{BucketLocation, StaticKeys};
 
 pub(super) fn locate(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
@@ -81,8 +80,11 @@ fn nested_role(settings: &Written<'_>, object: &str) -> Result<Option<AssumeRole
     };
 
     let wrong = || format!("{}: want a duration such as 1h", path("duration"));
-    let duration =
-        text("duration")?.map(|it| seconds_in_go(&it).or(parse_duration(&it)).ok_or_else(wrong));
+    let duration = text("duration")?.map(|it| {
+        seconds_in_go(&it)
+            .or(saturating_seconds(&it))
+            .ok_or_else(wrong)
+    });
     Ok(Some(AssumeRole {
         role_arn,
         session_name: text("session_name")?,
