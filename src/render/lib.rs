@@ -15,4 +15,4 @@ pub mod terraform;
 pub mod text;
 mod written;
 
-pub use pravo_state::Spelling;
+pub use pravo_state::{CallEvent, Spelling};

@@ -293,3 +293,54 @@ pub struct OutlinedChange {
     /// The reasons for that action.
     pub reasons: Vec<String>,
 }
+
+/// The fields that the four events of a provider call share.
+pub struct CallEvent<'a> {
+    /// `start`, `progress`, `complete` or `errored`, as both JSON streams call the event.
+    pub stage: &'static str,
+    /// The node.
+    pub address: &'a Address,
+    /// The kind of call.
+    pub operation: Operation,
+    /// The time since its start.
+    pub elapsed: Option<Duration>,
+    /// The `id` of the object, if that is known and no secret.
+    pub id: Option<&'a str>,
+}
+
+impl<'a> CallEvent<'a> {
+    /// Returns `None` for an event that is not about a provider call.
+    pub fn of(event: &'a Event) -> Option<Self> {
+        let (stage, address, operation, elapsed, id) = match event {
+            Event::Started {
+                addr,
+                operation,
+                id,
+            } => ("start", addr, operation, None, id),
+            Event::Progressed {
+                addr,
+                operation,
+                elapsed,
+            } => ("progress", addr, operation, Some(*elapsed), &None),
+            Event::Completed {
+                addr,
+                operation,
+                elapsed,
+                id,
+            } => ("complete", addr, operation, Some(*elapsed), id),
+            Event::Failed {
+                addr,
+                operation,
+                elapsed,
+            } => ("errored", addr, operation, Some(*elapsed), &None),
+            _ => return None,
+        };
+        Some(Self {
+            stage,
+            address,
+            operation: *operation,
+            elapsed,
+            id: id.as_deref(),
+        })
+    }
+}

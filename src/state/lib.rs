@@ -44,7 +44,7 @@ pub use clock::ClockAndRng;
 pub use commands::Commands;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
-pub use event::{Event, Operation};
+pub use event::{CallEvent, Event, Operation};
 pub use holder::{Holder, Host, Liveness, Standing, TransactionId};
 pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};

@@ -3,6 +3,7 @@
 use crate::exit::{self, Code};
 use pravo_engine::roots::RootReport;
 use pravo_engine::{Applied, Diagnostic, Event, Operation, Outline};
+use pravo_render::CallEvent;
 use serde_json::{Map, Value, json};
 
 /// Returns the first event.
@@ -98,43 +99,26 @@ pub(super) fn of_project(event: &Event) -> Vec<Value> {
 }
 
 fn of_run(event: &Event) -> Option<Value> {
-    let (kind, addr, operation, elapsed, id) = match event {
-        Event::LocksAcquired { count } => return Some(json!({"type": "lock", "count": count})),
-        Event::Waiting { message } => return Some(json!({"type": "waiting", "message": message})),
+    match event {
+        Event::LocksAcquired { count } => Some(json!({"type": "lock", "count": count})),
+        Event::Waiting { message } => Some(json!({"type": "waiting", "message": message})),
         Event::CommandPrinted { addr, line } => {
-            return Some(json!({"type": "command_output", "addr": addr, "line": line}));
+            Some(json!({"type": "command_output", "addr": addr, "line": line}))
         }
-        Event::Started {
-            addr,
-            operation,
-            id,
-        } => ("start", addr, operation, None, id),
-        Event::Progressed {
-            addr,
-            operation,
-            elapsed,
-        } => ("progress", addr, operation, Some(elapsed), &None),
-        Event::Completed {
-            addr,
-            operation,
-            elapsed,
-            id,
-        } => ("complete", addr, operation, Some(elapsed), id),
-        Event::Failed {
-            addr,
-            operation,
-            elapsed,
-        } => ("errored", addr, operation, Some(elapsed), &None),
-        _ => return None,
-    };
-    let mut event = json!({"type": kind, "addr": addr, "operation": word(*operation)});
-    if let Some(elapsed) = elapsed {
+        _ => CallEvent::of(event).map(of_call),
+    }
+}
+
+fn of_call(call: CallEvent<'_>) -> Value {
+    let operation = word(call.operation);
+    let mut event = json!({"type": call.stage, "addr": call.address, "operation": operation});
+    if let Some(elapsed) = call.elapsed {
         event["elapsed_ms"] = json!(elapsed.as_millis());
     }
-    if let Some(id) = id {
+    if let Some(id) = call.id {
         event["id"] = json!(id);
     }
-    Some(event)
+    event
 }
 
 fn word(operation: Operation) -> &'static str {

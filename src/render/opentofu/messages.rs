@@ -6,7 +6,7 @@ use super::plan::counts_line;
 use crate::terraform::action_reason;
 use pravo_plan::{Action, Change, Plan};
 use pravo_state::terraform::InstanceName;
-use pravo_state::{Event, Operation, Spelling, Step};
+use pravo_state::{CallEvent, Event, Operation, Spelling, Step};
 use serde_json::{Map, Value, json};
 
 /// Returns the messages of a plan: the drift, the changes, the counts and the outputs.
@@ -120,38 +120,21 @@ fn resource(name: &InstanceName) -> Value {
 
 /// Returns the message for an event of a call to a provider. `line` is its line of progress.
 pub fn of_event(event: &Event, spelling: &Spelling, line: Option<String>) -> Option<Value> {
-    let (stage, address, operation, elapsed, id) = match event {
-        Event::Started {
-            addr,
-            operation,
-            id,
-        } => ("start", addr, operation, None, id),
-        Event::Progressed {
-            addr,
-            operation,
-            elapsed,
-        } => ("progress", addr, operation, Some(elapsed), &None),
-        Event::Completed {
-            addr,
-            operation,
-            elapsed,
-            id,
-        } => ("complete", addr, operation, Some(elapsed), id),
-        Event::Failed {
-            addr,
-            operation,
-            elapsed,
-        } => ("errored", addr, operation, Some(elapsed), &None),
-        Event::CommandPrinted { addr, line: output } => {
-            let resource = resource(&spelling.instance(addr)?);
-            return Some(json!({
+    if let Event::CommandPrinted { addr, line: output } = event {
+        let resource = resource(&spelling.instance(addr)?);
+        return Some(json!({
                 "@message": line,
                 "type": "provision_progress",
-                "hook": {"resource": resource, "provisioner": "local-exec", "output": output},
-            }));
-        }
-        _ => return None,
-    };
+                "hook": {"resource": resource, "provisioner": "local-exec", "output": output}, }));
+    }
+
+    let CallEvent {
+        stage,
+        address,
+        operation,
+        elapsed,
+        id,
+    } = CallEvent::of(event)?;
 
     let name = spelling.instance(address)?;
     let mut hook = json!({ "resource": resource(&name) });
