@@ -174,7 +174,7 @@ impl Ui {
             ErrorForm::Log => for_log(diagnostic, self.error_paint),
             ErrorForm::Excerpt => for_terminal(diagnostic, self.error_paint, &source_to_quote),
             ErrorForm::OpenTofu => {
-                pravo_render::opentofu::diagnostic::text(diagnostic, self.error_paint)
+                pravo_render::terraform_text::diagnostic::text(diagnostic, self.error_paint)
             }
             ErrorForm::Line => for_editor(diagnostic),
         };

@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use folder::Folder;
 use pravo_plan::{Plan, Refresh};
-use pravo_render::terraform::Surroundings;
+use pravo_render::terraform_json::Surroundings;
 use pravo_seal::Sealed;
 use pravo_spec::{
     CachedConfig, Declarations, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch,

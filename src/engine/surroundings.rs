@@ -10,7 +10,7 @@ use crate::schemas::Schemas;
 use pravo_actors::marked_paths;
 use pravo_plan::Plan;
 use pravo_plan::saved::Saved;
-use pravo_render::terraform::{DeclaredProvider, Root, Surroundings, Unchanged, Written};
+use pravo_render::terraform_json::{DeclaredProvider, Root, Surroundings, Unchanged, Written};
 use pravo_spec::generate::Category;
 use pravo_spec::{Language, NodeDecl, ProviderDecl, Specification};
 use pravo_state::diagnostic::few;

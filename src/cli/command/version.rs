@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
 use crate::ui::Ui;
-use pravo_render::terraform::TERRAFORM_VERSION;
+use pravo_render::terraform_json::TERRAFORM_VERSION;
 use pravo_render::text::pretty_json;
 use serde_json::json;
 use std::env::consts::{ARCH, OS};

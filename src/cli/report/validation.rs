@@ -2,7 +2,7 @@
 
 use crate::ui::source_to_quote;
 use pravo_engine::{Diagnostic, Severity};
-use pravo_render::opentofu::diagnostic;
+use pravo_render::terraform_text::diagnostic;
 use serde_json::{Value, json};
 
 pub(super) fn document(diagnostics: &[Diagnostic]) -> Value {

@@ -7,7 +7,7 @@ use pravo_plan::document::{Document, Secrets, Shown};
 use pravo_render::markdown::{Markdown, Report, markdown};
 use pravo_render::paint::Paint;
 use pravo_render::plan::{self, Style};
-use pravo_render::{opentofu, terraform};
+use pravo_render::{terraform_json, terraform_text};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -29,8 +29,8 @@ impl TextOptions {
         }
     }
 
-    pub(crate) fn opentofu_style(self, shows_secrets: bool) -> opentofu::Style {
-        opentofu::Style {
+    pub(crate) fn opentofu_style(self, shows_secrets: bool) -> terraform_text::Style {
+        terraform_text::Style {
             paint: Paint { on: self.color },
             verbose: self.verbose,
             shows_secrets,
@@ -60,17 +60,17 @@ impl PlanDocument {
 
     /// Renders the plan of a Terraform folder as `tofu plan` does.
     pub fn to_opentofu_text(&self, options: TextOptions) -> String {
-        opentofu::plan(&self.saved, options.opentofu_style(false))
+        terraform_text::plan(&self.saved, options.opentofu_style(false))
     }
 
     /// Returns the same text with its sensitive values, as `-show-sensitive` does.
     pub fn to_opentofu_text_with_secrets(&self, options: TextOptions) -> String {
-        opentofu::plan(&self.saved, options.opentofu_style(true))
+        terraform_text::plan(&self.saved, options.opentofu_style(true))
     }
 
     /// Returns the messages that `tofu plan -json` has for the plan, without their level and time.
     pub fn to_opentofu_messages(&self) -> Vec<Value> {
-        opentofu::messages::of_plan(self.plan())
+        pravo_render::terraform_messages::of_plan(self.plan())
     }
 
     /// Renders only the changes of outputs and policies.
@@ -156,7 +156,7 @@ impl PlanDocument {
     fn terraform_json(&self, project: &Project, secrets: Secrets) -> Value {
         let redact = secrets == Secrets::Redacted;
         let surroundings = surroundings(project, &self.saved, redact);
-        let mut document = terraform::document(&self.saved, &surroundings, redact);
+        let mut document = terraform_json::document(&self.saved, &surroundings, redact);
 
         // Terraform's format has no place for these.
         document["pravo_warnings"] = json!(self.warnings());

@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::{surroundings, validate};
 use pravo_plan::Plan;
-use pravo_render::terraform::Surroundings;
+use pravo_render::terraform_json::Surroundings;
 use pravo_spec::settings::Part;
 use pravo_spec::terraform::SETTINGS_FILE;
 use pravo_spec::{

@@ -31,7 +31,7 @@ use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_plan::{Plan, Refresh};
-use pravo_render::terraform::Surroundings;
+use pravo_render::terraform_json::Surroundings;
 use pravo_spec::terraform::Options;
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_state::meta::Dialect;

@@ -4,7 +4,7 @@ use super::{RecordedResource, State};
 use crate::document::TextOptions;
 use crate::error::Error;
 use crate::surroundings::unchanged;
-use pravo_render::{opentofu, terraform};
+use pravo_render::{terraform_json, terraform_text};
 use serde_json::Value;
 
 impl State {
@@ -25,7 +25,7 @@ impl State {
             Value::Object(outputs) => outputs,
             _ => Default::default(),
         };
-        Ok(terraform::state(&resources, outputs))
+        Ok(terraform_json::state(&resources, outputs))
     }
 
     /// Renders a record as `tofu state show` does.
@@ -52,11 +52,15 @@ impl State {
         self.block(record, options.opentofu_style(true))
     }
 
-    fn block(&self, record: &RecordedResource, style: opentofu::Style) -> Result<String, Error> {
+    fn block(
+        &self,
+        record: &RecordedResource,
+        style: terraform_text::Style,
+    ) -> Result<String, Error> {
         let mut schemas = self.schemas();
         let resource = unchanged(&record.0, &mut schemas)?;
         let schema = schemas.of(record.provider(), record.mode(), record.type_name());
-        Ok(opentofu::resource(
+        Ok(terraform_text::resource(
             &resource,
             schema.map(|it| &it.block),
             style,

@@ -103,7 +103,7 @@ fn in_order(changes: &[Change]) -> Vec<&Change> {
 }
 
 /// Returns the line `Plan: …`, with nothing after the counts.
-pub(super) fn counts_line(plan: &Plan) -> String {
+pub(crate) fn counts_line(plan: &Plan) -> String {
     let summary = Summary {
         left: Vec::new(),
         ..plan.summary.clone()

@@ -2,7 +2,7 @@
 
 use super::{Style, block_header, name_of, values};
 use crate::diff::{Pair, Shape};
-use crate::terraform::Unchanged;
+use crate::terraform_json::Unchanged;
 use pravo_state::Block;
 use std::collections::BTreeSet;
 

@@ -5,11 +5,12 @@
 //! letter. pravo's own facts follow on lines of their own.
 
 pub mod diagnostic;
-pub mod messages;
+
 mod plan;
 mod state;
 mod values;
 
+pub(crate) use plan::counts_line;
 pub use plan::plan;
 pub use state::resource;
 
@@ -40,7 +41,7 @@ impl Style {
     }
 }
 
-fn name_of(address: &Address, mode: Mode, kind: &str) -> InstanceName {
+pub(crate) fn name_of(address: &Address, mode: Mode, kind: &str) -> InstanceName {
     InstanceName::parse(address, mode, kind)
         .unwrap_or_else(|| InstanceName::flat(address, mode, kind))
 }

@@ -1,9 +1,8 @@
 //! The messages of the streams that `-json` prints. Each has its `type`, its `@message` and its own
 //! fields. None holds a sensitive value.
 
-use super::name_of;
-use super::plan::counts_line;
-use crate::terraform::action_reason;
+use crate::terraform_json::action_reason;
+use crate::terraform_text::{counts_line, name_of};
 use pravo_plan::{Action, Change, Plan};
 use pravo_state::terraform::InstanceName;
 use pravo_state::{CallEvent, Event, Operation, Spelling, Step};
