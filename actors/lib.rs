@@ -46,7 +46,7 @@ pub use graph::{Installed, Skipped, SkippedText, applied_records};
 pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
-pub use options::{ApplyOptions, Imported, LastCheck, Options};
+pub use options::{ApplyOptions, Goal, Imported, LastCheck, Options};
 pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};
 pub use run::{Applied, Drift, ErrorKind, RunError};

@@ -16,6 +16,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The kinds of plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Goal {
+    /// Makes the infrastructure match the specification.
+    Match,
+    /// Destroys everything.
+    Destroy,
+    /// Checks for drift. Every record is read, and reservations of others are ignored because the
+    /// plan will not be applied.
+    Drift,
+    /// Reads every record and brings the outputs up to date, but changes no object.
+    RefreshOnly,
+}
+
 /// The options of a session.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -23,15 +37,11 @@ pub struct Options {
     pub parallelism: usize,
     /// The time to keep trying for a lock that is held.
     pub lock_timeout: Duration,
-    /// True to plan the destruction of everything.
-    pub destroy: bool,
+    /// The kind of plan.
+    pub goal: Goal,
     /// The value of `-refresh`.
     pub refresh: Refresh,
-    /// True for a drift check. Every record is read, and reservations of others are ignored because
-    /// the plan will not be applied.
-    pub drift: bool,
-    /// True to read every record and bring the outputs up to date, but to change no object.
-    pub refresh_only: bool,
+
     /// True to plan every resource with its provider.
     pub full: bool,
     /// The resources that `-replace` names.
@@ -109,9 +119,14 @@ pub struct Imported {
 }
 
 impl Options {
+    /// Returns true if the plan destroys everything.
+    pub fn destroys(&self) -> bool {
+        self.goal == Goal::Destroy
+    }
+
     /// Returns true if the plan also lists the nodes that it leaves alone.
     pub(crate) fn lists_all(&self) -> bool {
-        (self.explain || self.full) && !self.destroy
+        (self.explain || self.full) && !self.destroys()
     }
 }
 
@@ -120,10 +135,9 @@ impl Default for Options {
         Self {
             parallelism: 10,
             lock_timeout: Duration::ZERO,
-            destroy: false,
+            goal: Goal::Match,
             refresh: Refresh::default(),
-            drift: false,
-            refresh_only: false,
+
             full: false,
             replace: Vec::new(),
             selection: Selection::All,

@@ -20,7 +20,7 @@ use crate::graph::policy::PolicyChecker;
 use crate::graph::{Installed, ResourceGraph, Skipped};
 use crate::loaded::Loaded;
 use crate::node::context::NodeContext;
-use crate::options::{ApplyOptions, Imported, Options};
+use crate::options::{ApplyOptions, Goal, Imported, Options};
 use crate::planner::context::RunContext;
 use crate::planner::{ApplyPlan, Close, FindDrift, ImportObject, Interrupt, MakePlan, Planner};
 use crate::plugin::{Masking, Plugins};
@@ -116,7 +116,7 @@ impl Session {
     /// Returns the errors that prevent the plan. Refreshes are recorded anyway.
     pub fn plan(&self) -> Result<Plan, RunError> {
         let mut options = self.options.clone();
-        if options.drift {
+        if options.goal == Goal::Drift {
             options.refresh = Refresh::All;
         }
         self.ask(MakePlan(options))?
@@ -150,7 +150,7 @@ impl Session {
     /// error is returned in [`Drift::error`], together with the drift that was found.
     pub fn drift(&self, limit: Option<usize>) -> Result<Drift, RunError> {
         let options = Options {
-            drift: true,
+            goal: Goal::Drift,
             refresh: Refresh::All,
             ..self.options.clone()
         };
@@ -321,7 +321,7 @@ fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
     // decided that, and a destroy or a refresh goes by the records.
     match job.options.deciding_values.take() {
         Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values, skipped),
-        None if job.options.destroy || job.options.refresh_only => {
+        None if matches!(job.options.goal, Goal::Destroy | Goal::RefreshOnly) => {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
         }
         None => ResourceGraph::new(spec, installed, records, skipped),

@@ -6,6 +6,7 @@ pub(crate) mod estate;
 pub(crate) mod mortal;
 pub(crate) mod turnstile;
 
+use crate::options::Goal;
 use crate::plugin::Plugins;
 use crate::{Applied, Installed, Job, Loaded, Options, Reading, RunError, Session, Writes};
 use cloud::{Cloud, CloudPlugins};
@@ -133,9 +134,12 @@ impl World {
         let options = Options {
             parallelism: self.parallelism,
             lock_timeout: self.timeout,
-            destroy,
+            goal: match (destroy, self.drift) {
+                (true, _) => Goal::Destroy,
+                (false, true) => Goal::Drift,
+                (false, false) => Goal::Match,
+            },
             refresh: self.refresh,
-            drift: self.drift,
             full: self.full,
             writes: self.writes,
             replace: self.replace.clone(),

@@ -28,7 +28,7 @@ pub(super) use sensitive::mark;
 
 use super::findings::Findings;
 use crate::graph::{ResourceGraph, open};
-use crate::options::Options;
+use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
@@ -68,7 +68,7 @@ pub(super) async fn gather(
     let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
     let held_nodes = held.len();
     let mut containers = Vec::new();
-    if !options.destroy {
+    if !options.destroys() {
         held.extend(outputs::hold(graph, findings, &mut outputs));
         containers = graph.open.with_work(&findings.left_out, &held);
     }
@@ -77,7 +77,7 @@ pub(super) async fn gather(
         .map(|it| open::describe(it, &graph.spelling))
         .collect();
 
-    let awaiting_provider = if options.destroy || options.drift || options.refresh_only {
+    let awaiting_provider = if options.goal != Goal::Match {
         Vec::new()
     } else {
         awaiting::find(context, findings).await?
@@ -92,7 +92,7 @@ pub(super) async fn gather(
     // These plans are never applied, so neither reservations nor provisioners concern them.
     let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
     let mut lost_commands = None;
-    if !options.drift && !is_planned_test {
+    if options.goal != Goal::Drift && !is_planned_test {
         refuse_reserved(context, findings, &entries.changes)?;
         lost_commands = commands::add(context, &findings.records, &mut entries).await?;
     }
@@ -125,11 +125,15 @@ pub(super) async fn gather(
     let mut warnings = open.clone();
     warnings.extend(match &options.branch {
         Some(branch) => branch.warning(),
-        None if options.refresh_only && matches!(options.selection, Selection::All) => None,
+        None if options.goal == Goal::RefreshOnly
+            && matches!(options.selection, Selection::All) =>
+        {
+            None
+        }
         None => announce::partial(graph, findings),
     });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
-    if options.drift {
+    if options.goal == Goal::Drift {
         warnings.extend(under_other_config(graph, findings));
     } else {
         warnings.extend(rename_warnings);
@@ -284,7 +288,7 @@ fn header(context: &RunContext, findings: &Findings, options: &Options) -> Heade
         inject_vars: options.inject_vars,
         syntax: context.graph.conventions.syntax,
         fingerprint: context.graph.fingerprint.clone(),
-        mode: if options.destroy {
+        mode: if options.destroys() {
             PlanMode::Destroy
         } else {
             PlanMode::Apply

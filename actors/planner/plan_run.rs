@@ -45,7 +45,7 @@ use crate::loaded::{Loaded, LocksAndOutputs, Reading};
 use crate::node::instance;
 use crate::node::plan::{NodeInput, Planned};
 use crate::node::visit::Finding;
-use crate::options::Options;
+use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
@@ -117,15 +117,12 @@ struct PlanRun<'a> {
 impl<'a> PlanRun<'a> {
     /// Goes through all steps of a plan.
     async fn plan_all(&mut self) -> Result<Plan, RunError> {
-        let Options {
-            destroy,
-            drift,
-            refresh,
-            ..
-        } = self.options;
+        let destroy = self.options.destroys();
+        let drift = self.options.goal == Goal::Drift;
+        let refresh = self.options.refresh;
 
         self.refuse_if_superseded()?;
-        if self.options.refresh_only {
+        if self.options.goal == Goal::RefreshOnly {
             return self.plan_refresh_only().await;
         }
 
@@ -300,7 +297,7 @@ impl<'a> PlanRun<'a> {
             error
         })?;
 
-        let is_saved = self.options.save && !self.options.drift;
+        let is_saved = self.options.save && self.options.goal != Goal::Drift;
         plan.warnings
             .extend(self.context.nodes.unwritten.warnings(is_saved));
         plan.warnings.extend(log_warning);
@@ -438,7 +435,7 @@ impl<'a> PlanRun<'a> {
     /// Plans the destruction of undeclared records, or of everything in a destroy.
     async fn plan_removals(&mut self) -> Result<(), RunError> {
         let records = self.findings.records.clone();
-        let mut addresses: Vec<Address> = if self.options.destroy {
+        let mut addresses: Vec<Address> = if self.options.destroys() {
             records.sorted().map(|stored| stored.addr.clone()).collect()
         } else {
             self.findings.undeclared()
@@ -453,7 +450,7 @@ impl<'a> PlanRun<'a> {
             let removal = Removal {
                 record,
                 lock: left_locks.get(&record.addr),
-                destroy: self.options.destroy,
+                destroy: self.options.destroys(),
                 transaction: self.transaction.clone(),
                 txn: self.txn.clone(),
                 refresh: self.options.refresh,

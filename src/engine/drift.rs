@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
-use pravo_actors::{Options, Writes};
+use pravo_actors::{Goal, Options, Writes};
 use pravo_plan::Action;
 use pravo_plan::reason::sentences;
 use pravo_state::{Address, Event};
@@ -60,7 +60,7 @@ impl Project {
     pub fn drift(&self, options: &DriftOptions) -> Result<Drift, Error> {
         let context = Context::begin(self);
         let session = Options {
-            drift: true,
+            goal: Goal::Drift,
             deciding_values: options.due.map(|_| Default::default()),
             save: true,
             must_last: false,

@@ -117,7 +117,7 @@ impl Run {
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let mode = match base {
-            _ if options.destroy => StartMode::Unfinished,
+            _ if options.destroys() => StartMode::Unfinished,
             Some(reference) => StartMode::Branch(reference),
             None => StartMode::Whole,
         };
@@ -125,7 +125,7 @@ impl Run {
         let context = &mut context.clone();
         context.early_plugins = Arc::downgrade(&early_plugins);
 
-        let specification = load(context, options.destroy)?;
+        let specification = load(context, options.destroys())?;
         let opened = open_state(context, &specification, &options)?;
         Self::with(context, specification, opened, options, mode, cancel)
     }

@@ -54,6 +54,27 @@ fn none(faults: Vec<String>) {
     assert!(faults.is_empty(), "\n{}", faults.join("\n"));
 }
 
+/// A command in a literal lacks the flags of the running command, such as `-C`. That is right only
+/// where the flags do not matter, as in a usage error.
+#[test]
+fn suggested_commands_are_not_written_as_literals() {
+    const ALLOWED: usize = 30;
+
+    let mut found = Vec::new();
+    for path in files("rs") {
+        let name = path.display().to_string();
+        if is_test(&path) || name.contains("src/cli/args") || name.contains("benches/") {
+            continue;
+        }
+        let count = text(&path).matches("\\\"pravo ").count();
+        found.extend(std::iter::repeat_n(name, count));
+    }
+    assert!(
+        found.len() <= ALLOWED,
+        "write the new command with Commands::quote: {found:#?}"
+    );
+}
+
 #[test]
 fn every_file_has_a_header_and_no_long_line() {
     let mut faults = Vec::new();

@@ -143,7 +143,7 @@ pub(super) fn nothing_declared(
         .iter()
         .filter(|it| it.is_change() && it.action != Action::Forget)
         .count();
-    (!input.destroy && graph.nodes.is_empty() && destroyed > 0).then(|| {
+    (!input.destroys() && graph.nodes.is_empty() && destroyed > 0).then(|| {
         let what = match gone {
             n if destroyed < n => format!("{destroyed} of the {n} resources of the state"),
             1 => "the one resource of the state".to_owned(),

@@ -38,7 +38,7 @@ pub(super) fn list(resources: &ResourceGraph, findings: &Findings, options: &Opt
     let read = (0..named.len()).filter(|index| named[*index]);
     let reads = read.map(declared).map(revision).collect();
     indexes().for_each(|index| named[index] = true);
-    let is_listed = |index: &usize| !options.destroy && (options.lists_all() || named[*index]);
+    let is_listed = |index: &usize| !options.destroys() && (options.lists_all() || named[*index]);
     let listed = (0..named.len()).filter(is_listed);
     Expected {
         expects: changed.map(revision).collect(),

@@ -44,7 +44,7 @@ pub(super) async fn changes(
         BTreeMap::new()
     };
 
-    if options.destroy {
+    if options.destroys() {
         for output in &graph.outputs {
             if output
                 .dependencies

@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use crate::graph::open::{name_of, path_of, prefixes};
-use crate::options::Options;
+use crate::options::{Goal, Options};
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
 
@@ -20,7 +20,7 @@ pub(super) fn count(
 ) -> Summary {
     let mut summary = Summary {
         refresh_off: input.refresh == Refresh::Nothing,
-        refresh_only: input.refresh_only,
+        refresh_only: input.goal == Goal::RefreshOnly,
         ..Summary::default()
     };
     for change in changes {
@@ -56,12 +56,13 @@ pub(super) fn count(
             summary.within_refresh_age += 1;
         }
     }
-    summary.total = if input.destroy {
+    summary.total = if input.destroys() {
         findings.records.indexed().count()
     } else {
         graph.nodes.len() + undeclared
     };
-    let is_counted = |address: &&Address| !input.destroy || findings.records.get(address).is_some();
+    let is_counted =
+        |address: &&Address| !input.destroys() || findings.records.get(address).is_some();
     summary.left_out = findings.unselected().filter(is_counted).count();
     summary.held = held;
     let selected = summary.total.saturating_sub(summary.left_out + held);
@@ -77,7 +78,9 @@ pub(super) fn scoped_reads(
     findings: &Findings,
     options: &Options,
 ) -> Option<usize> {
-    if options.refresh != Refresh::Expired || options.destroy || options.refresh_only {
+    if options.refresh != Refresh::Expired
+        || matches!(options.goal, Goal::Destroy | Goal::RefreshOnly)
+    {
         return None;
     }
 

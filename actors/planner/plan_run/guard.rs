@@ -17,7 +17,7 @@ impl PlanRun<'_> {
     /// Returns the gate of a plan that removes these records.
     pub(super) fn gate(&self, going: BTreeSet<Address>) -> Gate {
         let records = self.findings.records.clone();
-        Gate::new(&self.context.graph, records, self.options.destroy, going)
+        Gate::new(&self.context.graph, records, self.options.destroys(), going)
     }
 
     /// Notes which old objects are spared, and which must not be destroyed.
@@ -123,11 +123,14 @@ impl PlanRun<'_> {
             return Ok(());
         };
         let index = graph.index(successor);
-        if stored.prevent_destroy || self.options.destroy && index.is_none() {
+        if stored.prevent_destroy || self.options.destroys() && index.is_none() {
             return Ok(());
         }
         let is_planned = |at: &usize| !self.is_left_out(*at) && !graph.open.holds(*at);
-        let Some(index) = index.filter(is_planned).filter(|_| !self.options.destroy) else {
+        let Some(index) = index
+            .filter(is_planned)
+            .filter(|_| !self.options.destroys())
+        else {
             return Err(gate.refusal(record, &Objection::Protected));
         };
         let mut protected = stored.value.clone();

@@ -91,7 +91,7 @@ impl PlanRun<'_> {
     /// it.
     pub(super) fn needs(&self) -> BTreeMap<Address, Vec<Address>> {
         let (graph, records) = (&self.context.graph, &self.findings.records);
-        let destroy = self.options.destroy;
+        let destroy = self.options.destroys();
         let mut needs = BTreeMap::<Address, Vec<Address>>::new();
         let mut add = |node: &Address, needed: &[Address]| {
             needs

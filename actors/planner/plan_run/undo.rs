@@ -41,7 +41,7 @@ impl PlanRun<'_> {
         let (graph, home) = (&self.context.graph, record.extras.moved_from.first()?);
         let stays = match graph.index(&record.addr) {
             Some(index) if self.answered[index] => true,
-            _ if self.options.destroy || graph.index(home).is_some() => false,
+            _ if self.options.destroys() || graph.index(home).is_some() => false,
             Some(index) => graph.nodes[index].decl.extras.from.contains(home),
             // A later round or apply shows whether the text asks for this move.
             None => graph.open.contains(record.addr.as_str()),
@@ -94,7 +94,7 @@ impl PlanRun<'_> {
             record.extras.is_planned_import && record.extras.imported.is_some()
         });
         let planned = Vec::from_iter(planned);
-        if planned.is_empty() || self.options.destroy {
+        if planned.is_empty() || self.options.destroys() {
             return Ok(());
         }
         let nodes = graph.nodes.iter();

@@ -3,7 +3,7 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::{Options, Trunk, Writes};
+use pravo_actors::{Goal, Options, Trunk, Writes};
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
 use pravo_state::Address;
@@ -156,13 +156,17 @@ impl PlanOptions {
         };
 
         Options {
-            destroy: self.destroy,
+            goal: match (self.destroy, self.refresh_only) {
+                (true, _) => Goal::Destroy,
+                (false, true) => Goal::RefreshOnly,
+                (false, false) => Goal::Match,
+            },
             refresh: if self.refresh_only {
                 Refresh::All
             } else {
                 self.refresh
             },
-            refresh_only: self.refresh_only,
+
             full: self.full,
             replace: self.replace.clone(),
             selection: self.selection.clone(),

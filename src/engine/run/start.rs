@@ -110,7 +110,7 @@ impl<'a> Start<'a> {
         let is_whole = matches!(self.mode, StartMode::Whole | StartMode::Branch(_));
 
         // A stray file must not make a Terraform folder look like a root with nothing to do.
-        if (is_whole || self.options.destroy && self.loaded.records.is_empty())
+        if (is_whole || self.options.destroys() && self.loaded.records.is_empty())
             && self.specification.declarations().is_empty()
             && let Some(error) = context.hidden_folder(Severity::Error)
         {

@@ -4,7 +4,7 @@ use super::script::Prepared;
 use super::states::Manifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
-use pravo_actors::{ApplyOptions, Options, Session};
+use pravo_actors::{ApplyOptions, Goal, Options, Session};
 use pravo_spec::CachedConfig;
 use pravo_spec::suite::TestPhase;
 use pravo_state::mock::is_mock;
@@ -140,7 +140,7 @@ impl Runner<'_> {
         }
 
         let options = Options {
-            destroy: true,
+            goal: Goal::Destroy,
             refresh: Refresh::All,
             ..Options::default()
         };

@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::kind::Opened;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
-use pravo_actors::{ApplyOptions, Options, Session};
+use pravo_actors::{ApplyOptions, Goal, Options, Session};
 use pravo_plan::decide::same;
 use pravo_plan::saved::{Inputs, Saved};
 use pravo_plan::{Action, Change, Order, Plan};
@@ -240,7 +240,11 @@ fn options_of(step: &Step, is_first: bool) -> Options {
         } else {
             Refresh::All
         },
-        refresh_only: written.is_refresh_only,
+        goal: if written.is_refresh_only {
+            Goal::RefreshOnly
+        } else {
+            Goal::Match
+        },
         full: true,
         replace: if is_first {
             written.replace
