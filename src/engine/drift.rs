@@ -69,10 +69,8 @@ impl Project {
         };
         let run = Run::start(&context, session, &options.cancel)?;
         let spelling = run.spelling.clone();
-        let mut found = run.call(|session| session.drift(options.due))?;
-        for warning in &mut found.warnings {
-            *warning = run.wording.text(warning);
-        }
+        let found = run.call(|session| session.drift(options.due))?;
+
         drop(run);
 
         context.emit(&Event::PlanMade);

@@ -127,11 +127,8 @@ impl Planned {
         plan.warnings = plan
             .warnings
             .into_iter()
-            .map(|it| options.rewritten(run.wording.text(&it)))
+            .map(|it| options.rewritten(it))
             .collect();
-        for name in &mut plan.summary.left {
-            *name = run.wording.text(name);
-        }
 
         let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
         context.keep_outputs_read(&mut document.saved.inputs);

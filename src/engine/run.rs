@@ -14,9 +14,9 @@ mod checkout;
 mod commits;
 mod late_states;
 pub(crate) mod policies;
+mod positions;
 mod skipped;
 mod start;
-mod wording;
 
 pub(crate) use checkout::Checkout;
 
@@ -27,6 +27,7 @@ use crate::kind::folder::Folder;
 use crate::kind::{Access, Opened};
 use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
+use positions::BlockPositions;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_actors::{Applied, ApplyOptions, Job, LastCheck, Options, RunError, Session, Writes};
 use pravo_plan::Plan;
@@ -44,7 +45,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use wording::Wording;
 
 /// The time for which events are batched after one was delivered. Waking a thread for each would
 /// slow the actors.
@@ -86,7 +86,7 @@ pub(crate) struct Run {
     /// The saved plan, if other plans have moved its records.
     plan_with_moved_records: Option<Plan>,
     pub(crate) spelling: Spelling,
-    pub(crate) wording: Wording,
+    positions: BlockPositions,
     /// The backend of a Terraform folder.
     backend: Option<Backend>,
     /// True if the state is only in memory, because it has not been taken over yet.
@@ -163,7 +163,6 @@ impl Run {
         let Checked {
             installed,
             processes,
-            wording,
             baseline,
             plan_with_moved_records,
         } = checked;
@@ -174,6 +173,7 @@ impl Run {
         } else {
             context.inputs(&mut specification)?
         };
+        let positions = BlockPositions::new(specification.declarations());
         let location = specification.settings().state.clone();
         let backend = specification.settings().backend.clone();
         let lock_timeout = options.lock_timeout;
@@ -215,7 +215,7 @@ impl Run {
             inputs,
             plan_with_moved_records,
             spelling,
-            wording,
+            positions,
             backend,
             is_temporary: opened.is_temporary,
         })
@@ -237,8 +237,8 @@ impl Run {
             let (_working, ended) = bounded(0);
             let events = &self.events;
             let context = &self.context;
-            let wording = &self.wording;
-            let emit = move |event| context.emit(&wording.event(event));
+            let positions = &self.positions;
+            let emit = move |event| context.emit(&positions.add_to_event(event));
             scope.spawn(move || relay_events(events, &ended, emit));
 
             work(self.session())
@@ -246,7 +246,7 @@ impl Run {
 
         self.deliver_events();
         if let Err(error) = &mut result {
-            self.wording.error(error);
+            self.positions.add_to_error(error);
         }
         Ok(result?)
     }
@@ -276,9 +276,9 @@ impl Run {
 
         let mut applied = self.call(|session| session.apply_under(options, plan))?;
         if let Some(error) = &mut applied.error {
-            self.wording.error(error);
+            self.positions.add_to_error(error);
         }
-        applied.left = applied.left.map(|names| self.wording.text(&names));
+
         if applied.error.is_none() && !drift.is_empty() {
             self.accept_drift(&drift)?;
         }
@@ -315,7 +315,7 @@ impl Run {
     /// Delivers the events that have arrived.
     fn deliver_events(&self) {
         for event in self.events.try_iter() {
-            self.context.emit(&self.wording.event(event));
+            self.context.emit(&self.positions.add_to_event(event));
         }
     }
 

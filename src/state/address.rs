@@ -199,38 +199,6 @@ fn parse_step(text: &str, is_first: bool) -> Option<(Step, &str)> {
     Some((Step::Field(label), tail))
 }
 
-/// Returns the offset after each step of the address that a text begins with. Its first label must
-/// have no quotes.
-pub fn step_ends(text: &str) -> Vec<usize> {
-    let mut ends = Vec::new();
-    let mut next = (!text.starts_with('"'))
-        .then(|| after_label(text))
-        .flatten();
-    while let Some(rest) = next {
-        ends.push(text.len() - rest.len());
-        next = match rest.strip_prefix('.') {
-            Some(label) => after_label(label),
-            None => after_index(rest),
-        };
-    }
-    ends
-}
-
-fn after_label(text: &str) -> Option<&str> {
-    if let Some(quoted) = text.strip_prefix('"') {
-        return parse_quoted(quoted).map(|(_, rest)| rest);
-    }
-    let rest = text.trim_start_matches(|c: char| c.is_alphanumeric() || c == '_');
-    (rest.len() < text.len()).then_some(rest)
-}
-
-fn after_index(text: &str) -> Option<&str> {
-    let digits = text.strip_prefix('[')?;
-    digits
-        .trim_start_matches(|c: char| c.is_ascii_digit())
-        .strip_prefix(']')
-}
-
 pub(crate) fn parse_label(text: &str) -> Option<(String, &str)> {
     if let Some(quoted) = text.strip_prefix('"') {
         return parse_quoted(quoted);

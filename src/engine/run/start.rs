@@ -3,7 +3,6 @@
 //! The order matters: a wrong specification, a missing provider and a stale plan are all found
 //! before a new state is created.
 
-use super::wording::Wording;
 use super::{StartMode, branch, checkout, skipped};
 use crate::context::Context;
 use crate::error::Error;
@@ -35,7 +34,7 @@ pub(super) struct Start<'a> {
 pub(super) struct Checked {
     pub(super) installed: BTreeMap<String, Installed>,
     pub(super) processes: Processes,
-    pub(super) wording: Wording,
+
     pub(super) baseline: Baseline,
     pub(super) plan_with_moved_records: Option<Plan>,
 }
@@ -81,8 +80,6 @@ impl<'a> Start<'a> {
         self.check_specification()?;
         let (installed, processes) = self.find_providers()?;
 
-        let declarations = self.specification.declarations();
-        let wording = Wording::new(&self.spelling, declarations, &self.loaded.records);
         let mut baseline = Baseline::default();
         let mut plan_with_moved_records = None;
         if let StartMode::Saved(must_be_current) = self.mode {
@@ -99,7 +96,6 @@ impl<'a> Start<'a> {
         Ok(Checked {
             installed,
             processes,
-            wording,
             baseline,
             plan_with_moved_records,
         })

@@ -161,12 +161,8 @@ impl Attempt<'_> {
                 .script
                 .review(self.index, run, &plan, &mut self.verdict);
         if !step.applies || !is_allowed {
-            self.result.add(
-                Status::Pass,
-                plan.open
-                    .iter()
-                    .map(|it| Diagnostic::warning(run.wording.text(it))),
-            );
+            self.result
+                .add(Status::Pass, plan.open.iter().map(Diagnostic::warning));
             return Ok(true);
         }
 

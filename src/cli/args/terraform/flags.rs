@@ -242,6 +242,7 @@ impl Declared {
             Takes::Nothing => argument.action(ArgAction::SetTrue),
             Takes::Bool => argument
                 .value_name("BOOL")
+                .require_equals(true)
                 .value_parser(value_parser!(bool))
                 .hide_possible_values(true),
             Takes::One(name) => argument.value_name(name),
