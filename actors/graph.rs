@@ -28,7 +28,7 @@ use ephemerals::Ephemerals;
 use open::Open;
 use pravo_plan::decide::destroy::Objection;
 use pravo_plan::order::Graph;
-use pravo_plan::{Age, DecidingValue};
+use pravo_plan::{Age, DecidingValue, known_types, reach};
 use pravo_spec::saved::UnreadProtection;
 use pravo_spec::{
     AttributeReads, Conventions, Declarations, NodeDecl, NodeView, OpenContainer, OutputDecl,
@@ -322,6 +322,13 @@ impl ResourceGraph {
         })
     }
 
+    /// Returns true if a scoped plan takes the record of a data source in place of a read. A refresh
+    /// age on the node itself overrules that.
+    pub(crate) fn trusts_answer(&self, index: usize, record: &Record) -> bool {
+        let node = &self.nodes[index];
+        !node.own_age && reach::has_lasting_answer(record, self.version(&record.origin.provider))
+    }
+
     /// Returns the refresh age of a record, declared or not.
     pub(crate) fn age_of(&self, address: &Address) -> &Arc<Age> {
         self.index(address)
@@ -530,7 +537,9 @@ fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
 fn unwatched_rotations(nodes: &[Declared]) -> Option<String> {
     let unwatched: Vec<&Address> = nodes
         .iter()
-        .filter(|node| node.decl.resource_type.type_name == "time_rotating" && !node.own_age)
+        .filter(|node| {
+            known_types::expires_only_when_read(&node.decl.resource_type.type_name) && !node.own_age
+        })
         .map(|node| &node.decl.address)
         .collect();
     if unwatched.is_empty() {

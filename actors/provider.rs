@@ -5,10 +5,12 @@
 //! fail, and the nodes that were applying are read first by the next plan.
 
 mod actor;
+mod answers;
 pub(crate) mod calls;
 mod registry;
 
 #[cfg(test)]
 pub(crate) use actor::{MAX_GROWTH, NODES_PER_CHECK};
 pub(crate) use actor::{ProviderHandle, ProviderRef};
+pub(crate) use answers::Question;
 pub(crate) use registry::{ApplyGuard, Providers};

@@ -21,8 +21,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The source of the one provider.
-pub(crate) const SOURCE: &str = "example.com/acme/cloud";
+/// The source of the fake provider. It is that of AWS, so that `known_types` has rows for it.
+pub(crate) const SOURCE: &str = "registry.opentofu.org/hashicorp/aws";
 
 /// A clock that stands unless it is moved, and countable randomness.
 pub(crate) struct Clock {
@@ -84,6 +84,8 @@ pub(crate) struct World {
     pub(crate) refresh: Refresh,
     pub(crate) drift: bool,
     pub(crate) full: bool,
+    /// The version of the plugin.
+    pub(crate) version: &'static str,
     pub(crate) writes: Writes,
     pub(crate) replace: Vec<pravo_state::Address>,
     /// The prefix of the keys that the state refuses to write.
@@ -112,6 +114,7 @@ impl World {
             refresh: Refresh::default(),
             drift: false,
             full: false,
+            version: "1.0.0",
             writes: Writes::All,
             replace: Vec::new(),
             refuses: None,
@@ -180,7 +183,7 @@ impl World {
         ));
         let schema = Arc::new(cloud::schema());
         let installed = Installed {
-            version: "1.0.0".into(),
+            version: self.version.into(),
             schema,
         };
         let mut sketch = sketch.clone();

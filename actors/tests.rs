@@ -16,6 +16,7 @@ mod recorded_lifecycle;
 mod refresh;
 mod renewed;
 mod replace;
+mod shared_reads;
 mod triggers;
 mod trunk;
 mod waves;

@@ -106,6 +106,8 @@ pub(crate) struct Task {
     pub(crate) is_by_hand: bool,
     /// True to generate a configuration from the imported object.
     pub(crate) write: bool,
+    /// True if the data source may take the answer that an equal one gets in this plan.
+    pub(crate) shares_answer: bool,
     /// The provider instance.
     pub(crate) provider: ProviderNow,
 }

@@ -384,7 +384,7 @@ fn left_alone(
             Some(reasons) if !reasons.is_empty() => reasons.clone(),
             _ if findings.left_out.contains(address) => vec![Reason::LeftOut],
             _ if findings.held.contains(address) => vec![Reason::Held],
-            _ => skipped_reasons(findings, address, &node.age),
+            _ => skipped_reasons(graph, findings, index),
         };
         left.push(LeftAlone {
             address: address.clone(),
@@ -408,12 +408,17 @@ fn left_alone(
 }
 
 /// Says of a skipped node why its record was read, or why not.
-fn skipped_reasons(findings: &Findings, address: &Address, age: &pravo_plan::Age) -> Vec<Reason> {
+fn skipped_reasons(graph: &ResourceGraph, findings: &Findings, index: usize) -> Vec<Reason> {
+    let age = &graph.nodes[index].age;
+    let address = graph.graph.address(index);
     match (findings.reads.get(address), findings.records.get(address)) {
         (Some((ReadCause::Older, found)), _) => {
             vec![Reason::Refreshed(found.is_drift()), Reason::Skipped]
         }
         (Some((ReadCause::Forced(reason), _)), _) => vec![reason.clone(), Reason::Skipped],
+        (None, Some(record)) if graph.trusts_answer(index, record) => {
+            vec![Reason::Skipped, Reason::SameArguments]
+        }
         (None, Some(record)) => {
             vec![Reason::Skipped, reach::not_read(record, age, findings.now)]
         }

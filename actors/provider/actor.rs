@@ -11,6 +11,7 @@
 //! Read next: `registry.rs` keeps one such actor for each instance, and `calls.rs` has the
 //! requests.
 
+use super::answers::SharedAnswers;
 use super::calls::Request;
 use crate::plugin::{Plugin, Plugins, Problem};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
@@ -78,6 +79,11 @@ impl ProviderHandle {
     /// Returns true if the provider wants to plan its deletes.
     pub(crate) fn plans_destroy(&self) -> bool {
         self.lease.plans_destroy.get() == Some(&true)
+    }
+
+    /// Returns the answers that equal data sources share in this process.
+    pub(crate) fn shared_answers(&self) -> &SharedAnswers {
+        &self.lease.answers
     }
 
     /// Returns a number that is equal for all handles of one process, while any of them exists.
@@ -318,6 +324,7 @@ impl Provider {
                 Arc::new(ProcessInfo {
                     source: self.source.clone(),
                     plans_destroy: OnceLock::new(),
+                    answers: SharedAnswers::default(),
                 })
             }
         };
@@ -425,6 +432,7 @@ struct ProcessInfo {
     source: String,
     /// True if the provider wants to plan its deletes. This is set when the process is configured.
     plans_destroy: OnceLock<bool>,
+    answers: SharedAnswers,
 }
 
 /// A plugin that is ready for calls.

@@ -119,6 +119,12 @@ fn name_of(thing: &Data) -> String {
         .to_owned()
 }
 
+/// A data source that answers with the endpoint of its provider.
+pub(crate) const REGION: &str = "aws_region";
+
+/// A data source whose answer follows from its key, and that refuses the key `wrong`.
+pub(crate) const DOCUMENT: &str = "aws_iam_policy_document";
+
 /// Returns the schema of the plugin.
 pub(crate) fn schema() -> ProviderSchema {
     let block = |attributes: Vec<pravo_state::Attribute>| Schema {
@@ -139,11 +145,13 @@ pub(crate) fn schema() -> ProviderSchema {
             ..attribute("secret", "o")
         },
     ];
-    let lookup = vec![attribute("key", "r"), attribute("value", "c")];
+    let lookup = || block(vec![attribute("key", "r"), attribute("value", "c")]);
     ProviderSchema {
         provider: block(vec![attribute("endpoint", "o")]),
         resources: BTreeMap::from([("cloud_thing".to_owned(), block(thing))]),
-        data_sources: BTreeMap::from([("cloud_lookup".to_owned(), block(lookup))]),
+        data_sources: BTreeMap::from(
+            ["cloud_lookup", REGION, DOCUMENT].map(|it| (it.to_owned(), lookup())),
+        ),
         ..ProviderSchema::default()
     }
 }
@@ -518,7 +526,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn read_data<'a>(&'a self, _: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
         Box::pin(async move {
             let key = config
                 .get("key")
@@ -528,7 +536,16 @@ impl Plugin for CloudPlugin {
             let _work = self
                 .begin("look up", &with(config, &[("name", key.clone().into())]))
                 .await?;
-            let value = format!("{key}{}", self.cloud.lock().suffix);
+            let value = match type_name {
+                REGION => format!("{key} {:?}", self.endpoint.get().and_then(Data::as_str)),
+                DOCUMENT if key == "wrong" => {
+                    return Err(CallError::Diagnostics(vec![Diagnostic::error(
+                        "no such action",
+                    )]));
+                }
+                DOCUMENT => format!("<{key}>"),
+                _ => format!("{key}{}", self.cloud.lock().suffix),
+            };
             let state = with(config, &[("value", value.into())]);
             Ok(ReadData {
                 state,

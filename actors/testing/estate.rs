@@ -133,6 +133,12 @@ impl Sketched {
         self
     }
 
+    /// Gives a data source another type.
+    pub(crate) fn of_type(mut self, kind: &'static str) -> Self {
+        self.kind = kind;
+        self
+    }
+
     pub(crate) fn after(mut self, node: &str) -> Self {
         self.depends_on.push(node.to_owned());
         self

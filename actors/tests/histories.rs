@@ -6,7 +6,7 @@ mod teams;
 
 use super::{actions, crash, waves::tamper};
 use crate::testing::World;
-use crate::testing::cloud::Mishap;
+use crate::testing::cloud::{DOCUMENT, Mishap, REGION};
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use crate::{Applied, ErrorKind, RunError};
 use pravo_plan::saved::{Inputs, Saved, Selection, Unselectable};
@@ -77,7 +77,15 @@ fn sketch(nodes: &[Node], edited: bool) -> Sketch {
             }
         }
         match node.sets {
-            "key" => Sketched::lookup(name(at), value).aged("always"),
+            "key" if at % 3 == 0 => Sketched::lookup(name(at), value).aged("always"),
+            "key" if at % 3 == 1 => Sketched::lookup(name(at), value).of_type(DOCUMENT),
+            "key" => {
+                // Without its number, the key may equal that of another node.
+                let read = value.split_off(1);
+                Sketched::lookup(name(at), read)
+                    .of_type(REGION)
+                    .aged("always")
+            }
             sets => Sketched::thing(name(at)).with(sets, value),
         }
     }))
@@ -187,10 +195,16 @@ proptest! {
         let mut world = standing(&nodes, order);
         let sketch = sketch(&nodes, true).caching();
         for round in 0..3 {
+            world.clock.advance(7200);
             world.full = false;
             let reached = outcome(&world.plan(&sketch).unwrap());
             world.full = true;
+            prop_assert_eq!(&reached, &outcome(&world.plan(&sketch).unwrap()));
+            world.full = false;
+            world.refresh = Refresh::All;
             prop_assert_eq!(reached, outcome(&world.plan(&sketch).unwrap()));
+            world.refresh = Refresh::Age;
+            world.full = true;
             // The later rounds change what the saved evaluation knows nothing of.
             world.replace.clear();
             world.apply(&sketch).unwrap();

@@ -274,7 +274,8 @@ fn reached_nodes_and_their_inputs_are_read_when_old_and_others_are_not() {
     );
     assert_eq!(
         plan.summary.graph_line(),
-        "Graph: planned 1 of 5, 4 unchanged and skipped, 4 refreshed, 1 not read."
+        "Graph: planned 1 of 5, 4 unchanged and skipped, 4 refreshed, 1 not read (the oldest for \
+         2h)."
     );
     assert_eq!(plan.changes[0].reasons[1], Reason::Refreshed(false));
     let log = &world.transactions()[0];

@@ -46,7 +46,8 @@ fn each_value_reads_its_records() {
         (
             Refresh::Age,
             &[],
-            "Graph: planned 0 of 5, 5 unchanged and skipped, 2 within refresh age, 3 not read.",
+            "Graph: planned 0 of 5, 5 unchanged and skipped, 2 within refresh age, 3 not read \
+             (the oldest for 2h).",
         ),
         (
             Refresh::Expired,

@@ -1,8 +1,10 @@
 //! The counts of a plan, and the summary lines at its end.
 
 use crate::{Action, Change, Order};
+use pravo_state::time::brief_span;
 use serde::{Deserialize, Serialize};
 use std::borrow::Borrow;
+use std::time::Duration;
 
 /// The counts of a plan. A replacement counts in `add`, `destroy` and `replace`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +59,9 @@ pub struct Summary {
     pub within_refresh_age: usize,
     /// Records not read that are past their refresh age.
     pub not_read: usize,
+    /// The seconds since the oldest resource among these was read, if that is an hour or more.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest_unread_seconds: Option<u64>,
     /// Ephemeral resources opened.
     pub ephemeral: usize,
     /// Functions called.
@@ -167,6 +172,13 @@ impl Summary {
             self.within_refresh_age
         };
         let not_read = if self.refresh_off { 0 } else { self.not_read };
+        let unread = match self.oldest_unread_seconds {
+            Some(seconds) => format!(
+                "not read (the oldest for {})",
+                brief_span(Duration::from_secs(seconds))
+            ),
+            None => "not read".to_owned(),
+        };
         let parts = [
             (self.skipped, "unchanged and skipped"),
             (self.held, "waiting"),
@@ -174,7 +186,7 @@ impl Summary {
             (self.refreshed, "refreshed"),
             (self.drifted, "drifted"),
             (within, "within refresh age"),
-            (not_read, "not read"),
+            (not_read, &unread),
             (self.ephemeral, "ephemeral opened"),
             (
                 self.calls,

@@ -124,6 +124,9 @@ pub struct PlanSummary {
     pub within_refresh_age: usize,
     /// Records that were not read, and are older than their refresh age.
     pub not_read: usize,
+    /// The seconds since the oldest resource among these was read, if that is an hour or more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oldest_unread_seconds: Option<u64>,
     /// Ephemeral resources that were opened.
     pub ephemeral: usize,
     /// Provider functions that were called.
@@ -247,6 +250,7 @@ pub fn summary(summary: &Summary) -> PlanSummary {
         drifted: summary.drifted,
         within_refresh_age: summary.within_refresh_age,
         not_read: summary.not_read,
+        oldest_unread_seconds: summary.oldest_unread_seconds,
         ephemeral: summary.ephemeral,
         calls: summary.calls,
     }

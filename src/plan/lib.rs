@@ -14,6 +14,7 @@ pub mod decide;
 pub mod document;
 pub mod drift;
 pub mod ignored;
+pub mod known_types;
 pub mod normal;
 pub mod order;
 pub mod outputs;

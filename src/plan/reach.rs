@@ -14,6 +14,7 @@ mod refresh;
 pub use age::Age;
 pub use refresh::{Refresh, UnknownRefresh};
 
+use crate::known_types::{self, Answer};
 use crate::{Path, Reason, Triggers};
 use pravo_state::record::Mode;
 use pravo_state::time::brief_span;
@@ -296,6 +297,19 @@ pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCau
 
     // The read that found it gone may have looked in the wrong account.
     record.gone.then_some(ReadCause::Forced(Reason::MarkedGone))
+}
+
+/// Returns true if a data source would give its recorded answer again, as long as its configuration
+/// is the recorded one. `version` is that of the installed plugin.
+pub fn has_lasting_answer(record: &Record, version: &str) -> bool {
+    let origin = &record.origin;
+    let answer = known_types::answer(record.mode, &origin.provider, &origin.type_name);
+
+    // A plugin without a version is a local build, which may have changed.
+    answer == Some(Answer::OfArguments)
+        && !version.is_empty()
+        && origin.provider_version == version
+        && doubt(record, None).is_none()
 }
 
 /// Returns the reason why the record of a skipped node was not refreshed.

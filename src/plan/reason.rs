@@ -118,6 +118,8 @@ pub enum Reason {
     Skipped,
     /// The record was not refreshed: its age, and its refresh age as written.
     NotRead(Box<str>, Box<str>),
+    /// The data source was not read, because its answer follows from its unchanged arguments.
+    SameArguments,
 }
 
 /// An output that another root plans to change.
@@ -270,6 +272,9 @@ impl Reason {
             ),
             Self::Skipped => f.write_str("skipped: nothing the provider saw has changed"),
             Self::NotRead(age, limit) => not_read(f, age, limit),
+            Self::SameArguments => f.write_str(
+                "not read: its answer depends only on its arguments, which are as recorded",
+            ),
         }
     }
 }

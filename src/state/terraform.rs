@@ -9,7 +9,7 @@ mod providers;
 
 pub use names::{InstanceName, Names, module_calls, output_names, spelling, valid_label};
 pub use outputs::type_of;
-pub use providers::{ProviderName, ProviderNames, full_source, source};
+pub use providers::{ProviderName, ProviderNames, full_source, public_name, source};
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

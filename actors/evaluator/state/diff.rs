@@ -6,7 +6,7 @@ use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
-use pravo_plan::{Reason, Refresh, propose};
+use pravo_plan::{Reason, Refresh, known_types, propose};
 use pravo_spec::{NodeView, SpecErrors};
 use pravo_state::{Address, Data, Groups, Mode, ProviderConfig, Record, hash};
 use std::borrow::Cow;
@@ -113,6 +113,7 @@ impl EvalState {
                 causes,
                 read,
                 import,
+                shares_answer: false,
                 is_by_hand: false,
                 write: false,
                 provider,
@@ -204,13 +205,27 @@ impl EvalState {
         }
         let refreshed_at = record.and_then(|record| record.refreshed_at);
         let lock = self.input.left_locks.get(&node.decl.address);
-        match lock.and_then(reach::lock_left) {
-            Some(left) => Some(ReadCause::Forced(left)),
-            None => {
-                let older = node.age.is_older(refreshed_at, self.input.now);
-                older.then_some(ReadCause::Older)
-            }
+        if let Some(left) = lock.and_then(reach::lock_left) {
+            return Some(ReadCause::Forced(left));
         }
+
+        let is_scoped = self.input.refresh == Refresh::Age && !self.input.full;
+        if is_scoped && record.is_some_and(|it| self.graph.trusts_answer(index, it)) {
+            return None;
+        }
+        node.age
+            .is_older(refreshed_at, self.input.now)
+            .then_some(ReadCause::Older)
+    }
+
+    /// Returns true if equal data sources of this type need only one call. `-refresh=all` and `-full`
+    /// read each by itself. Tests plan with `-full`, so their mocks and overrides are never shared.
+    fn may_share_answer(&self, index: usize) -> bool {
+        let decl = &self.graph.nodes[index].decl;
+        let of = &decl.resource_type;
+        self.input.refresh != Refresh::All
+            && !self.input.full
+            && known_types::answer(decl.mode, &of.source, &of.type_name).is_some()
     }
 
     fn diff_data(
@@ -259,6 +274,7 @@ impl EvalState {
                 causes,
                 read: Some(read.unwrap_or(ReadCause::Older)),
                 import: None,
+                shares_answer: self.may_share_answer(index),
                 is_by_hand: false,
                 write: false,
                 provider,

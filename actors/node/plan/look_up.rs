@@ -6,6 +6,7 @@ use crate::node::ask::ResourceClient;
 use crate::node::context::NodeContext;
 use crate::node::convert::refusal;
 use crate::plugin::Problem;
+use crate::provider::Question;
 use crate::transaction::ClearLock;
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
@@ -33,7 +34,7 @@ pub(super) async fn look_up(
             &work.address,
             Operation::Read,
             None,
-            asked.look_up(&task.config),
+            answer_of(work, task, asked),
             id_of,
         )
         .await?;
@@ -77,6 +78,29 @@ pub(super) async fn look_up(
     Ok(Planned::Entry(Box::new(answered(
         work, task, recorded, answer, reasons, read,
     ))))
+}
+
+/// Asks the provider, unless it has had the same question in this plan and would answer the same.
+async fn answer_of(
+    work: &PlanWork,
+    task: &Task,
+    asked: &ResourceClient<'_>,
+) -> Result<(Data, Vec<Diagnostic>), Problem> {
+    let read = asked.look_up(&task.config);
+    let Some(hash) = task.hash.as_ref().filter(|_| task.shares_answer) else {
+        return read.await;
+    };
+
+    let question = Question {
+        plan: work.txn.clone(),
+        type_name: work.type_name.to_string(),
+        config_hash: hash.clone(),
+    };
+    asked
+        .plugin
+        .shared_answers()
+        .get(question, &task.config, read)
+        .await
 }
 
 /// Removes the lock that a dead process left, if that lock was the reason for the read.

@@ -5,11 +5,16 @@ use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Goal, Options};
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
+use std::time::Duration;
 
 use pravo_plan::{Change, Refresh, Summary};
 use pravo_spec::OpenContainer;
 use pravo_state::{Address, Mode, Spelling};
 use std::collections::BTreeSet;
+
+/// A plan names the age of its oldest unread record from this age on. The age is there to show that
+/// a scheduled `drift` has stopped, and would only be noise right after an apply.
+const NOTABLE_AGE: Duration = Duration::from_secs(3600);
 
 pub(super) fn count(
     graph: &ResourceGraph,
@@ -32,6 +37,7 @@ pub(super) fn count(
         summary.to_move = summary.moved;
     }
     let mut undeclared = 0;
+    let mut oldest = Duration::ZERO;
 
     for (index, record) in findings.records.indexed() {
         undeclared += usize::from(index.is_none());
@@ -49,13 +55,24 @@ pub(super) fn count(
             summary.drifted += usize::from(marked);
             continue;
         }
+        if index.is_some_and(|it| graph.trusts_answer(it, record)) {
+            continue;
+        }
+
         let age = index.map_or(&graph.default_age, |index| &graph.nodes[index].age);
         if age.is_older(record.refreshed_at, findings.now) {
             summary.not_read += 1;
+            if let Some(read_at) = record.refreshed_at.filter(|_| managed) {
+                oldest = oldest.max(findings.now.since(read_at));
+            }
         } else {
             summary.within_refresh_age += 1;
         }
     }
+    if oldest >= NOTABLE_AGE && !summary.refresh_off {
+        summary.oldest_unread_seconds = Some(oldest.as_secs());
+    }
+
     summary.total = if input.destroys() {
         findings.records.indexed().count()
     } else {

@@ -119,6 +119,7 @@ impl PlanRun<'_> {
             causes: vec![Reason::New],
             read: None,
             import: Some(ImportKey::Id(asked.id.clone())),
+            shares_answer: false,
             is_by_hand: true,
             write: asked.write,
             provider: self

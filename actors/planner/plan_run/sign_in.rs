@@ -61,6 +61,7 @@ impl PlanRun<'_> {
             causes: Vec::new(),
             read: Some(ReadCause::Older),
             import: None,
+            shares_answer: false,
             is_by_hand: false,
             write: false,
             provider,

@@ -7,10 +7,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// The flags of `apply` that mean nothing for a saved plan.
-const FOR_NEW_PLANS: [&str; 7] = [
+const FOR_NEW_PLANS: [&str; 8] = [
     "base",
     "destroy",
     "full",
+    "minimal_refresh",
     "replace",
     "refresh",
     "refresh_only",
@@ -28,6 +29,9 @@ pub(crate) struct Planning {
     /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
     pub(crate) refresh: Option<Refresh>,
+    /// Read only what the changes need; the same as -refresh=age
+    #[arg(long, conflicts_with = "refresh")]
+    minimal_refresh: bool,
     /// Keep trying for locks that others hold, such as 30s or 5m
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     #[arg(default_value = "0s", hide_default_value = true)]
@@ -316,11 +320,19 @@ pub(crate) struct Applying {
 }
 
 impl Planning {
+    /// Returns the mode that a flag asks for.
+    pub(crate) fn asked_refresh(&self) -> Option<Refresh> {
+        self.refresh
+            .or(self.minimal_refresh.then_some(Refresh::Age))
+    }
+
     /// Returns the options of the engine.
     pub(crate) fn options(&self, project: &Project, destroy: bool) -> PlanOptions {
         let mut options = PlanOptions::default();
         options.destroy = destroy;
-        options.refresh = self.refresh.unwrap_or_else(|| project.default_refresh());
+        options.refresh = self
+            .asked_refresh()
+            .unwrap_or_else(|| project.default_refresh());
         options.lock_timeout = self.lock_timeout;
         options
     }

@@ -178,7 +178,7 @@ impl Translator<'_> {
 
     fn switch(&mut self, name: &str, is_on: bool) -> Option<String> {
         match (name, is_on) {
-            ("refresh", _) if self.has_saved_plan => None,
+            ("refresh" | "minimal-refresh", _) if self.has_saved_plan => None,
             // Clients write out this default, which must not overrule the settings of the folder.
             ("refresh", true) if self.voice == Voice::OpenTofu => None,
             ("refresh", true) => Some("--refresh=all".to_owned()),

@@ -228,6 +228,7 @@ fn the_value_of_refresh_may_be_left_out() {
     for (line, want) in [
         ("plan", None),
         ("plan -refresh", Some(Refresh::All)),
+        ("plan -minimal-refresh", Some(Refresh::Age)),
         ("plan -refresh -destroy", Some(Refresh::All)),
         ("plan -refresh=false", Some(Refresh::Nothing)),
         ("plan --refresh expired", Some(Refresh::Expired)),
@@ -235,7 +236,7 @@ fn the_value_of_refresh_may_be_left_out() {
         let Command::Plan(plan) = take(line).unwrap().cli.command else {
             panic!("{line}")
         };
-        assert_eq!(plan.planning.refresh, want, "{line}");
+        assert_eq!(plan.planning.asked_refresh(), want, "{line}");
     }
 }
 

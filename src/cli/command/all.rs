@@ -30,7 +30,7 @@ fn open(
     options.only.clone_from(&names.only);
     options.except.clone_from(&names.except);
     options.parallel = flags.parallel_roots.map_or(options.parallel, usize::from);
-    options.uses_default_refresh = planning.is_none_or(|it| it.refresh.is_none());
+    options.uses_default_refresh = planning.is_none_or(|it| it.asked_refresh().is_none());
 
     let interrupts = Arc::clone(&context.interrupts);
     let listening = Arc::clone(screen);

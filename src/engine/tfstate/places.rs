@@ -5,9 +5,6 @@ use pravo_state::{Address, Record, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
-/// The two hosts under which the same public providers are known.
-const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org/", "registry.terraform.io/"];
-
 /// A resource of the specification.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Declared<'a> {
@@ -187,10 +184,7 @@ fn pair<'a>(
 
 fn is_same_provider(recorded: &str, declared: &str) -> bool {
     fn short(source: &str) -> &str {
-        PUBLIC_HOSTS
-            .iter()
-            .find_map(|host| source.strip_prefix(host))
-            .unwrap_or(source)
+        pravo_state::terraform::public_name(source).unwrap_or(source)
     }
     // Old files have the name alone, or "-" for the namespace.
     let recorded = short(recorded);
@@ -200,11 +194,11 @@ fn is_same_provider(recorded: &str, declared: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{PUBLIC_HOSTS, is_same_provider};
+    use super::is_same_provider;
 
     #[test]
     fn knows_a_provider_by_each_form_of_its_name() {
-        for host in PUBLIC_HOSTS.iter().chain(&[""]) {
+        for host in ["registry.opentofu.org/", "registry.terraform.io/", ""] {
             let is_null = |name| is_same_provider(&format!("{host}{name}"), "hashicorp/null");
             assert_eq!(["HashiCorp/null", "-/null", "null"].map(is_null), [true; 3]);
             assert_eq!(

@@ -185,3 +185,13 @@ pub fn source(provider: &str) -> &str {
         .or_else(|| between("provider.", '.'))
         .unwrap_or(provider)
 }
+
+/// The two hosts under which the same public providers are known.
+const PUBLIC_HOSTS: [&str; 2] = ["registry.opentofu.org/", "registry.terraform.io/"];
+
+/// Returns the namespace and type of a public provider, such as `hashicorp/aws`.
+pub fn public_name(source: &str) -> Option<&str> {
+    PUBLIC_HOSTS
+        .iter()
+        .find_map(|host| source.strip_prefix(host))
+}

@@ -120,6 +120,8 @@ const FLAGS: &[Flag] = &[
     flag("lock-timeout", Value, Ignored, WITHOUT_LOCKS),
     flag("lockfile", Value, Folder, &["init"]),
     flag("migrate-state", Switch, Folder, &["init"]),
+    // Terraform has this flag since 1.17.
+    flag("minimal-refresh", Switch, Kept, PLANS),
     flag("module", Value, Refused(ONLY_PLANS_AND_STATES), &["show"]),
     flag("module-depth", Value, Ignored, &["graph"]),
     flag("no-color", Switch, Kept, ALL),

@@ -1,0 +1,79 @@
+//! The few types of providers about which pravo knows more than their schemas say.
+//!
+//! Equal arguments do not mean equal answers: two random passwords must differ, and `archive_file`
+//! reads the disk. The protocol does not tell such types apart, so every type that is not listed
+//! here is read for each node, in every plan. Add a row only after reading the source of its type.
+
+use pravo_state::Mode;
+use pravo_state::terraform::public_name;
+
+/// The facts on which the answer of a data source depends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// Its arguments, and the configuration of its plugin process. A plan asks each process once.
+    OfProcess,
+    /// Its arguments and the version of its plugin alone. A scoped plan also trusts its record.
+    OfArguments,
+}
+
+const DATA_SOURCES: [(&str, &str, Answer); 6] = [
+    // It copies the partition that the plugin has derived from its region.
+    ("hashicorp/aws", "aws_partition", Answer::OfProcess),
+    // It looks up its argument, or else the plugin's region, in a table inside the plugin.
+    ("hashicorp/aws", "aws_region", Answer::OfProcess),
+    // It asks STS who the credentials of the process belong to.
+    ("hashicorp/aws", "aws_caller_identity", Answer::OfProcess),
+    // It copies the IDs that the plugin has found when it logged in.
+    (
+        "hashicorp/azurerm",
+        "azurerm_client_config",
+        Answer::OfProcess,
+    ),
+    // It merges its arguments into JSON, and never uses the plugin's client.
+    (
+        "hashicorp/aws",
+        "aws_iam_policy_document",
+        Answer::OfArguments,
+    ),
+    // It sorts its arguments into JSON, and never uses the plugin's client.
+    ("hashicorp/google", "google_iam_policy", Answer::OfArguments),
+];
+
+/// Returns what the answer of a type depends on, if it is a data source of the table.
+pub fn answer(mode: Mode, source: &str, type_name: &str) -> Option<Answer> {
+    let provider = public_name(source).filter(|_| mode == Mode::Data)?;
+    let mut rows = DATA_SOURCES.iter();
+    let (.., answer) = rows.find(|(of, name, _)| *name == type_name && *of == provider)?;
+    Some(*answer)
+}
+
+/// Returns true for a resource whose provider learns only from a read that its time has passed.
+pub fn expires_only_when_read(type_name: &str) -> bool {
+    type_name == "time_rotating"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Answer, Mode, answer};
+
+    #[test]
+    fn a_row_holds_only_for_a_data_source_of_its_own_provider() {
+        let own = "registry.terraform.io/hashicorp/aws";
+        assert_eq!(
+            answer(Mode::Data, own, "aws_region"),
+            Some(Answer::OfProcess)
+        );
+
+        assert_eq!(answer(Mode::Managed, own, "aws_region"), None);
+        assert_eq!(
+            answer(Mode::Data, own, "aws_secretsmanager_random_password"),
+            None
+        );
+        for other in [
+            "registry.terraform.io/acme/aws",
+            "example.com/hashicorp/aws",
+        ] {
+            assert_eq!(answer(Mode::Data, other, "aws_region"), None);
+        }
+    }
+}
