@@ -7,6 +7,8 @@
 use std::fs;
 use std::path::Path;
 
+pub(crate) const RESOURCES_OF_TEAM: usize = 45;
+
 /// The number of times that the optional part of a module is repeated.
 const OPTIONS: usize = 20;
 

@@ -1,9 +1,10 @@
 //! Plans an estate of teams that call modules, with pravo and with OpenTofu.
 //!
-//! `PRAVO_BENCH_MIRROR=DIR cargo bench --bench estate [-- TEAMS] [first]` (22 teams by default,
+//! `PRAVO_BENCH_MIRROR=DIR cargo bench --bench estate [-- TEAMS] [first|role]` (22 teams by default,
 //! which have 990 resources). DIR is a filesystem mirror with the released AWS provider. `tofu` and
 //! `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's first plan is
 //! measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to that row.
+//! With `role`, only the edit of a role is measured, which the chart shows.
 //!
 //! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
 //!
@@ -15,18 +16,22 @@
     reason = "a bench reads its own environment"
 )]
 
+mod chart;
 mod folder;
 mod roots;
 mod tool;
 mod usage;
 
-use folder::Estate;
+use chart::Bar;
+use folder::{Estate, RESOURCES_OF_TEAM};
 use tool::{Cloud, Cost, Tool};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const PRAVO: &str = env!("CARGO_BIN_EXE_pravo");
 const APPLY: &str = "apply -auto-approve -parallelism=60";
+
+const CHART: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/estate.svg");
 
 fn main() -> Result<()> {
     let words = Vec::from_iter(std::env::args().skip(1));
@@ -55,17 +60,20 @@ fn main() -> Result<()> {
     if let Ok(earlier) = std::env::var("PRAVO_BENCH_BEFORE") {
         print_row(
             "the earlier build",
-            &Tool::new(&earlier, &cloud, plain)?.plan(plain)?,
+            &Tool::new(&earlier, &cloud, plain)?.plan(plain, "")?,
             None,
         );
     }
     if words.iter().any(|it| it == "first") {
-        print_row("pravo", &pravo.plan(plain)?, None);
+        print_row("pravo", &pravo.plan(plain, "")?, None);
         return Ok(());
     }
 
     let peer = Tool::new("tofu", &cloud, plain)?;
-    compare(&pravo, &peer, plain)?;
+    let is_only_role = words.iter().any(|it| it == "role");
+    if !is_only_role {
+        compare(&pravo, &peer, plain)?;
+    }
 
     // The first read of a new object finds harmless drift, such as empty tags in place of null.
     // The second apply settles that, as it is in an estate of any age.
@@ -108,24 +116,58 @@ fn main() -> Result<()> {
         }
         println!("{title}: {} edges", pravo.edges()?);
 
-        let theirs = compare(&pravo, &peer, estate)?;
-        let scoped = pravo.plan(Estate {
-            is_scoped: true,
-            ..estate
-        })?;
-        print_row("pravo, refresh: \"always\"", &scoped, Some(&theirs));
+        let (theirs, ours) = compare(&pravo, &peer, estate)?;
+        let scoped = pravo.plan(
+            Estate {
+                is_scoped: true,
+                ..estate
+            },
+            "",
+        )?;
+        print_row("pravo, scoped", &scoped, Some(&theirs));
+
+        if estate.edits_role {
+            // Without any read, only the start of the plugin and the engine's own work are left.
+            let floor = pravo.plan(estate, "-refresh=false")?;
+            print_row("pravo, -refresh=false", &floor, Some(&theirs));
+            draw(teams, &theirs, &ours, &scoped)?;
+        }
+        if is_only_role {
+            break;
+        }
     }
     Ok(())
 }
 
-/// Plans an estate with the default settings of both tools, and returns the cost of OpenTofu.
-fn compare(pravo: &Tool<'_>, peer: &Tool<'_>, estate: Estate) -> Result<Cost> {
-    let theirs = peer.plan(estate)?;
+/// Plans an estate with the default settings of both tools, and returns the costs of OpenTofu and
+/// of pravo.
+fn compare(pravo: &Tool<'_>, peer: &Tool<'_>, estate: Estate) -> Result<(Cost, Cost)> {
+    let theirs = peer.plan(estate, "")?;
     print_row("OpenTofu", &theirs, None);
 
-    let ours = pravo.plan(estate)?;
+    let ours = pravo.plan(estate, "")?;
     print_row("pravo", &ours, Some(&theirs));
-    Ok(theirs)
+    Ok((theirs, ours))
+}
+
+fn draw(teams: usize, theirs: &Cost, ours: &Cost, scoped: &Cost) -> Result<()> {
+    let bar = |name, cost: &Cost, is_peer| Bar {
+        name,
+        seconds: cost.usage.cpu_seconds(),
+        is_peer,
+    };
+    let bars = [
+        bar("tofu plan", theirs, true),
+        bar("pravo plan", ours, false),
+        bar("with -minimal-refresh", scoped, false),
+    ];
+
+    let resources = teams * RESOURCES_OF_TEAM;
+    let title =
+        format!("CPU time of a plan after one edit, in a folder with {resources} AWS resources");
+    std::fs::write(CHART, chart::svg(&title, &bars)?)?;
+    println!("  The chart is in {CHART}");
+    Ok(())
 }
 
 fn print_row(name: &str, cost: &Cost, theirs: Option<&Cost>) {

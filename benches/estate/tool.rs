@@ -152,16 +152,18 @@ impl<'a> Tool<'a> {
         Ok(self.run("state graph -format dot")?.matches(" -> ").count())
     }
 
-    pub(crate) fn plan(&self, estate: Estate) -> Result<Cost> {
+    /// Measures a plan of an estate, with further flags.
+    pub(crate) fn plan(&self, estate: Estate, flags: &str) -> Result<Cost> {
+        let words = format!("plan -no-color {flags}");
         self.write(estate)?;
-        let mut runs = vec![self.timed("plan -no-color")?];
+        let mut runs = vec![self.timed(&words)?];
         while runs[0].usage.seconds < SHORT && runs.len() < 5 {
-            runs.push(self.timed("plan -no-color")?);
+            runs.push(self.timed(&words)?);
         }
 
         runs.sort_by(|a, b| a.usage.cpu_seconds().total_cmp(&b.usage.cpu_seconds()));
         Ok(Cost {
-            provider_calls: self.count_calls()?,
+            provider_calls: self.count_calls(&words)?,
             ..runs.swap_remove(runs.len() / 2)
         })
     }
@@ -190,8 +192,8 @@ impl<'a> Tool<'a> {
     }
 
     /// Counts the calls in the plugin's log. That takes a run of its own, because logging is slow.
-    fn count_calls(&self) -> Result<usize> {
-        let mut command = self.command("plan");
+    fn count_calls(&self, words: &str) -> Result<usize> {
+        let mut command = self.command(words);
         command.envs([
             ("PRAVO_LOG", "pravo::plugin=trace"),
             ("TF_LOG_PROVIDER", "trace"),
@@ -219,7 +221,7 @@ impl<'a> Tool<'a> {
         let mut command = Command::new(&self.program);
         command
             .current_dir(&self.directory)
-            .args(words.split(' '))
+            .args(words.split_whitespace())
             .stdin(Stdio::null());
         command.env_clear().env("HOME", self.directory.path());
         command.envs(std::env::var_os("PATH").map(|path| ("PATH", path)));

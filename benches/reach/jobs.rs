@@ -1,6 +1,6 @@
 //! Starts the jobs of many commits of a trunk at once, on one state in a bucket. Each commit
 //! replaces another resource of a Terraform folder, which takes a second. Each job has a clone of
-//! its own, and an empty cache.
+//! its own, and an empty cache. OpenTofu's jobs also run one after the other.
 
 use crate::Result;
 use crate::chart::{Panel, Series};
@@ -17,12 +17,26 @@ const RESOURCES: usize = 64;
 /// OpenTofu's jobs pause for longer and longer, so more of them take over a quarter of an hour.
 const MOST_JOBS_OF_PEER: usize = 16;
 
+/// The time at which a job starts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Start {
+    AtOnce,
+    /// When the job of the commit before has ended, as in the CI of most teams.
+    InQueue,
+}
+
 pub fn run(counts: &[usize]) -> Result<Panel> {
-    let mut series = vec![measure("pravo", PRAVO, counts)?];
+    let mut series = vec![measure("pravo", PRAVO, Start::AtOnce, counts)?];
     if let Some(peer) = peer() {
         let mut counts = counts.to_vec();
         counts.retain(|count| *count <= MOST_JOBS_OF_PEER);
-        series.push(measure("OpenTofu", peer, &counts)?);
+        series.push(measure("OpenTofu", peer, Start::AtOnce, &counts)?);
+        series.push(measure(
+            "OpenTofu, in a queue",
+            peer,
+            Start::InQueue,
+            &counts,
+        )?);
     }
     Ok(Panel {
         title: "Many jobs on one state",
@@ -32,11 +46,11 @@ pub fn run(counts: &[usize]) -> Result<Panel> {
     })
 }
 
-fn measure(name: &str, program: &str, counts: &[usize]) -> Result<Series> {
+fn measure(name: &str, program: &str, start: Start, counts: &[usize]) -> Result<Series> {
     println!("\n{name}, {LATENCY:?} a request");
     let mut points = Vec::new();
     for count in counts.iter().copied() {
-        let (seconds, is_at_newest) = run_trunk(program, count)?;
+        let (seconds, is_at_newest) = run_trunk(program, start, count)?;
         let rate = count as f64 * 60.0 / seconds;
         let end = if is_at_newest {
             "the newest"
@@ -48,7 +62,7 @@ fn measure(name: &str, program: &str, counts: &[usize]) -> Result<Series> {
     }
     Ok(Series {
         name: name.to_owned(),
-        colour: 0,
+        colour: usize::from(start == Start::InQueue),
         is_peer: program == PEER,
         points,
     })
@@ -68,7 +82,7 @@ fn text(commit: usize) -> String {
 
 /// Returns the seconds until the last job has succeeded, and true if a plan of the newest commit is
 /// empty then.
-fn run_trunk(program: &str, count: usize) -> Result<(f64, bool)> {
+fn run_trunk(program: &str, start: Start, count: usize) -> Result<(f64, bool)> {
     let server = Server::start(&[]);
     let root = Root::folder(program, &text(0), &server.endpoint())?;
     root.commit()?;
@@ -83,16 +97,24 @@ fn run_trunk(program: &str, count: usize) -> Result<(f64, bool)> {
     server.store().latency = LATENCY;
 
     let started = Instant::now();
-    let jobs = Vec::from_iter(clones.iter().zip(1..).map(|(clone, number)| {
+    let mut running = Vec::new();
+    for (clone, number) in clones.iter().zip(1..) {
         let mut command = clone.command("apply -auto-approve -lock-timeout=30m");
         if program != PEER {
             command.arg(format!("-sequence={number}"));
         }
         command.env("PRAVO_CACHE_DIR", ".empty-cache");
-        command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()
-    }));
-    for job in jobs {
-        succeeded(&job?.wait_with_output()?)?;
+        let job = command
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped())
+            .spawn()?;
+        match start {
+            Start::AtOnce => running.push(job),
+            Start::InQueue => succeeded(&job.wait_with_output()?)?,
+        }
+    }
+    for job in running {
+        succeeded(&job.wait_with_output()?)?;
     }
     let seconds = started.elapsed().as_secs_f64();
 
