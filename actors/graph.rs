@@ -322,8 +322,8 @@ impl ResourceGraph {
         })
     }
 
-    /// Returns true if a scoped plan takes the record of a data source in place of a read. A refresh
-    /// age on the node itself overrules that.
+    /// Returns true if a scoped plan takes the record of a data source in place of a read. A
+    /// refresh age on the node itself overrules that.
     pub(crate) fn trusts_answer(&self, index: usize, record: &Record) -> bool {
         let node = &self.nodes[index];
         !node.own_age && reach::has_lasting_answer(record, self.version(&record.origin.provider))

@@ -1,10 +1,10 @@
 //! Plans an estate of teams that call modules, with pravo and with OpenTofu.
 //!
-//! `PRAVO_BENCH_MIRROR=DIR cargo bench --bench estate [-- TEAMS] [first|role]` (22 teams by default,
-//! which have 990 resources). DIR is a filesystem mirror with the released AWS provider. `tofu` and
-//! `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's first plan is
-//! measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to that row.
-//! With `role`, only the edit of a role is measured, which the chart shows.
+//! `PRAVO_BENCH_MIRROR=DIR cargo bench --bench estate [-- TEAMS] [first|role]` (22 teams by
+//! default, which have 990 resources). DIR is a filesystem mirror with the released AWS provider.
+//! `tofu` and `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's
+//! first plan is measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to
+//! that row. With `role`, only the edit of a role is measured, which the chart shows.
 //!
 //! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
 //!

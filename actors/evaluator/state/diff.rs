@@ -218,8 +218,9 @@ impl EvalState {
             .then_some(ReadCause::Older)
     }
 
-    /// Returns true if equal data sources of this type need only one call. `-refresh=all` and `-full`
-    /// read each by itself. Tests plan with `-full`, so their mocks and overrides are never shared.
+    /// Returns true if equal data sources of this type need only one call. `-refresh=all` and
+    /// `-full` read each by itself. Tests plan with `-full`, so their mocks and overrides are never
+    /// shared.
     fn may_share_answer(&self, index: usize) -> bool {
         let decl = &self.graph.nodes[index].decl;
         let of = &decl.resource_type;

@@ -1,8 +1,8 @@
 //! Lets a command line that was written for `tofu` run in a Terraform folder.
 //!
-//! [`translate`] is the one pass before the grammar. It adds the words of `TF_CLI_ARGS`, reads flags
-//! by the rules of Go, and gives OpenTofu's names and addresses their spelling in pravo. A root in
-//! CUE is not affected, unless `-all` may bring folders in.
+//! [`translate`] is the one pass before the grammar. It adds the words of `TF_CLI_ARGS`, reads
+//! flags by the rules of Go, and gives OpenTofu's names and addresses their spelling in pravo. A
+//! root in CUE is not affected, unless `-all` may bring folders in.
 //!
 //! Read next: `table.rs` lists OpenTofu's flags, and `flags.rs` declares those that only a folder
 //! has.

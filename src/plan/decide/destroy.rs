@@ -166,8 +166,8 @@ impl DestroyDecision {
 }
 
 impl Objection {
-    /// Returns its text. `syntax` is the language of the resource, which in a module may differ from
-    /// that of the root.
+    /// Returns its text. `syntax` is the language of the resource, which in a module may differ
+    /// from that of the root.
     pub fn text(&self, syntax: Syntax, spelling: &Spelling) -> String {
         match self {
             Self::Protected => "prevent_destroy is set".to_owned(),
