@@ -3,6 +3,7 @@
 mod groups;
 
 pub use groups::Groups;
+pub(crate) use groups::pattern;
 
 use crate::Name;
 use std::fmt;

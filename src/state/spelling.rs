@@ -3,8 +3,9 @@
 //! `Display` for an [`Address`] gives the key of its record. Whoever puts an address into a message
 //! asks a [`Spelling`] instead, because nothing corrects a finished message.
 
+use crate::address::pattern;
 use crate::diagnostic::shell_word;
-use crate::terraform::InstanceName;
+use crate::terraform::{END_OF_KEY, InstanceName, key_text};
 use crate::{Address, Commands, Mode, Step, Syntax, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Spelling {
     /// The language of the root.
     pub syntax: Syntax,
-    /// The types that the root uses. They tell the key of a module from a type.
+    /// The types that the root uses, or the names of its providers, with which their types begin.
+    /// They tell the key of a module from a type.
     pub types: BTreeSet<String>,
     /// The name that the root gives each provider instance, by its key in records.
     pub providers: BTreeMap<String, String>,
@@ -31,10 +33,67 @@ impl Spelling {
         }
     }
 
-    /// Spells an address.
+    /// Spells an address, or a group.
     pub fn of(&self, address: &Address) -> String {
+        if address.is_group() {
+            return self.path(address.as_str());
+        }
+
         let name = self.instance(address);
         name.map_or_else(|| address.to_string(), |it| it.to_string())
+    }
+
+    /// Spells the start of some addresses, such as a module or a block, or a group.
+    pub fn path(&self, path: &str) -> String {
+        if self.syntax == Syntax::Cue {
+            return path.to_owned();
+        }
+
+        let steps = pattern(path);
+        let mut parts = Vec::new();
+        let mut rest = &steps[..];
+        while let [first, Some(Step::Field(call)), after @ ..] = rest
+            && is_word(first, "module")
+        {
+            let (key, below) = self.split_module_key(after);
+            parts.push(format!("module.{call}{key}"));
+            rest = below;
+        }
+
+        // A block has a type and a name. Before them may stand `data` or `ephemeral`.
+        let has_mode = rest.first().is_some_and(is_mode);
+        let mut names_left = 2 + usize::from(has_mode);
+        while names_left > 0
+            && let [Some(Step::Field(name)), after @ ..] = rest
+        {
+            parts.push(name.to_string());
+            names_left -= 1;
+            rest = after;
+        }
+        parts.join(".") + &String::from_iter(rest.iter().map(any_key_text))
+    }
+
+    /// Splits the steps after the call of a module into the text of its key, if any, and the
+    /// others.
+    fn split_module_key<'a>(&self, steps: &'a [Option<Step>]) -> (String, &'a [Option<Step>]) {
+        match steps {
+            [key, end, rest @ ..] if is_word(end, END_OF_KEY) => (any_key_text(key), rest),
+            [first, ..] if is_word(first, "module") || is_mode(first) => (String::new(), steps),
+            [Some(Step::Field(word)), ..] if self.looks_like_type(word) => (String::new(), steps),
+            [key, rest @ ..] => (any_key_text(key), rest),
+            [] => (String::new(), steps),
+        }
+    }
+
+    /// Returns true if a word is a type of the root, or begins with the name of one of its
+    /// providers.
+    fn looks_like_type(&self, word: &str) -> bool {
+        let is_provider =
+            |name: &str| name == "terraform" || self.types.is_empty() || self.types.contains(name);
+        self.types.contains(word)
+            || word
+                .split_once('_')
+                .is_some_and(|(start, _)| is_provider(start))
     }
 
     /// Spells some addresses.
@@ -89,10 +148,76 @@ impl Spelling {
         }
 
         let of_known_type = readings.iter().find(|it| self.types.contains(&it.kind));
+        let of_known_type =
+            of_known_type.or_else(|| readings.iter().find(|it| self.looks_like_type(&it.kind)));
         match (of_known_type, &readings[..]) {
             (Some(name), _) => Some(name.clone()),
             (None, [only]) if only.kind != "ephemeral" => Some(only.clone()),
             _ => None,
         }
+    }
+}
+
+fn is_word(step: &Option<Step>, word: &str) -> bool {
+    matches!(step, Some(Step::Field(name)) if name == word)
+}
+
+fn is_mode(step: &Option<Step>) -> bool {
+    is_word(step, "data") || is_word(step, "ephemeral")
+}
+
+/// Writes a key in brackets. `None` is any key.
+fn any_key_text(key: &Option<Step>) -> String {
+    match key {
+        Some(_) => key_text(key),
+        None => "[*]".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Address, Spelling};
+
+    fn with_provider(name: &str) -> Spelling {
+        Spelling::of_folder([name.to_owned()].into())
+    }
+
+    #[test]
+    fn a_path_is_spelt_as_terraform_would() {
+        let cases = [
+            ("module", "module"),
+            ("module.team.blog", r#"module.team["blog"]"#),
+            ("module.team.my_blog", r#"module.team["my_blog"]"#),
+            ("module.team.local_file", "module.team.local_file"),
+            ("module.team.local_file.$", r#"module.team["local_file"]"#),
+            (
+                "module.a[0].module.b.data.local_file.x",
+                "module.a[0].module.b.data.local_file.x",
+            ),
+            (
+                r#"module.a.k.local_file.x."80""#,
+                r#"module.a["k"].local_file.x["80"]"#,
+            ),
+            ("module.a.k[*]", r#"module.a["k"][*]"#),
+            (
+                "module.a[*].terraform_data.x[*]",
+                "module.a[*].terraform_data.x[*]",
+            ),
+            (
+                "ephemeral.local_secret.x.k",
+                r#"ephemeral.local_secret.x["k"]"#,
+            ),
+        ];
+        for (recorded, spelt) in cases {
+            assert_eq!(with_provider("local").path(recorded), spelt);
+            assert_eq!(Spelling::default().path(recorded), recorded);
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_provider_tells_a_type_from_a_name() {
+        let address = Address::parse("module.m.local_file.my_page.a").unwrap();
+        let spelt = with_provider("local").of(&address);
+        assert_eq!(spelt, r#"module.m.local_file.my_page["a"]"#);
     }
 }

@@ -7,6 +7,7 @@ mod names;
 mod outputs;
 mod providers;
 
+pub(crate) use names::{END_OF_KEY, key_text};
 pub use names::{InstanceName, Names, module_calls, output_names, spelling, valid_label};
 pub use outputs::type_of;
 pub use providers::{ProviderName, ProviderNames, full_source, public_name, source};

@@ -69,6 +69,14 @@ pub(super) fn written_steps(mut rest: &str) -> Vec<&str> {
     }
 }
 
+/// Returns the steps of an address or a group, in which `None` is any key.
+pub(crate) fn pattern(text: &str) -> Vec<Option<Step>> {
+    let steps = written_steps(text).into_iter().enumerate();
+    steps
+        .map(|(at, step)| Some(parse_step(step, at == 0)?.0))
+        .collect()
+}
+
 /// A set of groups, which finds those of an address without trying each. It is a tree of steps.
 #[derive(Default)]
 pub struct Groups<'a> {

@@ -188,7 +188,7 @@ pub fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
 const MOST_STEPS: usize = 140;
 
 /// A step that says that the step before it is the key of a module. No name can be this.
-const END_OF_KEY: &str = "$";
+pub(crate) const END_OF_KEY: &str = "$";
 
 impl fmt::Display for InstanceName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -206,7 +206,7 @@ impl fmt::Display for InstanceName {
     }
 }
 
-pub(super) fn key_text(key: &Option<Step>) -> String {
+pub(crate) fn key_text(key: &Option<Step>) -> String {
     match key {
         None => String::new(),
         Some(Step::Index(index)) => format!("[{index}]"),
