@@ -241,6 +241,9 @@ pub struct Transaction {
 }
 
 impl Transaction {
+    /// The end of the summary of a take-over.
+    pub const TAKEN_OVER: &str = "taken over";
+
     /// Creates a running transaction.
     pub fn new(id: TransactionId, kind: TransactionKind, holder: Holder, now: Time) -> Self {
         Self {
@@ -274,6 +277,12 @@ impl Transaction {
         self.running.clear();
         self.scope = None;
         self.holder.host = Host::new(self.holder.host.name());
+    }
+
+    /// Returns true if it took over Terraform's state. The log has that as an import, and only the
+    /// summary tells the two apart.
+    pub fn is_take_over(&self) -> bool {
+        self.kind == TransactionKind::Import && self.summary.ends_with(Self::TAKEN_OVER)
     }
 
     /// Returns true if the status is `Running` although the process is gone or has stopped its

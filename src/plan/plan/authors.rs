@@ -38,6 +38,7 @@ impl Plan {
             if let Some(author) = self
                 .maker(&self.changes[index])
                 .and_then(|t| authors.get(t))
+                && !author.is_take_over
             {
                 self.changes[index].extras.created = Some(author.clone());
             }

@@ -58,6 +58,9 @@ pub struct Authorship {
         skip_serializing_if = "std::ops::Not::not"
     )]
     pub is_imported: bool,
+    /// True if it only took over Terraform's state, which makes nobody the author of a record.
+    #[serde(skip)]
+    pub is_take_over: bool,
 }
 
 impl Authorship {
@@ -70,6 +73,7 @@ impl Authorship {
             at: Some(transaction.started),
             commit: transaction.holder.commit.clone(),
             is_imported: transaction.kind != TransactionKind::Apply,
+            is_take_over: transaction.is_take_over(),
         }
     }
 
@@ -81,6 +85,7 @@ impl Authorship {
             at: None,
             commit: None,
             is_imported: false,
+            is_take_over: false,
         }
     }
 

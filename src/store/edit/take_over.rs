@@ -93,7 +93,7 @@ impl Locker {
         };
 
         let done = edit.replace_all(file).await;
-        edit.end(open, done, "taken over").await?;
+        edit.end(open, done, Transaction::TAKEN_OVER).await?;
         Ok(true)
     }
 }
