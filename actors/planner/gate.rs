@@ -307,18 +307,18 @@ pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objec
             graph.spell(address)
         ),
         Objection::AlsoHeld(other) => format!(
-            "remove {} or {} from the specification; its record is forgotten, and the object \
-             stays",
+            "remove {} or {} from the {}; its record is forgotten, and the object stays",
             graph.spell(address),
-            graph.spell(other)
+            graph.spell(other),
+            graph.conventions.syntax.noun()
         ),
         Objection::ImportedByTest => {
             "mock or override it, or let the test create an object of its own".into()
         }
-        Objection::UnreadProtection(_) => {
-            "fix the errors in the specification, or apply it so that its conditions are decided"
-                .into()
-        }
+        Objection::UnreadProtection(_) => format!(
+            "fix the errors in the {}, or apply it so that its conditions are decided",
+            graph.conventions.syntax.noun()
+        ),
         Objection::Kept | Objection::UnconfirmedImport | Objection::NewDependent(_) => {
             format!("run {} again", graph.command("plan"))
         }

@@ -3,15 +3,16 @@
 use crate::args::{Command, Global};
 use crate::exit::Failure;
 use crate::interrupt::Interrupts;
+use pravo_render::Spelling;
 
 use crate::report::Reporter;
 use crate::system;
 use crate::ui::Ui;
 use crate::voice::Voice;
 use pravo_engine::{
-    CancelToken, Diagnostic, Error, Event, Listener, LogMask, Project, ProjectOptions,
+    Address, CancelToken, Diagnostic, Error, Event, Listener, LogMask, Project, ProjectOptions,
 };
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// The interval at which a terminal shows that silent work is still running.
@@ -30,6 +31,7 @@ pub(crate) struct Context {
     /// The first Ctrl-C cancels it.
     pub(crate) cancel: CancelToken,
     pub(crate) interrupts: Arc<Interrupts>,
+    spelling: OnceLock<Spelling>,
 }
 
 impl Context {
@@ -75,11 +77,22 @@ impl Context {
         Ok(Self {
             global,
             ui,
+            spelling: OnceLock::new(),
             project,
             cancel,
             interrupts,
             reporter,
         })
+    }
+
+    /// Returns the spelling of addresses in the language of the root.
+    pub(crate) fn spelling(&self) -> &Spelling {
+        self.spelling.get_or_init(|| self.project.spelling())
+    }
+
+    /// Spells an address whose record is not at hand.
+    pub(crate) fn spell(&self, address: &Address) -> String {
+        self.spelling().of(address)
     }
 
     /// Returns the address of a record, spelt as in the language of the root.

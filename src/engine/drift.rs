@@ -7,7 +7,7 @@ use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Goal, Options, Writes};
 use pravo_plan::Action;
-use pravo_plan::reason::sentences;
+use pravo_plan::reason::{Wording, sentences};
 use pravo_state::{Address, Event};
 
 /// The options of [`Project::drift`]. Start from the default and set the fields that you need.
@@ -42,12 +42,16 @@ pub struct Drift {
 pub struct Drifted {
     /// Its address.
     pub address: Address,
+    /// The address as the user writes it, in the syntax of CUE or of Terraform.
+    pub spelling: String,
     /// True if the object is gone, and false if it differs.
     pub gone: bool,
     /// The action of the next apply, or `None` if nothing was planned.
     pub action: Option<Action>,
     /// The reasons for that action.
     pub reasons: Vec<String>,
+    /// The same reasons in the words of the root's language, for people.
+    pub reasons_in_own_words: Vec<String>,
     /// False if the next apply is known to change neither this resource nor one that depends on it.
     pub needs_change: bool,
 }
@@ -80,10 +84,12 @@ impl Project {
 
         let report = found.report;
         let changed = report.changed.into_iter().map(|it| Drifted {
+            spelling: spelling.of(&it.address),
             address: it.address,
             gone: it.gone,
             action: it.action,
             reasons: sentences(&it.reasons, &spelling),
+            reasons_in_own_words: Wording::of(spelling.syntax).sentences(&it.reasons, &spelling),
             needs_change: it.needs_change,
         });
         Ok(Drift {

@@ -12,6 +12,7 @@ use crate::run::{Run, StartMode, open_state};
 use crate::state::StateFile;
 use pravo_actors::Options;
 use pravo_plan::Action;
+use pravo_plan::reason::Wording;
 use pravo_render::plan::PlanKind;
 use pravo_spec::{CachedConfig, Specification, Specified};
 use pravo_state::{Address, Spelling, Step, TransactionId};
@@ -49,7 +50,7 @@ impl Imported {
             .filter(|it| it.action != Action::NoOp);
         let kind = PlanKind {
             is_destroy: false,
-            syntax: self.spelling.syntax,
+            wording: Wording::of(self.spelling.syntax),
         };
         Ok(change.map(|it| Change::new(it, kind, &self.spelling)))
     }

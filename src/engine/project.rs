@@ -16,6 +16,7 @@ use crate::context::{Context, OtherRoots};
 use crate::error::Error;
 use crate::platform::{self, Platform};
 use pravo_plan::Refresh;
+use pravo_state::Spelling;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -76,6 +77,12 @@ impl Project {
     #[doc(hidden)]
     pub fn quote_command(&self, arguments: &str) -> String {
         Context::begin(self).command(arguments)
+    }
+
+    /// Returns the spelling of addresses in the language of the root, without loading the root.
+    #[doc(hidden)]
+    pub fn spelling(&self) -> Spelling {
+        Context::begin(self).spelling()
     }
 
     /// Returns true if the root is a Terraform folder, and not CUE.

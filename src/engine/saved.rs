@@ -30,7 +30,7 @@ use pravo_plan::{Header, Plan};
 use pravo_state::diagnostic::shell_word;
 use pravo_state::event::SavedPart;
 use pravo_state::policy::Approved;
-use pravo_state::{Address, Commands, Diagnostic, Event};
+use pravo_state::{Commands, Diagnostic, Event, Spelling};
 use pravo_store::{Locker, State};
 
 /// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown
@@ -80,7 +80,7 @@ fn apply_selection(
     let name = source.name();
     let part = saved
         .select(selection)
-        .map_err(|why| selection_error(&name, &why))?;
+        .map_err(|why| selection_error(&name, &why, &saved.plan.spelling()))?;
     if saved.finished {
         return Ok(request.already_applied(context, &name));
     }
@@ -306,18 +306,15 @@ fn is_whole(saved: &Saved, outcome: &Outcome) -> bool {
         .all(|change| outcome.done.contains_key(&change.address))
 }
 
-fn selection_error(name: &str, why: &Unselectable) -> Error {
-    let join = |addresses: &[Address], separator| {
-        Vec::from_iter(addresses.iter().map(Address::as_str)).join(separator)
-    };
-
+fn selection_error(name: &str, why: &Unselectable, spelling: &Spelling) -> Error {
     match why {
-        Unselectable::NoChange(address) => {
-            Error::failed(format!("{address} is not a change in {name}"))
-        }
+        Unselectable::NoChange(address) => Error::failed(format!(
+            "{} is not a change in {name}",
+            spelling.of(address)
+        )),
         Unselectable::NotClosed { missing, closed } => {
-            let missing = join(missing, ", ");
-            let closed = shell_word(&join(closed, ","));
+            let missing = spelling.all(missing).join(", ");
+            let closed = shell_word(&spelling.all(closed).join(","));
             Error::detailed(
                 format!("the selection is not closed under dependencies; it also needs {missing}"),
                 format!("  (the smallest closed selection is -only {closed})"),

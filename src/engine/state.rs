@@ -38,7 +38,7 @@ use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
 use pravo_seal::{Overview, Sealed};
 use pravo_state::json::canonical;
-use pravo_state::{Address, Commands, Outputs, Time, TransactionId};
+use pravo_state::{Address, Outputs, Spelling, Time, TransactionId};
 use pravo_store::{Listed, Locker, Records};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -275,9 +275,10 @@ fn hidden() -> Value {
 }
 
 /// Returns the error for an address without a record.
-fn no_record(address: &Address, commands: &Commands) -> Error {
+fn no_record(address: &Address, spelling: &Spelling) -> Error {
     Error::failed(format!(
-        "the state has no record of {address}; run {}",
-        commands.quote("state list")
+        "the state has no record of {}; run {}",
+        spelling.path(address.as_str()),
+        spelling.commands.quote("state list")
     ))
 }

@@ -202,9 +202,10 @@ fn provider_values(
 /// Fails if the files of a root have changed since a plan was made.
 pub(crate) fn require_same_text(root: &dyn Language, plan: &Plan) -> Result<(), Error> {
     if root.declarations().fingerprint() != plan.header.fingerprint {
-        return Err(Error::stale(
-            "the specification has changed since the plan was made",
-        ));
+        let noun = plan.header.syntax.noun();
+        return Err(Error::stale(format!(
+            "the {noun} has changed since the plan was made"
+        )));
     }
     Ok(())
 }

@@ -24,6 +24,8 @@ pub struct Explanation {
     pub action: Action,
     /// The reasons for it.
     pub reasons: Vec<String>,
+    /// The same reasons in the words of the root's language, for people.
+    pub reasons_in_own_words: Vec<String>,
     /// The direct dependents that the plan changes too.
     pub reaches: Vec<Address>,
     /// In a preview of many roots, the changes that read it through an output, each as
@@ -68,11 +70,14 @@ impl Project {
 
 pub(crate) fn explain(plan: &Plan) -> Vec<Explanation> {
     let spelling = &plan.spelling();
+    let wording = plan.wording();
+
     let changed = plan.changes.iter().map(|change| Explanation {
         address: change.address.clone(),
         spelling: plan.address_of(change),
         action: change.action,
         reasons: sentences(&change.reasons, spelling),
+        reasons_in_own_words: wording.sentences(&change.reasons, spelling),
         reaches: change
             .dependents
             .iter()
@@ -89,6 +94,7 @@ pub(crate) fn explain(plan: &Plan) -> Vec<Explanation> {
             .address(&node.address, node.mode, &node.type_name),
         action: Action::NoOp,
         reasons: sentences(&node.reasons, spelling),
+        reasons_in_own_words: wording.sentences(&node.reasons, spelling),
         reaches: Vec::new(),
         reaches_in_other_roots: Vec::new(),
     });

@@ -315,8 +315,10 @@ impl Change {
                     Reason::Undeclared(cause) => Some(&**cause),
                     _ => None,
                 });
-                let cause = cause.unwrap_or("not in the specification");
-                return Some(format!("will be destroyed ({cause})"));
+                return Some(match cause {
+                    Some(cause) => format!("will be destroyed ({cause})"),
+                    None => format!("will be destroyed (not in the {})", syntax.noun()),
+                });
             }
             Action::Read if self.extras.hidden => return None,
             Action::Read => match self.read {
@@ -360,12 +362,28 @@ impl Change {
 
     /// Describes each changed field of `$lifecycle`, with its old and its new value.
     pub fn lifecycle(&self) -> Vec<String> {
-        let changes = self.reasons.iter().map(|reason| match reason {
-            Reason::LifecycleChanged(was, now) => was.changes(*now),
-            Reason::TriggersDiffer => vec!["replace_triggered_by: other values".to_owned()],
-            _ => Vec::new(),
-        });
-        changes.flatten().collect()
+        let settings = self.lifecycle_settings().into_iter();
+        settings
+            .map(|(name, values)| format!("{name}: {values}"))
+            .collect()
+    }
+
+    /// Returns the name of each lifecycle setting that changes, and the text of its values.
+    pub fn lifecycle_settings(&self) -> Vec<(&'static str, String)> {
+        let mut settings = Vec::new();
+        for reason in &self.reasons {
+            match reason {
+                Reason::LifecycleChanged(was, now) => {
+                    let fields = was.changed_fields(*now);
+                    settings.extend(fields.map(|(name, is)| (name, format!("{} -> {is}", !is))));
+                }
+                Reason::TriggersDiffer => {
+                    settings.push(("replace_triggered_by", "other values".to_owned()));
+                }
+                _ => {}
+            }
+        }
+        settings
     }
 
     /// Returns true if its record gets `prevent_destroy`.

@@ -1,6 +1,7 @@
 //! The counts of a plan, and the summary lines at its end.
 
 use crate::{Action, Change, Order};
+use pravo_state::Syntax;
 use pravo_state::time::brief_span;
 use serde::{Deserialize, Serialize};
 use std::borrow::Borrow;
@@ -70,6 +71,9 @@ pub struct Summary {
     pub open: bool,
     /// True if refreshing was turned off.
     pub refresh_off: bool,
+    /// True if the root sets no refresh age, and its reasons mention none.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_refresh_age: bool,
     /// True for a plan of `-refresh-only`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refresh_only: bool,
@@ -135,7 +139,8 @@ impl Summary {
     }
 
     /// Returns the "No changes" sentence, which depends on how much was read.
-    pub fn no_changes_sentence(&self) -> String {
+    pub fn no_changes_sentence(&self, syntax: Syntax) -> String {
+        let matches = format!("No changes. The {} matches the state.", syntax.noun());
         match self.not_read {
             _ if self.in_flight > 0 => {
                 "No changes for now, but another apply is still at work.".to_owned()
@@ -150,15 +155,14 @@ impl Summary {
             _ if self.open => "No changes. Which other resources exist is known only after an \
                                apply."
                 .to_owned(),
-            _ if self.refresh_off => "No changes. The specification matches the state. \
-                                      Nothing was read from the infrastructure."
-                .to_owned(),
+            _ if self.refresh_off => format!("{matches} Nothing was read from the infrastructure."),
             0 => "No changes. Your infrastructure matches the configuration.".to_owned(),
-            1 => "No changes. The specification matches the state. 1 record was not read; \
-                  run pravo drift to compare it with the infrastructure."
-                .to_owned(),
+            1 => format!(
+                "{matches} 1 record was not read; run pravo drift to compare it with the \
+                 infrastructure."
+            ),
             n => format!(
-                "No changes. The specification matches the state. {n} records were not read; \
+                "{matches} {n} records were not read; \
                  run pravo drift to compare them with the infrastructure."
             ),
         }

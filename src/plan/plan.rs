@@ -5,6 +5,7 @@ mod seen;
 
 pub use seen::Seen;
 
+use crate::reason::Wording;
 use crate::{Change, OutputChange, OutputFacts, Reason, Summary};
 use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_state::transaction::Commit;
@@ -308,6 +309,14 @@ impl Plan {
         self.header
             .syntax
             .address(&change.address, change.mode, &change.type_name)
+    }
+
+    /// Returns the words in which people get the reasons of this plan.
+    pub fn wording(&self) -> Wording {
+        Wording {
+            syntax: self.header.syntax,
+            lacks_refresh_age: self.summary.lacks_refresh_age,
+        }
     }
 
     /// Returns the spelling of the other addresses that the plan names.

@@ -1,7 +1,7 @@
 //! The reasons why a node is in a plan, and their messages.
 
 use crate::Path;
-use pravo_state::{Address, RecordedLifecycle, Spelling, Term};
+use pravo_state::{Address, RecordedLifecycle, Spelling, Syntax, Term};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -179,32 +179,88 @@ fn short(hash: &str) -> &str {
     }
 }
 
-/// Returns the sentence of each reason, in the words of a root.
-pub fn sentences(reasons: &[Reason], spelling: &Spelling) -> Vec<String> {
-    let sentence = |reason: &Reason| fmt::from_fn(|f| reason.write(f, spelling)).to_string();
-    reasons.iter().map(sentence).collect()
+/// The words in which reasons are given. The default is that of JSON, which programs read and
+/// which is therefore the same for every root.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wording {
+    /// The language, which has its own word for the text of a root.
+    pub syntax: Syntax,
+    /// True if the root sets no refresh age, so that no sentence mentions an age.
+    pub lacks_refresh_age: bool,
 }
 
-/// Uses the words of CUE. Text for users comes from [`sentences`].
+impl Wording {
+    /// Returns the words of a language.
+    pub fn of(syntax: Syntax) -> Self {
+        Self {
+            syntax,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the sentence of each reason.
+    pub fn sentences(self, reasons: &[Reason], spelling: &Spelling) -> Vec<String> {
+        let sentence =
+            |reason: &Reason| fmt::from_fn(|f| reason.write(f, spelling, self)).to_string();
+        reasons.iter().map(sentence).collect()
+    }
+}
+
+/// Returns the sentence of each reason as JSON has it, with the addresses of a root.
+pub fn sentences(reasons: &[Reason], spelling: &Spelling) -> Vec<String> {
+    Wording::default().sentences(reasons, spelling)
+}
+
+/// Uses the words of CUE. Text for users comes from [`Wording::sentences`].
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write(f, &Spelling::default())
+        self.write(f, &Spelling::default(), Wording::default())
     }
 }
 
 impl Reason {
-    fn write(&self, f: &mut fmt::Formatter<'_>, spelling: &Spelling) -> fmt::Result {
+    /// Returns a sentence without the refresh age, if the usual sentence mentions it.
+    fn without_age(&self) -> Option<String> {
+        Some(match self {
+            Self::Refreshed(true) => "refreshed; drift".to_owned(),
+            Self::Refreshed(false) => "refreshed; no drift".to_owned(),
+            Self::RefreshSkipped => "not refreshed".to_owned(),
+            Self::NotRead(age, _) => {
+                format!("not read: the plan did not reach it; the record is {age} old")
+            }
+            Self::MarkedGone => "read again, because it was found gone".to_owned(),
+            Self::OutcomeUnknown => {
+                "read again, because the last apply could not tell what it did".to_owned()
+            }
+            Self::LockLeft(lock) => format!("read again, because {}", stopped_apply(lock)),
+            _ => return None,
+        })
+    }
+
+    fn write(
+        &self,
+        f: &mut fmt::Formatter<'_>,
+        spelling: &Spelling,
+        wording: Wording,
+    ) -> fmt::Result {
+        if wording.lacks_refresh_age
+            && let Some(sentence) = self.without_age()
+        {
+            return f.write_str(&sentence);
+        }
+
+        let noun = wording.syntax.noun();
         let lifecycle = spelling.syntax.word(Term::Lifecycle);
         let spelt =
             |nodes: &[Address]| joined(&Vec::from_iter(nodes.iter().map(|it| spelling.of(it))));
         match self {
             Self::New => f.write_str("not in the state: a new resource"),
-            Self::NotInSpecification => f.write_str("not in the specification"),
+            Self::NotInSpecification => write!(f, "not in the {noun}"),
             Self::Undeclared(cause) => f.write_str(cause),
             Self::OutputChanges(output) => write!(f, "it reads {output}"),
             Self::InputsUnknown(nodes) if nodes.is_empty() => f.write_str(INPUTS_UNKNOWN),
             Self::Tainted => f.write_str("it is tainted, because its create did not finish"),
-            Self::SpecificationChanged(was, now) => specification(f, was, now),
+            Self::SpecificationChanged(was, now) => text_changed(f, noun, was, now),
             Self::InputsUnknown(nodes) => write!(f, "{INPUTS_UNKNOWN}: {}", spelt(nodes)),
             Self::ChangesPending(nodes) => write!(f, "{CHANGES_PENDING} {}", spelt(nodes)),
             Self::Triggered(by) => {
@@ -242,7 +298,11 @@ impl Reason {
             Self::DataDiffers => f.write_str("the data source answered differently"),
             Self::ProviderPlansChange => f.write_str(PROVIDER_PLANS_CHANGE),
             Self::MarkedGone => f.write_str(MARKED_GONE),
-            Self::LockLeft(lock) => left_locked(f, lock),
+            Self::LockLeft(lock) => write!(
+                f,
+                "{}; its real state is read again whatever the refresh age",
+                stopped_apply(lock)
+            ),
             Self::ProviderConfigChanged => {
                 f.write_str("the non-sensitive configuration of its provider changed")
             }
@@ -287,11 +347,11 @@ pub(crate) fn imported_as(id: &str) -> String {
     }
 }
 
-fn specification(f: &mut fmt::Formatter<'_>, was: &str, now: &str) -> fmt::Result {
+fn text_changed(f: &mut fmt::Formatter<'_>, noun: &str, was: &str, now: &str) -> fmt::Result {
     let (was, now) = (short(was), short(now));
     write!(
         f,
-        "the specification changed since the last apply (hash {was} -> {now})"
+        "the {noun} changed since the last apply (hash {was} -> {now})"
     )
 }
 
@@ -306,12 +366,8 @@ fn changed<T: fmt::Display>(f: &mut fmt::Formatter<'_>, what: &str, was: T, now:
     write!(f, "the {what} changed ({was} -> {now})")
 }
 
-fn left_locked(f: &mut fmt::Formatter<'_>, [txn, who, host]: &[String; 3]) -> fmt::Result {
-    write!(
-        f,
-        "an apply (txn {txn}, {who} on host {host}) stopped while this node was locked; its real \
-         state is read again whatever the refresh age"
-    )
+fn stopped_apply([txn, who, host]: &[String; 3]) -> String {
+    format!("an apply (txn {txn}, {who} on host {host}) stopped while this node was locked")
 }
 
 fn normalised(

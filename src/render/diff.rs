@@ -5,7 +5,7 @@
 
 use super::lines::{self, Lists};
 use super::text;
-use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Syntax, Type};
+use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
 use std::collections::BTreeSet;
 
 /// Attributes that tell which object a change is about, so they are shown even if unchanged.
@@ -163,8 +163,7 @@ pub(crate) struct Differ {
     pub(crate) verbose: bool,
     /// If true, sensitive values are shown like any other.
     pub(crate) shows_secrets: bool,
-    /// The language that names the function around JSON in a string.
-    pub(crate) syntax: Syntax,
+
     /// The names on the way to values that are never shown, whatever the schema says.
     hidden: BTreeSet<Vec<String>>,
 }
@@ -243,7 +242,7 @@ impl Differ {
             hide_equal: false,
             verbose: false,
             shows_secrets: false,
-            syntax: Syntax::default(),
+
             hidden: BTreeSet::new(),
         }
     }

@@ -12,10 +12,11 @@ pub mod markdown;
 pub mod paint;
 pub mod plan;
 pub mod results;
+mod signs;
 pub mod terraform_json;
 pub mod terraform_messages;
 pub mod terraform_text;
 pub mod text;
 mod written;
 
-pub use pravo_state::{CallEvent, Spelling};
+pub use pravo_state::{CallEvent, Spelling, Syntax};

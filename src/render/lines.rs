@@ -7,7 +7,7 @@ pub(crate) use strings::{changed_string, json_value};
 
 use super::diff::{Differ, Glyph, Pair, Slot, is_map, plain};
 use super::text;
-use pravo_state::{Data, Syntax};
+use pravo_state::Data;
 
 /// The maximum number of lines of an unchanged part before it is counted instead of shown.
 pub(crate) const MAX_UNCHANGED_LINES: usize = 8;
@@ -31,7 +31,7 @@ pub(crate) fn hidden(count: usize, noun: &str) -> String {
 }
 
 /// Returns the placeholder for a long unchanged value, and the note that counts its parts.
-fn summary(value: &Data, in_map: bool, syntax: Syntax) -> (String, String) {
+fn summary(value: &Data, in_map: bool) -> (String, String) {
     match plain(value) {
         Data::List(items) => ("[…]".to_owned(), hidden(items.len(), "element")),
         Data::Map(entries) if in_map => ("{…}".to_owned(), hidden(entries.len(), "element")),
@@ -43,8 +43,8 @@ fn summary(value: &Data, in_map: bool, syntax: Syntax) -> (String, String) {
             let content = other.as_str().unwrap_or_default();
             match strings::json_value(content).filter(|_| !text::is_block(content)) {
                 Some(json) => {
-                    let (placeholder, note) = summary(&json, true, syntax);
-                    (format!("{}({placeholder})", syntax.json_encoder()), note)
+                    let (placeholder, note) = summary(&json, true);
+                    (format!("json.Marshal({placeholder})"), note)
                 }
                 None => {
                     let note = hidden(content.lines().count(), "line");
@@ -61,7 +61,7 @@ pub(crate) fn folded<'a>(differ: &mut Differ, value: &'a Data, slot: Slot<'_, 'a
     whole(differ, Glyph::None, value, slot);
     if !differ.verbose && differ.lines.len() - start > MAX_UNCHANGED_LINES {
         differ.lines.truncate(start);
-        let (placeholder, note) = summary(value, is_map(slot.shape), differ.syntax);
+        let (placeholder, note) = summary(value, is_map(slot.shape));
         let line = format!("{}{placeholder}{} # {note}", slot.head, slot.tail);
         differ.push(Glyph::None, slot.depth, line);
     }

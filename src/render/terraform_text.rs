@@ -6,6 +6,7 @@
 
 pub mod diagnostic;
 
+pub(crate) mod blocks;
 mod plan;
 mod state;
 mod values;

@@ -5,7 +5,7 @@ use pravo_state::address::push_label;
 
 // The crates below need these for their messages too.
 pub use pravo_plan::some_of;
-pub use pravo_state::diagnostic::{few, shell_word, with_version};
+pub use pravo_state::diagnostic::{shell_word, with_version};
 pub use pravo_state::json::pretty as pretty_json;
 pub use pravo_state::text::one_line;
 pub use pravo_state::time::brief_span;

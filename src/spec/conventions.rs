@@ -34,6 +34,8 @@ pub struct Conventions {
     pub hides_unused_answers: bool,
     /// True if a move or an import counts as a change, although the plan itself records it.
     pub counts_moves_and_imports: bool,
+    /// True if reasons mention a refresh age only where the root sets one.
+    pub hides_default_age: bool,
     /// The language of the root, for the words of messages.
     pub syntax: Syntax,
 }
@@ -79,6 +81,7 @@ impl Conventions {
         replaces_groups: true,
         hides_unused_answers: false,
         counts_moves_and_imports: false,
+        hides_default_age: false,
         syntax: Syntax::Cue,
     };
 
@@ -104,6 +107,7 @@ impl Conventions {
         replaces_groups: false,
         hides_unused_answers: true,
         counts_moves_and_imports: true,
+        hides_default_age: true,
         syntax: Syntax::Terraform,
     };
 }

@@ -4,7 +4,7 @@
 
 use crate::address::push_label;
 use crate::{Address, Mode, Step};
-use crate::{Commands, terraform};
+use crate::{Commands, Spelling, terraform};
 use serde::{Deserialize, Serialize};
 
 /// The language whose words a message uses. Plan files hold it as the flag `is_terraform`.
@@ -64,11 +64,13 @@ impl Syntax {
         }
     }
 
-    /// Names a resource at the top of its diff.
-    pub fn labels(self, address: &Address, mode: Mode, type_name: &str) -> String {
+    /// Names an ephemeral resource in a heading, with its type.
+    pub fn ephemeral_subject(self, address: &Address, type_name: &str) -> String {
         match self {
-            Self::Cue => cue_labels(address),
-            Self::Terraform => self.address(address, mode, type_name) + ":",
+            Self::Cue => format!("{address} ({type_name})"),
+            Self::Terraform => {
+                Spelling::of_folder([type_name.to_owned()].into()).path(address.as_str())
+            }
         }
     }
 
@@ -86,17 +88,18 @@ impl Syntax {
             (Self::Cue, Term::Lifecycle) => "$lifecycle",
             (Self::Cue, Term::Move) => "$from",
             (Self::Cue, Term::Import) => "$import",
+
             (Self::Terraform, Term::Lifecycle) => "lifecycle",
             (Self::Terraform, Term::Move) => "moved",
             (Self::Terraform, Term::Import) => "import",
         }
     }
 
-    /// Returns the function that encodes a value as JSON.
-    pub fn json_encoder(self) -> &'static str {
+    /// Returns the word for all the text of a root: specification, or configuration.
+    pub fn noun(self) -> &'static str {
         match self {
-            Self::Cue => "json.Marshal",
-            Self::Terraform => "jsonencode",
+            Self::Cue => "specification",
+            Self::Terraform => "configuration",
         }
     }
 
@@ -153,6 +156,11 @@ impl Syntax {
             }
         };
         text.to_owned()
+    }
+
+    /// Returns true if objects are written as blocks, with `name = value`.
+    pub fn has_blocks(self) -> bool {
+        self == Self::Terraform
     }
 
     /// Returns true if a plan tells a read that waits for changes from one with unknown arguments.

@@ -66,8 +66,8 @@ impl ApplyRun<'_> {
             let names = graph.list(outdated.iter().map(|(address, _)| address));
             warnings.push(Diagnostic::warning(format!(
                 "changed by another apply since this plan was made, and now different from this \
-                 specification: {}; run {}",
-                names,
+                 {}: {names}; run {}",
+                graph.conventions.syntax.noun(),
                 graph.command("plan")
             )));
         }
@@ -186,7 +186,10 @@ fn line((address, objection): &(Address, Objection), spelling: &Spelling) -> Str
         | Objection::Unproven
         | Objection::Missed => "is declared, but was not planned",
         Objection::NotDeclared => "is recorded, but no longer declared",
-        Objection::Differs => "is recorded with another value than the specification gives it",
+        Objection::Differs => &format!(
+            "is recorded with another value than the {} gives it",
+            spelling.syntax.noun()
+        ),
     };
     format!("  {} {text}", spelling.of(address))
 }

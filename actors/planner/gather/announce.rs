@@ -149,7 +149,8 @@ pub(super) fn nothing_declared(
             1 => "the one resource of the state".to_owned(),
             n => format!("all {n} resources of the state"),
         };
-        format!("the specification declares no resources, so {what} will be destroyed")
+        let noun = graph.conventions.syntax.noun();
+        format!("the {noun} declares no resources, so {what} will be destroyed")
     })
 }
 

@@ -5,6 +5,7 @@ use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Goal, Options};
 use crate::planner::findings::Findings;
 use pravo_plan::drift::Found;
+use pravo_plan::reach::Age;
 use std::time::Duration;
 
 use pravo_plan::{Change, Refresh, Summary};
@@ -26,6 +27,9 @@ pub(super) fn count(
     let mut summary = Summary {
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == Goal::RefreshOnly,
+        lacks_refresh_age: graph.conventions.hides_default_age
+            && *graph.default_age == Age::Always
+            && graph.nodes.iter().all(|node| *node.age == Age::Always),
         ..Summary::default()
     };
     for change in changes {

@@ -84,9 +84,10 @@ impl PlanRun<'_> {
             .map(|it| line(it, &self.context.graph.spelling))
             .collect();
         error.detail = self.context.evaluator.mask(&lines).await;
-        error.detail.push_str(
+        error.detail += &format!(
             "  This is a bug in pravo; please report it. To go on, write the values that these \
-             resources depend on into the specification.",
+             resources depend on into the {}.",
+            self.context.graph.conventions.syntax.noun()
         );
         Err(RunError::of(ErrorKind::Failed, error))
     }

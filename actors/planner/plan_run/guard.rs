@@ -199,9 +199,10 @@ impl PlanRun<'_> {
             let (one, other) = (twin.min(&record.addr), twin.max(&record.addr));
             let text = format!(
                 "{} and {} are the same object, so a change of one changes the other; remove one \
-                 of them from the specification",
+                 of them from the {}",
                 self.spell(one),
-                self.spell(other)
+                self.spell(other),
+                self.context.graph.conventions.syntax.noun()
             );
             self.findings.warn(&record.addr, text);
         }

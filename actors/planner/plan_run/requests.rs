@@ -63,7 +63,10 @@ impl PlanRun<'_> {
             Some(Mode::Data) => "it is a data source; only resources are replaced",
             // It is refused as held.
             None if is_recorded && graph.open.contains(address.as_str()) => return Ok(()),
-            None if is_recorded => "it is not in the specification any more",
+            None if is_recorded => &format!(
+                "it is not in the {} any more",
+                graph.conventions.syntax.noun()
+            ),
             None if self.is_group(address) => {
                 "it names a module or a block with keys; give one -replace for each instance"
             }

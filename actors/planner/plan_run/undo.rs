@@ -121,11 +121,13 @@ impl PlanRun<'_> {
             } else {
                 self.context.nodes.unwritten.add(&record.addr);
             }
+            let syntax = self.context.graph.conventions.syntax;
             let text = format!(
                 "{}: a plan imported an object here, and no apply has confirmed that; the import \
-                 is undone, because this specification has no such {}",
+                 is undone, because this {} has no such {}",
                 self.spell(&record.addr),
-                self.context.graph.conventions.syntax.word(Term::Import)
+                syntax.noun(),
+                syntax.word(Term::Import)
             );
             self.findings.warn(&record.addr, text);
             remaining.remove(&record.addr);

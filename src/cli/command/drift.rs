@@ -71,9 +71,9 @@ fn text(report: &Drift, is_drift: bool) -> String {
 }
 
 fn lines(node: &Drifted) -> String {
-    let mut out = format!("  {}: {}\n", node.address, action(node));
+    let mut out = format!("  {}: {}\n", node.spelling, action(node));
     out.extend(
-        node.reasons
+        node.reasons_in_own_words
             .iter()
             .map(|reason| format!("    - {reason}\n")),
     );

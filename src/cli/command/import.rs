@@ -19,7 +19,8 @@ pub(super) fn run(context: &Context, arguments: &args::Import) -> Result<Code, F
     context.reporter.end_progress();
     let imported = imported?;
 
-    let mut text = format!("Imported {address}. [txn {}]\n", imported.transaction);
+    let name = context.spell(&address);
+    let mut text = format!("Imported {name}. [txn {}]\n", imported.transaction);
     if let Some(file) = &arguments.generate {
         text += &format!("Wrote {}.\n", file.display());
     }

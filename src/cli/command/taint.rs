@@ -5,7 +5,6 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::report::Outcome;
 use pravo_engine::Address;
-use pravo_render::Spelling;
 use serde_json::json;
 
 pub(super) fn taint(context: &Context, address: &Address) -> Result<Code, Failure> {
@@ -14,7 +13,7 @@ pub(super) fn taint(context: &Context, address: &Address) -> Result<Code, Failur
     }
     context.waiting_for_locks(|| context.project.edit_state().taint(address))?;
 
-    let name = in_terraform(address);
+    let name = context.spell(address);
     context.reporter.outcome(
         Outcome::Tainted(&name),
         &format!("{name} is tainted. The next apply replaces its object.\n"),
@@ -29,9 +28,10 @@ pub(super) fn untaint(context: &Context, address: &Address) -> Result<Code, Fail
     }
     context.waiting_for_locks(|| context.project.edit_state().untaint(address))?;
 
+    let name = context.spell(address);
     context.reporter.outcome(
-        Outcome::Untainted(&in_terraform(address)),
-        &format!("{address} is no longer tainted. The next plan reads its object.\n"),
+        Outcome::Untainted(&name),
+        &format!("{name} is no longer tainted. The next plan reads its object.\n"),
         &json!({"untainted": address}),
     );
     Ok(Code::Done)
@@ -45,11 +45,7 @@ fn is_allowed_to_miss(context: &Context, address: &Address) -> Result<bool, Fail
     }
     context.warn(&format!(
         "the state has no record of {}",
-        in_terraform(address)
+        context.spell(address)
     ));
     Ok(true)
-}
-
-fn in_terraform(address: &Address) -> String {
-    Spelling::of_folder(Default::default()).of(address)
 }

@@ -36,7 +36,11 @@ pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Cod
     for address in &addresses {
         context.project.edit_state().unlock(Some(address), true)?;
     }
-    let text = String::from_iter(addresses.iter().map(|it| format!("Released {it}\n")));
+    let text = String::from_iter(
+        addresses
+            .iter()
+            .map(|it| format!("Released {}\n", context.spell(it))),
+    );
     context
         .reporter
         .outcome(Outcome::Unlocked, &text, &json!({"released": addresses}));

@@ -45,6 +45,7 @@ impl Answers {
 
         let chosen = choose(all, asked).map_err(|path| {
             let command = project.quote_command(dir.map_or("why", |_| "why -all"));
+            let path = project.spelling().path(path.as_str());
             format!("the plan has no resource {prefix}{path}; {command} lists all")
         })?;
         for answer in chosen {
@@ -108,7 +109,7 @@ fn reached<'a>(
 
 fn text(answer: &Explanation, prefix: &str, reached: &[String]) -> String {
     let mut text = format!("{prefix}{}: {}\n", answer.spelling, answer.action.as_str());
-    for reason in &answer.reasons {
+    for reason in &answer.reasons_in_own_words {
         text += &format!("  - {reason}\n");
     }
     if !reached.is_empty() {

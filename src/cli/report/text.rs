@@ -1,7 +1,7 @@
 //! Reports to people. With `-format`, standard output gets the plan in that format and nothing
 //! else.
 
-use super::{Reporter, applied, export};
+use super::{Reporter, TypedOutputs, applied, export};
 use crate::args::Formatting;
 use crate::exit::{Code, Failure};
 use crate::printer::Printer;
@@ -51,10 +51,14 @@ impl Reporter for Text {
         export::print(self.ui, project, self.formatting, plan);
     }
 
-    fn applied(&self, _: &Project, applied: &Applied) -> Result<(), Failure> {
+    fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {
         applied::completion(self.ui, applied);
         if !applied.outputs.is_empty() {
-            let outputs = aligned(&applied.outputs)?;
+            let outputs = if project.is_terraform() {
+                TypedOutputs::applied(project, applied, false).text(false)
+            } else {
+                aligned(&applied.outputs)?
+            };
             self.ui.result(&format!("\nOutputs:\n\n{outputs}"));
         }
         applied::next_steps(self.ui, applied);

@@ -1,6 +1,7 @@
 //! Tells the messages of an operation how to write addresses, and the commands that they suggest.
 
 use super::Context;
+use pravo_spec::generate::generated_sources;
 use pravo_state::diagnostic::shell_word;
 use pravo_state::{Commands, Spelling};
 use pravo_terraform::Assignment;
@@ -42,11 +43,17 @@ impl Context {
         self.commands().quote(arguments)
     }
 
-    /// Returns the spelling of the root for a command that does not load it. Without the root's types,
-    /// an address that has two readings stays as it is recorded.
+    /// Returns the spelling of the root for a command that does not load it. The providers that
+    /// `init` has found stand in for the root's types.
     pub(crate) fn spelling(&self) -> Spelling {
+        let sources = generated_sources(&self.schema_directory());
+        let names = sources.iter().filter_map(|it| it.rsplit('/').next());
+
+        // The types of `google-beta` begin with `google`.
+        let starts = names.filter_map(|name| name.split('-').next());
         Spelling {
             syntax: self.kind.syntax(),
+            types: starts.map(str::to_owned).collect(),
             commands: self.commands(),
             ..Spelling::default()
         }

@@ -70,10 +70,11 @@ impl Context {
         };
         Err(Error::refused(format!(
             "{} needs the role admin while a policy asks for approvals ({}), and {} is a writer; \
-             ask an admin, or make the change in the specification and store a plan",
+             ask an admin, or make the change in the {} and store a plan",
             door.name(),
             demand.by.join(", "),
-            member.name
+            member.name,
+            self.kind.syntax().noun()
         )))
     }
 }

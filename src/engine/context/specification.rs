@@ -16,9 +16,16 @@ use pravo_spec::{
 use pravo_state::Diagnostic;
 use std::sync::Arc;
 
-const EVALUATING: &str = "evaluating the specification";
-
 impl Context {
+    /// Names the work of loading the root, for the message that it takes long.
+    fn evaluating(&self) -> &'static str {
+        if self.is_folder() {
+            "evaluating the configuration"
+        } else {
+            "evaluating the specification"
+        }
+    }
+
     /// Loads the whole specification for a plan.
     ///
     /// # Errors
@@ -35,7 +42,8 @@ impl Context {
             Cache::new(directory, stamp)
         });
 
-        let specification = self.while_busy(EVALUATING, || CachedConfig::load(options, cache))?;
+        let specification =
+            self.while_busy(self.evaluating(), || CachedConfig::load(options, cache))?;
         if let Some(folder) = self.folder() {
             folder.check_place(specification.settings())?;
         }
@@ -50,14 +58,14 @@ impl Context {
     pub(crate) fn load(&self) -> Result<Specification, Error> {
         let mut options = self.load_options();
         options.environment = options.environment.without_outputs();
-        Ok(self.while_busy(EVALUATING, || Specification::load(&options))?)
+        Ok(self.while_busy(self.evaluating(), || Specification::load(&options))?)
     }
 
     /// Like [`Context::load`], for a root in any language.
     pub(crate) fn load_any(&self, variables: Variables) -> Result<Box<dyn Language>, Error> {
         let mut options = self.kind.load_options(self, variables)?;
         options.environment = options.environment.without_outputs();
-        Ok(self.while_busy(EVALUATING, || pravo_spec::load(&options))?)
+        Ok(self.while_busy(self.evaluating(), || pravo_spec::load(&options))?)
     }
 
     /// Loads `$settings`, even if the rest of the specification is wrong.
@@ -79,9 +87,12 @@ impl Context {
             Err(broken) => {
                 let reasons = broken.diagnostics().to_vec();
                 let part = self.load_part(Part::Providers, broken)?;
+                let noun = self.kind.syntax().noun();
                 self.warn_of_errors(
-                    "the specification has errors; what the state records is destroyed with the \
-                     providers that it declares",
+                    &format!(
+                        "the {noun} has errors; what the state records is destroyed with the \
+                     providers that it declares"
+                    ),
                     &reasons,
                 );
                 Ok(CachedConfig::of(self.load_options(), part))

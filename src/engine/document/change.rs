@@ -49,9 +49,16 @@ impl<'a> Change<'a> {
         self.change.action
     }
 
-    /// Returns the reasons for that action, as `pravo why` gives them.
+    /// Returns the reasons for that action, as `pravo why -json` gives them.
     pub fn reasons(&self) -> Vec<String> {
         sentences(&self.change.reasons, self.spelling)
+    }
+
+    /// Returns the same reasons in the words of the root's language, for people.
+    pub fn reasons_in_own_words(&self) -> Vec<String> {
+        self.kind
+            .wording
+            .sentences(&self.change.reasons, self.spelling)
     }
 
     /// Returns the present object, with its sensitive values redacted.

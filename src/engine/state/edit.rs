@@ -5,9 +5,8 @@ use crate::context::{Context, ContextGuard, Door};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_actors::plugins::Source;
-use pravo_state::diagnostic::{few, shell_word};
 use pravo_state::record::Moves;
-use pravo_state::{Address, Commands, Mode, Record};
+use pravo_state::{Address, Mode, Record, Spelling};
 use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Records, State, Versioned};
 use std::collections::{BTreeSet, HashMap};
@@ -157,7 +156,7 @@ impl StateEditor {
             refuse_taken(
                 &other.wait(target.state.records())?,
                 &moves,
-                &context.commands(),
+                &context.spelling(),
             )?;
             Ok::<_, Error>((target, moves))
         };
@@ -250,7 +249,8 @@ impl StateEditor {
             let stored = record(context, &edited.state, address)?;
             if stored.mode == Mode::Data {
                 return Err(Error::failed(format!(
-                    "{address} is a data source, and has no object to replace"
+                    "{} is a data source, and has no object to replace",
+                    context.spelling().of(address)
                 )));
             }
             context.wait(edited.locker()?.taint(stored))
@@ -266,9 +266,11 @@ impl StateEditor {
         context.edit(Door::Untaint, |edited| {
             let stored = record(context, &edited.state, address)?;
             if !stored.tainted {
+                let spelling = context.spelling();
                 return Err(Error::failed(format!(
-                    "{address} is not tainted; {} says why a plan changes it",
-                    context.command(&format!("why {}", shell_word(address.as_str())))
+                    "{} is not tainted; {} says why a plan changes it",
+                    spelling.of(address),
+                    context.command(&format!("why {}", spelling.argument(address)))
                 )));
             }
             context.wait(edited.locker()?.untaint(stored))
@@ -329,7 +331,7 @@ fn prepare_moves(
 ) -> Result<Vec<Move>, Error> {
     let records = context.wait(state.records())?;
     let moves = moves_below(context, &records, from, to)?;
-    refuse_taken(&records, &moves, &context.commands())?;
+    refuse_taken(&records, &moves, &context.spelling())?;
 
     // A pulled file may be that of any root.
     if context.options.state_file.is_none() {
@@ -356,17 +358,20 @@ fn moves_below(
     }
 
     if moves.is_empty() {
-        return Err(no_record(from, &context.commands()));
+        return Err(no_record(from, &context.spelling()));
     }
     Ok(moves)
 }
 
-fn refuse_taken(records: &Records, moves: &[Move], commands: &Commands) -> Result<(), Error> {
+fn refuse_taken(records: &Records, moves: &[Move], spelling: &Spelling) -> Result<(), Error> {
     if let Some((_, taken)) = moves.iter().find(|(_, to)| records.contains_key(to)) {
         return Err(Error::failed(format!(
-            "the state has a record of {taken} already; choose another address, or forget that \
+            "the state has a record of {} already; choose another address, or forget that \
              record first with {}",
-            commands.quote(&format!("state rm {}", shell_word(taken.as_str())))
+            spelling.of(taken),
+            spelling
+                .commands
+                .quote(&format!("state rm {}", spelling.argument(taken)))
         )));
     }
     Ok(())
@@ -398,22 +403,28 @@ fn record(context: &Context, state: &State, address: &Address) -> Result<Version
         .filter(|other| other.steps().starts_with(&steps))
         .peekable();
     if below.peek().is_none() {
-        return Err(no_record(address, &context.commands()));
+        return Err(no_record(address, &context.spelling()));
     }
+
+    let spelling = context.spelling();
     Err(Error::failed(format!(
-        "{address} has no record of its own; these records are inside it: {}; name each",
-        few(below, MAX_NAMED)
+        "{} has no record of its own; these records are inside it: {}; name each",
+        spelling.path(address.as_str()),
+        spelling.few(below, MAX_NAMED)
     )))
 }
 
 /// Checks that the specification declares the same types at the new addresses, as far as it loads.
 /// Otherwise the next plan would destroy the objects.
 fn check_declared(context: &Context, moves: &[Move]) -> Result<(), Error> {
+    let spelling = context.spelling();
+    let noun = spelling.syntax.noun();
+
     let addresses = moves.iter().map(|(_, to)| to);
     let Ok(declared) = context.kind.declared_nodes(context) else {
         context.warn_once(format!(
-            "the specification has errors, so it is unknown whether it declares {}",
-            few(addresses, MAX_NAMED)
+            "the {noun} has errors, so it is unknown whether it declares {}",
+            spelling.few(addresses, MAX_NAMED)
         ));
         return Ok(());
     };
@@ -429,8 +440,11 @@ fn check_declared(context: &Context, moves: &[Move]) -> Result<(), Error> {
         {
             let (wanted, found) = (word(node.mode), word(record.mode));
             return Err(Error::failed(format!(
-                "{to} is a {wanted} of type {} in the specification, and {} is a {found} of type {}",
-                node.resource_type.type_name, record.addr, record.origin.type_name
+                "{} is a {wanted} of type {} in the {noun}, and {} is a {found} of type {}",
+                spelling.of(to),
+                node.resource_type.type_name,
+                spelling.of(&record.addr),
+                record.origin.type_name
             )));
         }
     }
@@ -438,9 +452,9 @@ fn check_declared(context: &Context, moves: &[Move]) -> Result<(), Error> {
     if !missing.is_empty() {
         let them = if missing.len() == 1 { "it" } else { "them" };
         context.warn_once(format!(
-            "the specification does not declare {}: declare {them} there before the next apply, \
+            "the {noun} does not declare {}: declare {them} there before the next apply, \
              which destroys {them} otherwise",
-            few(missing, MAX_NAMED)
+            spelling.few(missing, MAX_NAMED)
         ));
     }
     Ok(())
@@ -460,10 +474,12 @@ fn warn_of_other_declarations(context: &Context, records: &[Versioned<Record>], 
         addresses.filter(|address| sources.get(address).is_some_and(|source| **source != to));
     let others: Vec<&Address> = others.collect();
     if !others.is_empty() {
+        let spelling = context.spelling();
         context.warn_once(format!(
-            "the specification declares {} with another provider than {to}; change its import and \
-             run {}",
-            few(others, MAX_NAMED),
+            "the {} declares {} with another provider than {to}; change the source there and run \
+             {}",
+            spelling.syntax.noun(),
+            spelling.few(others, MAX_NAMED),
             context.command("init")
         ));
     }

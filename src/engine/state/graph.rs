@@ -4,7 +4,7 @@ use super::{State, no_record};
 use crate::error::Error;
 use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
 use pravo_render::text::quote;
-use pravo_state::{Address, Commands, Groups};
+use pravo_state::{Address, Groups, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const NOT_RECORDED: &str = "(not recorded)";
 
 /// Recorded resources, and the dependencies between them.
-pub struct ResourceGraph(Graph);
+pub struct ResourceGraph {
+    graph: Graph,
+    spelling: Spelling,
+}
 
 impl State {
     /// Returns the graph of all records, or its part around the records at or below an address.
@@ -20,7 +23,9 @@ impl State {
     /// # Errors
     /// Fails if there is no record at or below that address.
     pub fn graph(&self, around: Option<&Address>) -> Result<ResourceGraph, Error> {
-        recorded_graph(&self.read_records()?, around, &self.context.commands()).map(ResourceGraph)
+        let spelling = self.context.spelling();
+        let graph = recorded_graph(&self.read_records()?, around, &spelling)?;
+        Ok(ResourceGraph { graph, spelling })
     }
 
     /// Returns the transitive dependents of a record.
@@ -30,7 +35,7 @@ impl State {
     pub fn dependents(&self, start: &Address) -> Result<BTreeSet<Address>, Error> {
         let records = self.read_records()?;
         if !records.contains_key(start) {
-            return Err(no_record(start, &self.context.commands()));
+            return Err(no_record(start, &self.context.spelling()));
         }
         let mut readers: BTreeMap<&Address, Vec<&Address>> = BTreeMap::new();
         for (from, to) in edges(&records) {
@@ -54,15 +59,26 @@ impl State {
 }
 
 impl ResourceGraph {
+    /// Returns the same graph with its addresses spelt in the language of the root.
+    #[must_use]
+    pub fn in_own_language(mut self) -> Self {
+        for node in &mut self.graph.nodes {
+            if let Ok(address) = Address::parse_dependency(&node.label) {
+                node.label = self.spelling.of(&address);
+            }
+        }
+        self
+    }
+
     /// Returns true if the graph has no resource.
     pub fn is_empty(&self) -> bool {
-        self.0.nodes.is_empty()
+        self.graph.nodes.is_empty()
     }
 
     /// Returns the edges, each as the addresses of a dependent and of its dependency.
     pub fn edges(&self) -> impl Iterator<Item = (&str, &str)> {
-        let address = |index: usize| self.0.nodes[index].label.as_str();
-        self.0
+        let address = |index: usize| self.graph.nodes[index].label.as_str();
+        self.graph
             .edges
             .iter()
             .map(move |&(from, to)| (address(from), address(to)))
@@ -71,7 +87,12 @@ impl ResourceGraph {
     /// Returns the graph in the language of Graphviz.
     pub fn to_dot(&self) -> String {
         let mut text = "digraph {\n".to_owned();
-        for node in self.0.nodes.iter().filter(|it| it.detail != NOT_RECORDED) {
+        for node in self
+            .graph
+            .nodes
+            .iter()
+            .filter(|it| it.detail != NOT_RECORDED)
+        {
             text += &format!("\t{}\n", quote(&node.label));
         }
         for (from, to) in self.edges() {
@@ -82,7 +103,7 @@ impl ResourceGraph {
 
     /// Returns the graph as a Mermaid diagram.
     pub fn to_mermaid(&self) -> String {
-        self.0.to_mermaid()
+        self.graph.to_mermaid()
     }
 
     /// Draws the graph.
@@ -90,12 +111,12 @@ impl ResourceGraph {
     /// # Errors
     /// Fails if it is too large for an image.
     pub fn to_svg(&self) -> Result<String, Error> {
-        self.0.to_svg().map_err(|TooLarge| {
+        self.graph.to_svg().map_err(|TooLarge| {
             Error::failed(format!(
                 "the graph has {} nodes and {} edges, and an image shows at most {MAX_NODES} and \
                  {MAX_EDGES}; give an address to draw a part, or use -format dot",
-                self.0.nodes.len(),
-                self.0.edges.len()
+                self.graph.nodes.len(),
+                self.graph.edges.len()
             ))
         })
     }
@@ -117,7 +138,7 @@ pub(super) fn edges(records: &Records) -> Vec<(&Address, &Address)> {
 fn recorded_graph(
     records: &Records,
     around: Option<&Address>,
-    commands: &Commands,
+    spelling: &Spelling,
 ) -> Result<Graph, Error> {
     let edges = edges(records).into_iter();
     let all = records.keys().chain(edges.clone().map(|(_, to)| to));
@@ -140,7 +161,7 @@ fn recorded_graph(
     };
     let inside = records.keys().filter(|other| other.is_in(path.as_str()));
     match &Vec::from_iter(inside.map(index))[..] {
-        [] => Err(no_record(path, commands)),
+        [] => Err(no_record(path, spelling)),
         starts => Ok(graph.around(starts)),
     }
 }

@@ -146,7 +146,10 @@ fn one(
 ) -> Result<Released, Error> {
     match context.wait(locker.unlock(address, force))? {
         Unlocked::Released(released) => Ok(released),
-        Unlocked::Free => Err(Error::failed(format!("{address} is not locked"))),
+        Unlocked::Free => {
+            let name = context.spelling().of(address);
+            Err(Error::failed(format!("{name} is not locked")))
+        }
         Unlocked::Live(lock) => {
             let advice = match locker.liveness(&lock.holder) {
                 Liveness::Alive => {

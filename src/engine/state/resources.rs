@@ -79,7 +79,7 @@ impl State {
     /// Fails if there is none at the address.
     pub fn record(&self, address: &Address) -> Result<RecordedResource, Error> {
         self.find_record(address)?
-            .ok_or_else(|| no_record(address, &self.context.commands()))
+            .ok_or_else(|| no_record(address, &self.context.spelling()))
     }
 
     /// Returns the attributes of a record, without the values that may be sensitive.

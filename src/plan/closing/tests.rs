@@ -27,21 +27,21 @@ fn parts_of_the_graph_line_are_left_out_at_zero_and_planned_never() {
 fn the_sentence_without_changes_promises_what_was_read() {
     let mut summary = Summary::default();
     assert_eq!(
-        summary.no_changes_sentence(),
+        summary.no_changes_sentence(Default::default()),
         "No changes. Your infrastructure matches the configuration."
     );
     summary.not_read = 1;
-    assert!(summary.no_changes_sentence().ends_with(
+    assert!(summary.no_changes_sentence(Default::default()).ends_with(
         "1 record was not read; run pravo drift to compare it with the infrastructure."
     ));
     summary.not_read = 21;
-    assert!(summary.no_changes_sentence().ends_with(
+    assert!(summary.no_changes_sentence(Default::default()).ends_with(
         "21 records were not read; run pravo drift to compare them with the infrastructure."
     ));
     summary.refresh_off = true;
     assert!(
         summary
-            .no_changes_sentence()
+            .no_changes_sentence(Default::default())
             .ends_with("Nothing was read from the infrastructure.")
     );
 }

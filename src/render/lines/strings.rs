@@ -3,7 +3,7 @@
 use super::{hidden, whole};
 use crate::diff::{Differ, Glyph, Pair, Shape, Slot};
 use crate::text;
-use pravo_state::{Data, Syntax, json};
+use pravo_state::{Data, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The number of unchanged lines that are shown on each side of a changed one.
@@ -60,9 +60,7 @@ pub(super) fn whole_string(differ: &mut Differ, glyph: Glyph, content: &str, slo
         let suffix = differ.suffix(slot.path);
         differ.push(glyph, depth + 1, format!("\"\"\"{tail}{suffix}"));
     } else if let Some(value) = json_value(content) {
-        in_encoder(differ.syntax, slot, |slot| {
-            whole(differ, glyph, &value, slot)
-        });
+        in_encoder(slot, |slot| whole(differ, glyph, &value, slot));
     } else {
         let (quoted, suffix) = (text::quote(content), differ.suffix(slot.path));
         differ.push(glyph, depth, format!("{head}{quoted}{tail}{suffix}"));
@@ -76,9 +74,7 @@ pub(crate) fn changed_string(differ: &mut Differ, before: &str, after: &str, slo
         && old != new
     {
         let (before, after) = (Some(&old), Some(&new));
-        return in_encoder(differ.syntax, slot, |slot| {
-            differ.value(Pair { before, after }, slot)
-        });
+        return in_encoder(slot, |slot| differ.value(Pair { before, after }, slot));
     }
     if text::is_block(before) || text::is_block(after) {
         return changed_lines(differ, before, after, slot);
@@ -92,13 +88,13 @@ pub(crate) fn changed_string(differ: &mut Differ, before: &str, after: &str, slo
     differ.push(Glyph::Change, slot.depth, line);
 }
 
-/// Calls `render` with the slot for the argument of `json.Marshal(…)` or `jsonencode(…)`.
-fn in_encoder<'a>(syntax: Syntax, slot: Slot<'_, '_>, render: impl FnOnce(Slot<'_, 'a>)) {
+/// Calls `render` with the slot for the argument of `json.Marshal(…)`.
+fn in_encoder<'a>(slot: Slot<'_, '_>, render: impl FnOnce(Slot<'_, 'a>)) {
     render(Slot {
         shape: Shape::Free,
         path: slot.path,
         depth: slot.depth,
-        head: &format!("{}{}(", slot.head, syntax.json_encoder()),
+        head: &format!("{}json.Marshal(", slot.head),
         tail: &format!("){}", slot.tail),
     });
 }

@@ -1,18 +1,18 @@
 //! The text of a plan.
 
-use super::{Style, block_header, name_of, values};
-use crate::diff::{Glyph, Line, Pair, Shape, Slot};
-use crate::paint::Paint;
+use super::blocks::{self, BlockDiff};
+use super::{Style, name_of};
+use crate::diff::{Glyph, Pair};
 use crate::plan::{glyph, policies_line, push_policy};
+use crate::signs::Signs;
 use crate::text;
-use crate::written::with_written;
 use pravo_plan::document::policy_changes;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
+use pravo_state::Address;
 use pravo_state::command::When;
-use pravo_state::{Address, Data};
 use std::cmp::Reverse;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 const NO_CHANGES: &str = "No changes. ";
 
@@ -114,7 +114,7 @@ pub(crate) fn counts_line(plan: &Plan) -> String {
 /// Returns OpenTofu's sentence for a plan without changes, and what pravo has to add to it.
 fn no_changes(plan: &Plan) -> String {
     let summary = &plan.summary;
-    let own = summary.no_changes_sentence();
+    let own = summary.no_changes_sentence(plan.header.syntax);
 
     // A client would take OpenTofu's sentence to mean that nothing is left to do.
     if summary.in_flight > 0 || plan.has_work() {
@@ -127,7 +127,7 @@ fn no_changes(plan: &Plan) -> String {
         return format!("\n{NO_CHANGES}Your infrastructure still matches the configuration.\n");
     }
 
-    let usual = Summary::default().no_changes_sentence();
+    let usual = Summary::default().no_changes_sentence(plan.header.syntax);
     if own == usual {
         format!("\n{usual}\n")
     } else {
@@ -185,7 +185,12 @@ fn push_drift(out: &mut String, saved: &Saved, style: Style) {
             &format!("{} {outcome}", plan.address_of(change)),
             style,
         );
-        push_block(out, change, glyph.columns(), pair, style);
+        push_block(
+            out,
+            &BlockDiff::of_objects(change, pair, style),
+            glyph.columns(),
+            style,
+        );
     }
     *out += if plan.drift.is_empty() {
         AFTER_DRIFT
@@ -202,12 +207,8 @@ fn push_change(out: &mut String, change: &Change, plan: &Plan, style: Style) {
             &format!("{address} (deposed object) will be destroyed"),
             style,
         );
-        let id = id.as_deref().map(|id| ("id", Data::from(id)));
-        let pair = Pair {
-            before: Some(&Data::Map(id.into_iter().collect())),
-            after: None,
-        };
-        push_block(out, change, Glyph::Remove.columns(), pair, style);
+        let block = BlockDiff::of_deposed(change, id.as_deref(), style);
+        push_block(out, &block, Glyph::Remove.columns(), style);
         out.push('\n');
     }
 
@@ -219,25 +220,10 @@ fn push_change(out: &mut String, change: &Change, plan: &Plan, style: Style) {
         *out += &format!("  # ({})\n", text::one_line(&remark));
     }
 
-    let written = &change.extras.write_only_set;
-    let before = with_written(change.before.as_deref(), written);
-    let after = with_written(change.after.as_deref(), written);
-    let (before, after) = match change.action {
-        Action::Create | Action::Read => (None, after.as_deref()),
-        Action::Delete => (before.as_deref(), None),
-        Action::Forget | Action::NoOp => (before.as_deref(), before.as_deref()),
-        Action::Update | Action::Replace => (before.as_deref(), after.as_deref()),
-    };
-
     // Nobody has seen the attributes of an imported object yet.
     let verbose = style.verbose || change.planned_import().is_some();
-    push_block(
-        out,
-        change,
-        glyph(change),
-        Pair { before, after },
-        Style { verbose, ..style },
-    );
+    let block = BlockDiff::of_change(change, Style { verbose, ..style });
+    push_block(out, &block, glyph(change), style);
     out.push('\n');
 }
 
@@ -320,64 +306,13 @@ fn push_heading(out: &mut String, heading: &str, style: Style) {
     *out += &format!("  {}\n", style.paint.bold(&format!("# {heading}")));
 }
 
-/// Writes the block of a resource, with the differences between two of its objects.
-fn push_block(out: &mut String, change: &Change, glyph: &str, pair: Pair<'_>, style: Style) {
-    let extras = &change.extras;
-    let forcing = extras.requires_replace.iter().map(ToString::to_string);
-
-    // A value that is sensitive on either side is hidden on both.
-    let mut differ = style.differ(forcing.collect());
-    differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
-    values::body(&mut differ, pair, values::top(Shape::Block(&change.schema)));
-
-    let header = block_header(&name_of(&change.address, change.mode, &change.type_name));
-    *out += &format!("{} {header} {{\n", style.paint.glyph(glyph));
-    push_lines(out, &differ.lines, style.paint);
-    *out += "    }\n";
+fn push_block(out: &mut String, block: &BlockDiff, glyph: &str, style: Style) {
+    block.push(out, glyph, style.paint, Signs::Indented);
 }
 
 fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
-    let syntax = plan.header.syntax;
-    let labels = Vec::from_iter(plan.outputs.keys().map(|name| syntax.output_name(name)));
-    let Some(width) = labels.iter().map(|it| it.chars().count()).max() else {
-        return;
-    };
-
-    let mut differ = style.differ(BTreeSet::new());
-    for (change, label) in plan.outputs.values().zip(&labels) {
-        let pair = Pair {
-            before: change.before.as_ref(),
-            after: change.after.as_ref(),
-        };
-        let slot = Slot {
-            path: label,
-            head: &format!("{label:<width$} = "),
-            tail: if pair.after.is_none() { " -> null" } else { "" },
-            ..values::top(Shape::Free)
-        };
-
-        let start = differ.lines.len();
-        if change.sensitive && !style.shows_secrets {
-            values::masked(&mut differ, pair, slot);
-        } else {
-            values::value(&mut differ, pair, slot);
-        }
-        // Only its sensitivity changes.
-        if pair.glyph() == Glyph::None {
-            differ.lines[start].glyph = Glyph::Change;
-        }
-    }
-
-    *out += "\nChanges to Outputs:\n";
-    push_lines(out, &differ.lines, style.paint);
-}
-
-/// Writes each line with its glyph right before its text.
-fn push_lines(out: &mut String, lines: &[Line], paint: Paint) {
-    for line in lines {
-        let indent = "    ".repeat(line.depth);
-        let glyph = paint.glyph(line.glyph.columns());
-        *out += format!("{indent}{glyph} {}", line.text).trim_end();
-        out.push('\n');
+    if !plan.outputs.is_empty() {
+        *out += "\nChanges to Outputs:\n";
+        Signs::Indented.push_lines(out, &blocks::outputs(plan, style), style.paint);
     }
 }

@@ -88,9 +88,13 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
             Some(file) => editor.move_records_out(&from, &to, file, true)?,
             None => editor.find_moves(&from, &to)?,
         };
-        let lines = moves
-            .iter()
-            .map(|(from, to)| format!("Would move {from} to {to}\n"));
+        let lines = moves.iter().map(|(from, to)| {
+            format!(
+                "Would move {} to {}\n",
+                context.spell(from),
+                context.spell(to)
+            )
+        });
         context.report(&String::from_iter(lines), &json!({"would_move": moves}));
         return Ok(Code::Done);
     }
@@ -100,13 +104,13 @@ pub(super) fn relocate(context: &Context, from: &str, to: &str) -> Result<Code, 
         None => context.waiting_for_locks(|| editor.move_records(&from, &to))?,
     };
     let mut document = json!({"moved": {"from": from.as_str(), "to": to.as_str()}});
-    let moved = moves.iter().map(|(from, to)| (from.as_str(), to.as_str()));
-    document["records"] = moved
-        .clone()
+    document["records"] = moves
+        .iter()
         .map(|(from, to)| json!({"from": from, "to": to}))
         .collect();
-    let lines: String = moved
-        .map(|(from, to)| format!("Moved {from} to {to}\n"))
+    let lines: String = moves
+        .iter()
+        .map(|(from, to)| format!("Moved {} to {}\n", context.spell(from), context.spell(to)))
         .collect();
     context
         .reporter
@@ -151,7 +155,7 @@ pub(super) fn recover(context: &Context, file: &Path) -> Result<Code, Failure> {
                 format!("left alone: the state was written since (it holds revision {revision})")
             }
         };
-        lines.push_str(&format!("{address}: {became}\n"));
+        lines.push_str(&format!("{}: {became}\n", context.spell(address)));
     }
     if left > 0 {
         let mut failure = Failure::new(format!(

@@ -14,6 +14,12 @@ pub(super) fn graph(
 ) -> Result<Code, Failure> {
     let around = around.map(address).transpose()?;
     let graph = context.project.state()?.graph(around.as_ref())?;
+    // JSON keeps the addresses of the records, because programs read it.
+    let graph = if context.global.json {
+        graph
+    } else {
+        graph.in_own_language()
+    };
     let edges = graph.edges();
 
     context.ui.result(&match format {
@@ -44,7 +50,10 @@ pub(super) fn dependents(context: &Context, text: &str) -> Result<Code, Failure>
         let addresses: Vec<&str> = found.iter().map(|address| address.as_str()).collect();
         pretty_json(&serde_json::json!(addresses))
     } else {
-        found.iter().map(|address| format!("{address}\n")).collect()
+        found
+            .iter()
+            .map(|address| context.spell(address) + "\n")
+            .collect()
     };
     context.ui.result(&shown);
     Ok(Code::Done)

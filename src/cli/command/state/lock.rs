@@ -16,13 +16,13 @@ pub(super) fn list(context: &Context) -> Result<Code, Failure> {
     } else if locks.found.is_empty() && locks.unreadable.is_empty() {
         "No locks or reservations held.\n".to_owned()
     } else {
-        locks.found.iter().map(line).collect()
+        locks.found.iter().map(|lock| line(context, lock)).collect()
     };
     context.ui.result(&text);
     Ok(Code::Done)
 }
 
-fn line(lock: &Lock) -> String {
+fn line(context: &Context, lock: &Lock) -> String {
     let holder = lock.holder();
     let who = one_line(holder.name());
     let command = one_line(holder.command);
@@ -44,7 +44,7 @@ fn line(lock: &Lock) -> String {
     } else {
         ""
     };
-    format!("{} {how}{remark}\n", lock.address())
+    format!("{} {how}{remark}\n", context.spell(lock.address()))
 }
 
 /// Releases one lock, or every stale one.
@@ -67,10 +67,10 @@ pub(super) fn unlock(
         return Ok(Code::Done);
     }
     let lines = released.iter().map(|released| match &released.lock {
-        Some(lock) => format!("Released {}", line(lock)),
+        Some(lock) => format!("Released {}", line(context, lock)),
         None => format!(
             "Released {}, whose lock could not be read\n",
-            released.address
+            context.spell(&released.address)
         ),
     });
     context.report(&lines.collect::<String>(), &document);

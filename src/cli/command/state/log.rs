@@ -5,6 +5,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::Address;
 use pravo_engine::state::{LoggedChange, Transaction, TransactionStatus};
+use pravo_render::Spelling;
 use pravo_render::text::{one_line, pretty_json};
 
 /// Runs the command.
@@ -36,15 +37,16 @@ pub(super) fn run(
 
     let mut out = String::new();
     for transaction in chosen {
-        push(&mut out, transaction, &wanted);
+        push(&mut out, transaction, &wanted, context.spelling());
     }
     context.ui.result(&out);
-    if let Some(address) = address
+    if let Some(path) = &wanted.below
         && limit > 0
         && shown.is_empty()
         && silent.is_empty()
     {
-        context.ui.note(&format!("No transaction names {address}."));
+        let path = context.spelling().path(path.as_str());
+        context.ui.note(&format!("No transaction names {path}."));
     }
     if !silent.is_empty() && limit > shown.len() {
         context.ui.note(&match silent.len() {
@@ -91,7 +93,7 @@ impl Wanted {
     }
 }
 
-fn push(out: &mut String, transaction: &Transaction, wanted: &Wanted) {
+fn push(out: &mut String, transaction: &Transaction, wanted: &Wanted, spelling: &Spelling) {
     let caller = transaction.caller();
     let mut who = format!("{}@{}", caller.user, caller.host);
     if let Some(actor) = caller.actor {
@@ -129,12 +131,12 @@ fn push(out: &mut String, transaction: &Transaction, wanted: &Wanted) {
         add_line("error: ", line);
     }
     for change in transaction.changes().filter(|it| wanted.shows(it)) {
-        add_line("", &one_line(&describe(&change)));
+        add_line("", &one_line(&describe(&change, spelling)));
     }
     out.push('\n');
 }
 
-fn describe(change: &LoggedChange<'_>) -> String {
+fn describe(change: &LoggedChange<'_>, spelling: &Spelling) -> String {
     let revisions = match (change.before_revision, change.after_revision) {
         (0, 0) => String::new(),
         _ if change.action == "move-from" => String::new(),
@@ -145,5 +147,9 @@ fn describe(change: &LoggedChange<'_>) -> String {
         "unlock" => " (a create was cut off; look for an object nobody manages)",
         _ => " (result not known)",
     };
-    format!("{} {}{revisions}{doubt}", change.action, change.address)
+    format!(
+        "{} {}{revisions}{doubt}",
+        change.action,
+        spelling.of(change.address)
+    )
 }

@@ -1,10 +1,11 @@
-//! `pravo state show`: one record, its bookkeeping as comments and its attributes as CUE.
+//! `pravo state show`: one record in the language of its root, with its bookkeeping as comments.
 
 use super::address;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::state::{Attribute, RecordedResource};
 use pravo_engine::{Error, State, Time};
+use pravo_render::Spelling;
 use pravo_render::text::{brief_span, json_value, label, with_version};
 
 /// Runs the command.
@@ -22,11 +23,18 @@ pub(super) fn run(context: &Context, given: &str) -> Result<Code, Failure> {
         return Ok(Code::Done);
     }
 
-    let attributes = as_struct(state.attributes(&record))
-        .map_err(|error| format!("the record of {address}: {error}"))?;
-    context
-        .ui
-        .result(&(comments(&record, state.now()) + &attributes));
+    let facts = facts(&record, state.now(), context.spelling());
+    let comments =
+        |start: &str| String::from_iter(facts.iter().map(|it| format!("{start} {it}\n")));
+
+    let text = if context.global.is_terraform {
+        as_opentofu(context, &state, &record)? + &comments("#")
+    } else {
+        let attributes = as_struct(state.attributes(&record))
+            .map_err(|error| format!("the record of {address}: {error}"))?;
+        comments("//") + &attributes
+    };
+    context.ui.result(&text);
     Ok(Code::Done)
 }
 
@@ -44,15 +52,19 @@ pub(in crate::command) fn as_opentofu(
     }
 }
 
-fn comments(record: &RecordedResource, now: Time) -> String {
-    let mut out = format!(
-        "// {} (provider {} as {}, schema version {}, revision {})\n",
-        record.address(),
+/// Returns what the state knows of a record besides its attributes, line by line.
+fn facts(record: &RecordedResource, now: Time, spelling: &Spelling) -> Vec<String> {
+    let mut facts = vec![format!(
+        "{} (provider {} as {}, schema version {}, revision {})",
+        spelling
+            .syntax
+            .address(record.address(), record.mode(), record.type_name()),
         with_version(record.provider(), record.provider_version()),
         record.provider_key(),
         record.schema_version(),
         record.revision()
-    );
+    )];
+
     let ago = |time: Option<Time>, word: &str| {
         time.map(|time| format!("{word} {} ago", brief_span(now.since(time))))
     };
@@ -67,34 +79,33 @@ fn comments(record: &RecordedResource, now: Time) -> String {
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     if !parts.is_empty() {
-        out.push_str(&format!("// {}\n", parts.join(", ")));
+        facts.push(parts.join(", "));
     }
+
     if !record.dependencies().is_empty() {
-        let names: Vec<&str> = record
-            .dependencies()
-            .iter()
-            .map(|address| address.as_str())
-            .collect();
-        out.push_str(&format!("// depends on {}\n", names.join(", ")));
+        let names = spelling.all(record.dependencies());
+        facts.push(format!("depends on {}", names.join(", ")));
     }
     if record.is_imported() {
-        out.push_str("// imported, and not applied since\n");
+        facts.push("imported, and not applied since".to_owned());
     } else if record.config_hash().is_none() {
-        out.push_str("// last apply did not finish\n");
+        facts.push("last apply did not finish".to_owned());
     }
     if let Some(from) = record.moved_from() {
-        out.push_str(&format!("// moved from {from}, and not applied since\n"));
+        facts.push(format!(
+            "moved from {}, and not applied since",
+            spelling.of(from)
+        ));
     }
-    if let Some(drifted) = ago(record.drifted_at(), "drifted") {
-        out.push_str(&format!("// {drifted}\n"));
-    }
+
+    facts.extend(ago(record.drifted_at(), "drifted"));
     if record.is_gone() {
-        out.push_str("// gone\n");
+        facts.push("gone".to_owned());
     }
     if let left @ 1.. = record.deposed_objects() {
-        out.push_str(&format!("// replaced objects that still exist: {left}\n"));
+        facts.push(format!("replaced objects that still exist: {left}"));
     }
-    out
+    facts
 }
 
 /// Writes the attributes as a CUE struct. Values that may be sensitive become `_` with a comment.

@@ -5,7 +5,8 @@ use crate::exit::Failure;
 use crate::render::steps::in_words;
 use pravo_engine::Time;
 use pravo_engine::stored::{Counts, PlanStatus, Review, StoredPlans};
-use pravo_render::text::{counted, few, one_line};
+use pravo_render::Spelling;
+use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
 /// Runs the command.
@@ -16,7 +17,7 @@ pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<
     let mut text = String::new();
     let mut plans = Vec::new();
     for review in &reviews.found {
-        text += &heading(stored.now(), review);
+        text += &heading(stored.now(), review, context.spelling());
         text += &details(review);
         if let Some([reason, ..]) = review.differences.as_deref()
             && review.status != PlanStatus::PartlyStale
@@ -38,7 +39,7 @@ pub(super) fn run(context: &Context, stored: &StoredPlans, all: bool) -> Result<
     Ok(())
 }
 
-fn heading(now: Time, review: &Review) -> String {
+fn heading(now: Time, review: &Review, spelling: &Spelling) -> String {
     let expires = format!(
         "expires in {}",
         in_words(review.expires.since(now), u64::div_ceil)
@@ -53,7 +54,7 @@ fn heading(now: Time, review: &Review) -> String {
         PlanStatus::PartlyStale => format!(
             "{} of {all} conflict\n  conflicts: {}\n  {} applies the rest",
             review.conflicts.len(),
-            few(&review.conflicts, 20),
+            spelling.few(&review.conflicts, 20),
             review.apply_live_command()
         ),
         PlanStatus::Stale(reason) => reason.to_owned(),

@@ -1,0 +1,74 @@
+//! Writes the values of a plan in Terraform's language.
+
+use super::{Notation, Style, glyph, has_diff};
+use crate::diff::{Glyph, Line};
+use crate::signs::Signs;
+use crate::terraform_text;
+use crate::terraform_text::blocks::{self, BlockDiff};
+use pravo_plan::{Change, Plan};
+
+/// The notation of a Terraform folder.
+pub(super) struct Terraform {
+    pub(super) style: Style,
+    pub(super) signs: Signs,
+}
+
+impl Terraform {
+    fn block_style(&self) -> terraform_text::Style {
+        terraform_text::Style {
+            paint: self.style.paint,
+            verbose: self.style.verbose,
+            shows_secrets: false,
+        }
+    }
+}
+
+impl Notation for Terraform {
+    fn comment_start(&self) -> &'static str {
+        "  #"
+    }
+
+    fn push_deposed(&self, out: &mut String, change: &Change, id: &str) {
+        let block = BlockDiff::of_deposed(change, Some(id), self.block_style());
+        block.push(out, Glyph::Remove.columns(), self.style.paint, self.signs);
+    }
+
+    fn push_diff(&self, out: &mut String, change: &Change) {
+        let lifecycle = lifecycle_block(change);
+        let (mut block, sign) = if change.deferred() || has_diff(change) {
+            (
+                BlockDiff::of_change(change, self.block_style()),
+                glyph(change),
+            )
+        } else if lifecycle.is_empty() {
+            return;
+        } else {
+            (BlockDiff::empty(change), Glyph::Change.columns())
+        };
+
+        block.lines.extend(lifecycle);
+        block.push(out, sign, self.style.paint, self.signs);
+    }
+
+    fn push_outputs(&self, out: &mut String, plan: &Plan) {
+        let lines = blocks::outputs(plan, self.block_style());
+        out.push_str("Changes to Outputs:\n");
+        self.signs.push_lines(out, &lines, self.style.paint);
+    }
+}
+
+/// Returns the nested block for the lifecycle settings that change. It has no lines if none does.
+fn lifecycle_block(change: &Change) -> Vec<Line> {
+    let settings = change.lifecycle_settings();
+    if settings.is_empty() {
+        return Vec::new();
+    }
+
+    let line = |glyph, depth, text| Line { glyph, depth, text };
+    let mut lines = vec![line(Glyph::Change, 1, "lifecycle {".to_owned())];
+    for (name, values) in settings {
+        lines.push(line(Glyph::Change, 2, format!("{name} = {values}")));
+    }
+    lines.push(line(Glyph::None, 1, "}".to_owned()));
+    lines
+}
