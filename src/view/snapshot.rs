@@ -11,6 +11,7 @@ pub(crate) use plans::{Changes, FILE, Plans, ShownPlan};
 pub(crate) use resources::{Resource, Resources, natural_order, public_values};
 
 use pravo_engine::{Diagnostic, Project, State, Time};
+use pravo_render::Spelling;
 use std::sync::Arc;
 
 /// A state as it was read. A part that could not be read is that of the snapshot before.
@@ -20,6 +21,8 @@ pub(crate) struct Snapshot {
     pub(crate) version: u64,
     /// The name of the root, for the heading.
     pub(crate) title: String,
+    /// Spells addresses in the language of the root.
+    pub(crate) spelling: Arc<Spelling>,
     /// `None` if the state has never been opened.
     pub(crate) state: Option<Arc<State>>,
     /// `None` if the records have never been read.
@@ -31,11 +34,12 @@ pub(crate) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Returns a snapshot that has only the title of a project.
+    /// Returns a snapshot that has only the title and the spelling of a project.
     pub(crate) fn empty(project: &Project) -> Self {
         let name = project.root().file_name().unwrap_or_default();
         Self {
             title: name.display().to_string(),
+            spelling: Arc::new(project.spelling()),
             ..Self::default()
         }
     }
@@ -49,7 +53,7 @@ impl Snapshot {
     pub(crate) fn prepare_search(&self) {
         if let Some(state) = &self.state {
             for resource in self.resources.all() {
-                resource.search_text(state);
+                resource.search_text(state, self.spelling.syntax);
             }
         }
     }

@@ -256,3 +256,48 @@ export async function problems_are_named_and_the_rest_still_shows(root) {
   await draws(page, ["db", "net.subnet", "net.vpc", "web"]);
   await isAccessible(page);
 }
+
+/** @param {Root} root */
+export async function a_folder_is_shown_as_terraform_writes_it(root) {
+  root.write("site/main.tf", `
+variable "title" {}
+resource "terraform_data" "port" {
+  for_each = toset(["80", "443"])
+  input    = { title = var.title }
+}`);
+  const declare = (/** @type {string} */ blog) => root.write("main.tf", `
+module "site" {
+  source   = "./site"
+  for_each = { blog = "${blog}", shop = "Shop" }
+  title    = each.value
+}
+resource "terraform_data" "dns" { depends_on = [module.site] }`);
+  declare("Blog");
+  root.run("ada", "init");
+  root.run("ada", "apply", "-auto-approve");
+  declare("News");
+  const id = root.store("eve");
+
+  const name = 'module.site["blog"].terraform_data.port["80"]';
+  const page = await root.open(await root.view());
+  await page.click("#list .row.group");
+  await page.click('#list [data-key="module.site"]');
+  await shows(page, "#list .row.group code", '["blog"]');
+  await page.fill("#search", name);
+  await shows(page, "#list .found", "1 resource");
+  await page.click("#list a.row");
+  await shows(page, "#inspector h2", name);
+  await shows(page, "#inspector .attributes", '"title" = "Blog"');
+  await shows(page, "#caption", `Around ${name}`);
+  await shows(page, "#canvas .box", 'module.site["blog"]…port["80"]');
+  await shows(page, "#canvas .box", "terraform_data.dns");
+
+  await page.click('#tabs [data-key="Plans"]');
+  await page.click(`#list [data-key="${id}"]`);
+  await page.click(box('module.site.blog.terraform_data.port."80"'));
+  await shows(page, "#inspector .diff", 'resource "terraform_data" "port" {');
+  await shows(page, "#inspector .diff", 'title = "Blog" -> "News"');
+  await shows(page, "#inspector .reasons", "the configuration changed");
+  assert.doesNotMatch(await page.locator("body").innerText(), /site\.blog|\."80"/);
+  await isAccessible(page);
+}

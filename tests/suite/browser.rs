@@ -33,4 +33,5 @@ scenarios![
     markup_stays_text,
     an_exported_plan_needs_no_server,
     problems_are_named_and_the_rest_still_shows,
+    a_folder_is_shown_as_terraform_writes_it,
 ];

@@ -26,8 +26,9 @@ impl<'a> Scope<'a> {
             age.is_none_or(|age| age >= Duration::from_secs(question.age))
         };
         let has_word = |resource: &Resource, word: &str| {
+            let syntax = self.snapshot.spelling.syntax;
             self.state()
-                .is_some_and(|state| resource.search_text(state).contains(word))
+                .is_some_and(|state| resource.search_text(state, syntax).contains(word))
         };
         let all = self.snapshot.resources.all().iter();
         let matching = all.filter(|resource| {

@@ -13,6 +13,8 @@ const EXCERPT: usize = 80;
 pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let (mut matches, words) = (scope.matches(), scope.words());
     let (count, under, limit) = (matches.len(), &scope.question.under, scope.question.limit());
+    let group_name = scope.path_name(under);
+
     let mut answer = if words.is_empty() {
         page(
             by_next_step(&matches, under.len()),
@@ -22,18 +24,17 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
                     [only] => scope.row(only),
                     _ => json!({"under": path, "marks": scope.marks(members.iter().copied())}),
                 };
-                let whole = if let [only] = members[..] {
-                    only.as_str()
-                } else {
-                    path
+                let whole = match members[..] {
+                    [only] => scope.name(only),
+                    _ => scope.path_name(path),
                 };
-                row["label"] = last_step(whole, under).into();
+                row["label"] = last_step(&whole, &group_name).into();
                 row
             },
         )
     } else {
         // Matches in the address come first.
-        matches.sort_by_cached_key(|address| missing_word(address, &words).is_some());
+        matches.sort_by_cached_key(|address| missing_word(scope, address, &words).is_some());
         page(matches, limit, |address| {
             let mut row = scope.row(address);
             row["match"] = excerpt(scope, address, &words).into();
@@ -41,6 +42,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         })
     };
     answer["matches"] = count.into();
+    answer["groupName"] = group_name.into();
     if count == 0 {
         answer["empty"] = scope.why_no_match().into();
     }
@@ -48,8 +50,8 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
 }
 
 /// Returns the first word that is not in an address.
-fn missing_word<'a>(address: &Address, words: &'a [String]) -> Option<&'a str> {
-    let address = address.as_str().to_lowercase();
+fn missing_word<'a>(scope: &Scope<'_>, address: &Address, words: &'a [String]) -> Option<&'a str> {
+    let address = scope.name(address).to_lowercase();
     words
         .iter()
         .map(String::as_str)
@@ -58,14 +60,19 @@ fn missing_word<'a>(address: &Address, words: &'a [String]) -> Option<&'a str> {
 
 /// Returns the attribute by which a resource was found, if it was not found by its address.
 fn excerpt(scope: &Scope<'_>, address: &Address, words: &[String]) -> Option<String> {
-    let word = missing_word(address, words)?;
+    let word = missing_word(scope, address, words)?;
     let values = public_values(scope.state()?, scope.record(address)?);
     values.iter().find_map(|(name, value)| {
         let line = value
             .lines()
             .find(|line| line.to_lowercase().contains(word))?;
+        let separator = if scope.snapshot.spelling.syntax.has_blocks() {
+            " = "
+        } else {
+            ": "
+        };
         Some(format!(
-            "{name}: {}",
+            "{name}{separator}{}",
             String::from_iter(line.trim().chars().take(EXCERPT))
         ))
     })

@@ -45,6 +45,7 @@ pub(super) fn lock(snapshot: &Snapshot, address: &Address) -> Option<Value> {
     let lock = snapshot.activity.locks.get(address)?;
     Some(json!({
         "address": address,
+        "name": snapshot.spelling.of(address),
         "isReservation": lock.is_reservation(),
         "isStale": lock.is_stale(),
         "who": lock.holder().name(),

@@ -55,7 +55,10 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
                 "marks": scope.marks(part.members.iter().copied()),
             });
             match part.members[..] {
-                [only] => fields["address"] = only.as_str().into(),
+                [only] => {
+                    fields["address"] = only.as_str().into();
+                    fields["name"] = scope.name(only).into();
+                }
                 _ if part.is_rest => {}
                 _ => {
                     fields["group"] = json!({"under": part.under, "type": type_filter(scope, part)})
@@ -72,6 +75,8 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         "boxes": Vec::from_iter(boxes),
         "edges": Vec::from_iter(edges),
         "count": count,
+        "groupName": scope.path_name(&scope.question.under),
+        "selectedName": selected.as_ref().map(|it| scope.name(it)),
         "empty": (count == 0).then_some(why_empty),
     }))
 }
@@ -188,19 +193,33 @@ fn type_filter(scope: &Scope<'_>, part: &Part<'_>) -> Option<String> {
 fn node(scope: &Scope<'_>, part: &Part<'_>) -> Node {
     let count = counted(part.members.len(), "resource");
     let (label, detail) = match (&part.members[..], type_filter(scope, part)) {
-        ([only], _) if scope.is_data_source(only) => {
-            (only.to_string(), format!("data {}", scope.kind(only)))
-        }
-        ([only], _) => (only.to_string(), scope.kind(only).to_owned()),
+        ([only], _) if scope.is_data_source(only) => (
+            short_name(scope, only),
+            format!("data {}", scope.kind(only)),
+        ),
+        ([only], _) => (short_name(scope, only), scope.kind(only).to_owned()),
         (all, _) if part.is_rest => (format!("{} more", all.len()), "see the list".to_owned()),
         (_, Some(kind)) if part.under.is_empty() => (kind, count),
-        (all, Some(kind)) => (part.under.to_owned(), format!("{} × {kind}", all.len())),
-        (_, None) => (part.under.to_owned(), count),
+        (all, Some(kind)) => (
+            scope.path_name(part.under),
+            format!("{} × {kind}", all.len()),
+        ),
+        (_, None) => (scope.path_name(part.under), count),
     };
     Node {
         label: shorten(&label),
         detail: shorten(&detail),
     }
+}
+
+/// Returns the label of a resource. A long address loses its type first, since the box names that
+/// in its second line.
+fn short_name(scope: &Scope<'_>, address: &Address) -> String {
+    let name = scope.name(address);
+    if name.chars().count() <= LONGEST_LABEL {
+        return name;
+    }
+    name.replacen(&format!(".{}.", scope.kind(address)), "…", 1)
 }
 
 /// Cuts the middle out of a long text. Both ends of an address tell it from others.

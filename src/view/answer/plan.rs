@@ -5,6 +5,7 @@ use super::scope::Scope;
 use crate::snapshot::{ShownPlan, Snapshot};
 use pravo_engine::stored::{PlanStatus, Review};
 use pravo_engine::{Address, TextOptions};
+use pravo_render::Spelling;
 use pravo_render::text::shell_word;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -14,7 +15,7 @@ const MOST_NAMED: usize = 20;
 
 pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
     let mut row = match &plan.review {
-        Some(review) => stored_row(review),
+        Some(review) => stored_row(review, &snapshot.spelling),
         None => plan.changes(None).map_or(json!({}), |changes| {
             let document = &changes.plan;
 let summary = document.summary();
@@ -32,7 +33,7 @@ let summary = document.summary();
     row
 }
 
-fn stored_row(review: &Review) -> Value {
+fn stored_row(review: &Review, spelling: &Spelling) -> Value {
     let approvers = review.approvals.iter().map(|it| &it.name);
     json!({
         "author": review.author,
@@ -47,7 +48,7 @@ fn stored_row(review: &Review) -> Value {
             },
             "isOpen": review.status.is_open(),
             "expires": review.expires,
-            "conflicts": page(&review.conflicts, MOST_NAMED, |address| json!(address)),
+            "conflicts": page(&review.conflicts, MOST_NAMED, |it| json!(spelling.of(it))),
             "approvedBy": Vec::from_iter(approvers),
             "demand": review.verdict.approvals_needed.as_ref().map(ToString::to_string),
             "missing": review.missing,
@@ -80,7 +81,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let mut listed = Vec::from_iter(changes.all());
     listed.sort_by_key(|change| !change.destroys());
     let overlaps = overlaps(scope.snapshot, shown).into_iter().map(|(id, addresses)| {
-        json!({"id": id, "addresses": page(addresses, MOST_NAMED, |address| json!(address))})
+        json!({"id": id, "addresses": page(addresses, MOST_NAMED, |it| json!(scope.name(it)))})
     });
 
     // The row of a stored plan has its refusals and approvals.

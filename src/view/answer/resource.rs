@@ -5,7 +5,7 @@ use super::scope::Scope;
 use super::{log, page};
 use crate::snapshot::natural_order;
 use pravo_engine::state::RecordedResource;
-use pravo_engine::{Address, TextOptions};
+use pravo_engine::{Address, TextOptions, terraform_value_text};
 use pravo_render::text::{json_value, with_version};
 use serde_json::{Value, json};
 
@@ -52,7 +52,7 @@ fn change(scope: &Scope<'_>, address: &Address) -> Option<Value> {
 
     Some(json!({
         "text": change.to_text(TextOptions::default()),
-        "reasons": change.reasons(),
+        "reasons": change.reasons_in_own_words(),
         "warnings": change.warnings(),
     }))
 }
@@ -64,6 +64,9 @@ fn record(scope: &Scope<'_>, record: &RecordedResource) -> Result<Value, String>
     for attribute in state.attributes(record) {
         let text = match &attribute.value {
             Some(Value::Null) => continue,
+            Some(value) if scope.snapshot.spelling.syntax.has_blocks() => {
+                Some(terraform_value_text(value, &Value::Null))
+            }
             Some(value) => {
                 Some(json_value(value).map_err(|error| format!("{}: {error}", record.address()))?)
             }

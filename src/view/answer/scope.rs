@@ -122,6 +122,23 @@ impl<'a> Scope<'a> {
         text.map(|text| Address::parse(text)).transpose()
     }
 
+    /// Spells the address of a resource in the language of the root.
+    pub(super) fn name(&self, address: &Address) -> String {
+        let spelling = &self.snapshot.spelling;
+        let planned = self.change(address).map(|it| (it.mode(), it.type_name()));
+        let recorded = || self.record(address).map(|it| (it.mode(), it.type_name()));
+
+        match planned.or_else(recorded) {
+            Some((mode, kind)) => spelling.syntax.address(address, mode, kind),
+            None => spelling.of(address),
+        }
+    }
+
+    /// Spells the path that the members of a group begin with.
+    pub(super) fn path_name(&self, path: &str) -> String {
+        self.snapshot.spelling.path(path)
+    }
+
     /// Returns the type of a resource, as planned or else as recorded.
     pub(super) fn kind(&self, address: &Address) -> &'a str {
         let planned = self.change(address).map(|change| change.type_name());
@@ -227,6 +244,8 @@ impl<'a> Scope<'a> {
     /// Returns one resource as a row of a list.
     pub(super) fn row(&self, address: &Address) -> serde_json::Value {
         let (kind, marks) = (self.kind(address), self.marks([address]));
-        serde_json::json!({"address": address, "type": kind, "marks": marks})
+        serde_json::json!({"address": address, "name": self.name(address), "type": kind, 
+            "marks"
+: marks})
     }
 }

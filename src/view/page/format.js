@@ -62,7 +62,7 @@ export function diff(text) {
     const sign = line.slice(0, 3).trim();
     const content = line.slice(4).trimStart();
     // The panel is narrow, so values are not aligned and the indentation is halved.
-    const compact = content.replace(/^([\w$]+:) +/, "$1 ");
+    const compact = content.replace(/^([\w$]+:) +/, "$1 ").replace(/^([\w"-]+) += /, "$1 = ");
     const element = h("div", { class: LINE_CLASSES[sign] }, h("span", {}, sign), h("span", {}, compact));
     element.style.setProperty("--indent", `${Math.max(0, line.length - content.length - 4) / 2}ch`);
     return element;

@@ -106,7 +106,7 @@ export async function resourceDetails(view, address) {
   const back = { href: href({ ...route, resource: "", pane: "" }), "data-key": "close" };
   return [
     h("a", { ...back, class: "close", "aria-label": "Close", title: "Close (Esc)" }, "×"),
-    h("h2", {}, h("code", {}, address)),
+    h("h2", {}, h("code", {}, row.name)),
     h("p", { class: "pills" }, h("code", {}, row.type), rowMarks(overview, row.marks)),
     lock && callout("warning", lockText(overview, lock)),
     record && record.driftedIn.length > 0 &&

@@ -70,7 +70,7 @@ export async function logTab(view) {
   const { transactions, locks, older } = await ask("log", { limit: limit("log") });
   const lockRow = (/** @type {Lock} */ lock) =>
     h("a", { class: "card", href: href({ resource: lock.address }), "data-key": lock.address },
-      h("code", {}, lock.address), h("small", {}, lockText(view.overview, lock)));
+      h("code", {}, lock.name), h("small", {}, lockText(view.overview, lock)));
   return [
     locks.total > 0 && h("h2", {}, "Locks and reservations"),
     ...locks.rows.map(lockRow),

@@ -60,7 +60,6 @@ async function redraw() {
     pictureParts(view).catch((error) => ({ caption: [], canvas: failed(error), legend: [], key: "" })),
   ]);
   if (drawing !== drawings) return;
-  document.title = [view.route.resource, overview.title, "pravo"].filter(Boolean).join(" · ");
   show(byId("title"), title(view.overview));
   show(byId("counts"), counts(view.overview));
   show(byId("notices"), notices(view.overview));
@@ -68,6 +67,8 @@ async function redraw() {
   show(byId("list"), listed);
   show(byId("inspector"), detailed);
   byId("inspector").hidden = !detailed.length;
+  const selected = view.route.resource && byId("inspector").querySelector("h2 code")?.textContent;
+  document.title = [selected, overview.title, "pravo"].filter(Boolean).join(" · ");
   show(byId("caption"), picture.caption);
   show(byId("legend"), picture.legend);
   if (show(byId("canvas"), picture.canvas)) place(picture.key);

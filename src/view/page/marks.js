@@ -112,13 +112,13 @@ export function resourceLink({ overview, route }, row) {
   const attributes = {
     class: "row",
     href: href({ ...route, resource: row.address }),
-    title: row.address,
+    title: row.name,
     "aria-current": row.address === route.resource && "true",
     "data-key": `resource ${row.address}`,
   };
   const detail = row.match ?? (row.did ? `${row.type} · ${row.did}` : row.type);
   return h("a", attributes,
-    h("span", { class: "names" }, h("code", {}, row.label ?? row.address), h("small", {}, detail)),
+    h("span", { class: "names" }, h("code", {}, row.label ?? row.name), h("small", {}, detail)),
     rowMarks(overview, row.marks));
 }
 

@@ -26,7 +26,7 @@ function subject({ overview, route }) {
   if (plan) return [{ plan, under, type }, `${name} and what it reaches`];
   if (txn) return [{ txn, under, type }, "Resources of the transaction"];
   if (route.tab === "plans") return [{ plan: "all", under, type }, "Who plans what"];
-  if (route.resource) return [{ resource: route.resource, up, down }, `Around ${route.resource}`];
+  if (route.resource) return [{ resource: route.resource, up, down }, "Around"];
   const isFiltered = Object.values(filters(route)).some(Boolean);
   return [filters(route), isFiltered ? "Matching resources" : "All resources"];
 }
@@ -58,10 +58,10 @@ function badges({ overview }, { marks, width }) {
  * Returns the words for everything that a box shows.
  * @param {Box} box
  */
-function describe({ address, label, detail, marks }) {
+function describe({ name, label, detail, marks }) {
   const signs = signsOf(marks).map(([name]) => SIGNS[name][1]);
   const plans = marks.plans.length > 0 && `changed by ${counted(marks.plans.length, "plan")}`;
-  return [address ?? label, detail, ...signs, ...flagsOf(marks), plans].filter(Boolean).join(", ");
+  return [name ?? label, detail, ...signs, ...flagsOf(marks), plans].filter(Boolean).join(", ");
 }
 
 /**
@@ -143,11 +143,11 @@ export async function pictureParts(view) {
   const { route } = view;
   const [about, title] = subject(view);
   const picture = await ask("picture", { ...about, resource: route.resource });
-  const group = [about.under, about.type].filter(Boolean).join(" · ");
+  const group = [picture.groupName, about.type].filter(Boolean).join(" · ");
   const outside = href({ ...route, under: "", type: "" });
   const isFolded = picture.boxes.length < picture.count;
   const caption = [
-    h("h2", {}, title),
+    h("h2", {}, about.resource ? `${title} ${picture.selectedName}` : title),
     group && h("a", { class: "pill plain", href: outside, title: "Leave the group" }, `${group} ×`),
     h("small", {}, counted(picture.count, "resource"), isFolded && `, folded into ${picture.boxes.length} boxes`),
     about.resource && h("div", { class: "depths" },

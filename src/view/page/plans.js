@@ -74,7 +74,7 @@ function verdicts(stored) {
   if (!stored.isOpen) return [];
   const { conflicts, demand, missing, approvedBy, differences } = stored;
   const approvals = `Policies ask for ${demand}. ` + (missing ? `It needs ${missing} more.` : "None is missing.");
-  const difference = differences ? differences[0] : "the specification could not be loaded";
+  const difference = differences ? differences[0] : "its files could not be loaded";
   return [
     ...stored.refusals.map((text) => callout("danger", text)),
     conflicts.total > 0 && callout("danger",

@@ -101,7 +101,7 @@ export async function resourcesTab(view) {
   const { overview, route } = view;
   const list = await level(view, route.under);
   const isNarrowed = Object.values(filters(route)).some(Boolean);
-  const found = counted(list.matches, "resource") + (route.under ? ` in ${route.under}` : "");
+  const found = counted(list.matches, "resource") + (route.under ? ` in ${list.groupName}` : "");
   return [
     h("div", { class: "filters" },
       select(view, "type", "Type", choices(overview.types)),

@@ -20,6 +20,7 @@
 /**
  * @typedef {object} Row
  * @property {string} address
+ * @property {string} name The address in the language of the root.
  * @property {string} type
  * @property {Marks} marks
  * @property {string} [label] The address without the path of its group.
@@ -28,7 +29,7 @@
  */
 
 /** @typedef {{under: string, label: string, marks: Marks}} GroupRow */
-/** @typedef {Page<Row | GroupRow> & {matches: number, empty?: string}} List */
+/** @typedef {Page<Row | GroupRow> & {matches: number, groupName: string, empty?: string}} List */
 
 /**
  * @typedef {object} Stored
@@ -89,6 +90,7 @@
 /**
  * @typedef {object} Lock
  * @property {string} address
+ * @property {string} name The address in the language of the root.
  * @property {boolean} isReservation
  * @property {boolean} isStale
  * @property {string} who
@@ -134,6 +136,7 @@
  * @property {string} detail
  * @property {Marks} marks
  * @property {string} [address]
+ * @property {string} [name] The address in the language of the root.
  * @property {{under: string, type: string | null}} [group]
  */
 
@@ -144,6 +147,8 @@
  * @property {Box[]} boxes
  * @property {{from: number, to: number, count: number, path: string}[]} edges
  * @property {number} count
+ * @property {string} groupName The path that the picture is narrowed to, in the language of the root.
+ * @property {string | null} selectedName The selected resource, in the same language.
  * @property {string | null} empty
  */
 

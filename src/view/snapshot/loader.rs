@@ -100,9 +100,12 @@ impl Loader {
     fn open(&mut self) -> Option<Arc<State>> {
         let opened = self.project.state();
         let error = match &opened {
-            Ok(state) => state
-                .specification_error()
-                .map(|error| problem("The specification has errors.", error)),
+            Ok(state) => {
+                let summary = format!("The {} has errors.", self.project.spelling().syntax.noun());
+                state
+                    .specification_error()
+                    .map(|error| problem(&summary, error))
+            }
             Err(error) => Some(problem("The state cannot be opened.", error)),
         };
         self.opening_problems = error.into_iter().chain(self.warnings.try_iter()).collect();
@@ -144,6 +147,9 @@ fn read(snapshot: &mut Snapshot, state: &Arc<State>, errors: &mut Vec<Error>) {
     }
     match Resources::read(state, &snapshot.resources, errors) {
         Ok(resources) => {
+            let spelling = Arc::make_mut(&mut snapshot.spelling);
+            spelling.types.extend(resources.types.keys().cloned());
+
             snapshot.resources = Arc::new(resources);
             snapshot.read_at = Some(state.now());
         }

@@ -2,6 +2,7 @@
 
 use pravo_engine::state::RecordedResource;
 use pravo_engine::{Address, Diagnostic, Error, State};
+use pravo_render::Syntax;
 use serde_json::Value;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, HashMap};
@@ -15,10 +16,13 @@ pub(crate) struct Resource {
 
 impl Resource {
     /// Returns its address, its type and its values that are not sensitive, in lower case.
-    pub(crate) fn search_text(&self, state: &State) -> &str {
+    pub(crate) fn search_text(&self, state: &State, syntax: Syntax) -> &str {
         self.search_text.get_or_init(|| {
-            let mut text = format!("{}\n{}", self.record.address(), self.record.type_name());
-            for (_, value) in public_values(state, &self.record) {
+            let record = &self.record;
+            let name = syntax.address(record.address(), record.mode(), record.type_name());
+
+            let mut text = format!("{name}\n{}", record.type_name());
+            for (_, value) in public_values(state, record) {
                 text.extend(["\n", &value]);
             }
             text.to_lowercase().into()
