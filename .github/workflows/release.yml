@@ -11,16 +11,17 @@ jobs:
   archive:
     strategy:
       matrix:
-        # The oldest Ubuntu, because the binary needs at least the glibc that it was built with.
-        runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15-intel, macos-15]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
       - run: .ci/release
       - name: Check that the tag is the version
-        run: test "v$(target/release/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
+        run: test "v$(target/*/release/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
       - name: Apply a folder with the unpacked archive
         run: |
           tar -xzf target/pravo-*.tar.gz -C "$RUNNER_TEMP" --strip-components 1
@@ -28,7 +29,10 @@ jobs:
           echo 'resource "random_pet" "a" {}' > main.tf
           ./pravo init
           ./pravo apply -auto-approve
-      - uses: actions/upload-artifact@v4
+      - name: Apply a folder in an empty root directory
+        if: runner.os == 'Linux'
+        run: sudo .ci/alone target/*/release/pravo
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: target/pravo-*.tar.gz*
@@ -42,8 +46,8 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           path: archives
           merge-multiple: true
@@ -53,21 +57,21 @@ jobs:
           cat ./*.sha256 > SHA256SUMS
           sha256sum --check SHA256SUMS
           mkdir -p ../image/amd64 ../image/arm64
-          tar -xzf pravo-*-x86_64-unknown-linux-gnu.tar.gz -C ../image/amd64 --strip-components 1
-          tar -xzf pravo-*-aarch64-unknown-linux-gnu.tar.gz -C ../image/arm64 --strip-components 1
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+          tar -xzf pravo-*-x86_64-unknown-linux-musl.tar.gz -C ../image/amd64 --strip-components 1
+          tar -xzf pravo-*-aarch64-unknown-linux-musl.tar.gz -C ../image/arm64 --strip-components 1
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
       - id: names
-        uses: docker/metadata-action@v5
+        uses: docker/metadata-action@v6
         with:
           images: ghcr.io/${{ github.repository }}
           tags: type=semver,pattern={{version}}
-      - uses: docker/build-push-action@v6
+      - uses: docker/build-push-action@v7
         with:
           context: image
           file: .ci/Dockerfile
