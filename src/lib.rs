@@ -1,4 +1,4 @@
-//! Plans and applies infrastructure from a CUE specification.
+//! Plans and applies infrastructure from a Terraform folder or a specification in CUE.
 //!
 //! A [`Project`] does what the `pravo` command does, and enforces the same policies, approvals and
 //! checks for stale plans. It prints nothing and never exits. Sensitive values are redacted, except
