@@ -8,6 +8,7 @@ mod aws;
 mod ci;
 mod cloud;
 mod kubernetes;
+mod readme;
 
 use crate::transcript::stable_lines;
 use crate::world::{World, text};
@@ -66,11 +67,8 @@ pub(crate) fn yaml_in(world: &World, page: &str, name: &str) -> serde_json::Valu
 /// The name of the file that a block is.
 fn file_name(text: &str) -> Option<&str> {
     let name = text.lines().next()?.strip_prefix("// ")?;
-    ([".cue", ".tf", ".tftest.hcl"]
-        .iter()
-        .any(|it| name.ends_with(it))
-        && !name.contains(' '))
-    .then_some(name)
+    ([".cue", ".tf", ".hcl"].iter().any(|it| name.ends_with(it)) && !name.contains(' '))
+        .then_some(name)
 }
 
 /// Returns true if the output is what the page says.
@@ -121,11 +119,6 @@ fn differences(world: &World, block: &Block) -> Vec<String> {
 }
 
 #[test]
-fn the_specification_in_the_readme_gives_the_plan_that_it_shows() {
-    check("README.md");
-}
-
-#[test]
 fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/reference/specification.md");
     check("docs/reference/lifecycle.md");
@@ -135,6 +128,23 @@ fn the_examples_of_the_manual_print_what_it_says() {
     check("docs/guides/review.md");
     check("docs/guides/sealed.md");
     check("docs/guides/restore.md");
+}
+
+#[test]
+fn the_guide_on_backends_can_be_followed() {
+    check("docs/guides/backends.md");
+}
+
+#[test]
+#[ignore = "needs git; .ci/run runs it"]
+fn the_guide_on_jobs_can_be_followed_with_git() {
+    check("docs/guides/jobs.md");
+}
+
+#[test]
+#[ignore = "needs terragrunt"]
+fn the_guide_on_tofu_can_be_followed_with_terragrunt() {
+    check("docs/guides/tofu.md");
 }
 
 #[test]
@@ -192,9 +202,17 @@ fn the_troubles_have_the_messages_that_the_guide_shows() {
 }
 
 fn check(page: &str) {
+    let world = World::new("manual");
+    world.write(
+        ".gitconfig",
+        "[user]\nname = tester\nemail = tester@example.com\n",
+    );
+    check_in(&world, page);
+}
+
+fn check_in(world: &World, page: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(page);
     let page = fs::read_to_string(path).unwrap();
-    let world = World::new("manual");
     let (mut faults, mut ran) = (Vec::new(), 0);
     for block in blocks(&page) {
         match (block.language.as_str(), file_name(&block.text)) {
@@ -206,7 +224,7 @@ fn check(page: &str) {
             }
             ("console" | "console terminal", _) => {
                 ran += 1;
-                faults.extend(differences(&world, &block));
+                faults.extend(differences(world, &block));
             }
             _ => {}
         }
