@@ -98,7 +98,8 @@ pub struct ApplyOptions {
     pub last_check: Option<LastCheck>,
 }
 
-/// Fails if something outside of the state has made a plan stale. It may block.
+/// Runs under the locks of an apply, and fails if something outside of the state has made its plan
+/// stale. It may block.
 pub struct LastCheck(pub Box<dyn FnOnce() -> Result<(), RunError> + Send + Sync>);
 
 impl std::fmt::Debug for LastCheck {

@@ -245,6 +245,27 @@ impl Bucket {
             .await
     }
 
+    /// Writes the item with this ID, in which Terraform expects the MD5 of its state file.
+    ///
+    /// # Errors
+    /// Fails if the table can't be written.
+    pub async fn put_digest(&self, table: &str, id: &str, md5: &str) -> Result<(), Error> {
+        let [table, id, md5] = [table, id, md5].map(str::to_owned);
+        self.run(async move |store| store.requests.put_digest(&table, &id, &md5).await)
+            .await
+    }
+
+    /// Learns from another prefix of the same bucket which conditions the store supports. A probe
+    /// writes an object, which must not lie among the files of others.
+    ///
+    /// # Errors
+    /// Fails if the store ignores a condition on writes.
+    pub async fn probe_through(&self, other: &Self) -> Result<(), Error> {
+        let support = other.run(async |store| store.support().await).await?;
+        self.store.support.set(support).ok();
+        Ok(())
+    }
+
     /// Runs work on the runtime of the bucket.
     fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> Answer<'_, T>
     where

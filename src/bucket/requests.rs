@@ -6,7 +6,7 @@ use crate::Options;
 use crate::blobs::Blobs;
 use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
-use crate::s3::{S3, Surroundings};
+use crate::s3::{JsonCall, S3, Surroundings};
 use crate::secrets::Secrets;
 use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Service, Tag};
 use pravo_state::meta::Cloud;
@@ -108,8 +108,19 @@ impl Requests {
             return Ok(false);
         };
         let verb = format!("read the table {table} for");
-        self.repeat(&verb, "", |_| s3.has_lock_item(table, id))
-            .await
+        let call = JsonCall::get_item(table, id);
+        let answer = self.repeat(&verb, "", |_| s3.call(&call)).await?;
+        Ok(answer.get("Item").is_some())
+    }
+
+    /// Writes the MD5 of a state file into a table of DynamoDB.
+    pub(crate) async fn put_digest(&self, table: &str, id: &str, md5: &str) -> Result<(), Error> {
+        let Service::S3(s3) = &self.service else {
+            return Ok(());
+        };
+        let verb = format!("write the table {table} for");
+        let call = JsonCall::put_digest(table, id, md5);
+        self.repeat(&verb, "", |_| s3.call(&call)).await.map(drop)
     }
 
     /// Returns true if somebody holds the lease of an object. Only Azure has leases.

@@ -5,6 +5,8 @@ mod failure;
 
 pub(crate) use client::Surroundings;
 
+pub(crate) use client::JsonCall;
+
 use crate::failure::{Failure, in_time};
 use crate::lock;
 use crate::meter::Meter;
@@ -82,14 +84,8 @@ impl S3 {
         Ok(Some(Found { bytes, tag, nonce }))
     }
 
-    pub(crate) async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Failure> {
-        client::has_lock_item(
-            &self.location,
-            &self.surroundings,
-            &self.secrets,
-            (table, id),
-        )
-        .await
+    pub(crate) async fn call(&self, call: &JsonCall) -> Result<serde_json::Value, Failure> {
+        client::call(&self.location, &self.surroundings, &self.secrets, call).await
     }
 
     /// Returns true if a listing shows that there is no such object. S3 refuses to read a key that

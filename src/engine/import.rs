@@ -108,11 +108,12 @@ impl Project {
             run.begin_changes()?;
         }
         let imported =
-            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))?;
+            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()));
 
-        if let Some(edited) = state_file {
-            edited.write(context)?;
-        }
+        let imported = match state_file {
+            Some(edited) => imported.and_then(|it| edited.write(context).map(|()| it))?,
+            None => context.publish_after(imported)?,
+        };
         if let Some(file) = file {
             let (schema, config) = imported
                 .written

@@ -172,6 +172,13 @@ impl Context {
             Some((folder, backend)) => {
                 folder.take_over_if_due(stored, backend, settings, access, declared)
             }
+            None if settings.publish_tfstate == Some(true) && access == Access::Write => {
+                Err(Error::failed(format!(
+                    "$settings.publish_tfstate is only for a Terraform folder; remove it, and \
+                     write a state file with {}",
+                    self.command("state export-tfstate")
+                )))
+            }
             None => cue::refuse_other_language(self, stored, access),
         }
     }

@@ -193,8 +193,11 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Incomplete`] if the apply began and failed. Otherwise nothing was changed.
     pub fn apply(self) -> Result<Applied, Error> {
+        let context = self.context.clone();
+        let patience = self.options.lock_timeout;
+
         let applied = self.apply_round().map(|round| round.applied);
-        Applied::default().followed_by(applied)
+        context.publish_after_apply(Applied::default().followed_by(applied), patience)
     }
 
     fn apply_round(mut self) -> Result<Round, Error> {

@@ -24,6 +24,7 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
+use crate::kind::folder::take_over::link;
 use crate::kind::{Access, Opened};
 use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
@@ -253,23 +254,17 @@ impl Run {
 
     /// Applies a plan.
     pub(crate) fn apply(&self, mut options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
-        // Other roots may change while this one waits for its locks.
-        if !self.lock_timeout.is_zero() {
-            let context = self.context.clone();
-            let own = self.location.clone();
-            let is_saved = options.later.is_some();
-            options.last_check = Some(LastCheck(Box::new(move || {
-                context.check_outputs(&own, is_saved)
-            })));
-        }
         let moves_or_imports = plan
             .changes
             .iter()
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
         let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
-        if plan.has_changes() || moves_or_imports || !drift.is_empty() {
+        let will_change = plan.has_changes() || moves_or_imports || !drift.is_empty();
+        if will_change {
             self.begin_changes()?;
         }
+        options.last_check = self.last_check(options.later.is_some(), will_change);
+
         if let Some((folder, backend)) = self.folder().filter(|_| !self.is_temporary) {
             folder.note_place(backend, self.locker.state())?;
         }
@@ -283,6 +278,37 @@ impl Run {
             self.accept_drift(&drift)?;
         }
         Ok(applied)
+    }
+
+    /// Returns what an apply has to do once it has its locks, if there is anything.
+    fn last_check(&self, is_saved: bool, will_change: bool) -> Option<LastCheck> {
+        let state = self.locker.state().clone();
+        let is_published = self.backend.as_ref().is_some_and(|it| it.is_published)
+            || link(&state).is_some_and(|it| it.published.is_some());
+
+        // While this apply waited for its locks, other roots may have changed. And another job may
+        // have published the state, which noted that Terraform's file holds all changes.
+        let checks_outputs = !self.lock_timeout.is_zero();
+        let notes_changes = is_published && will_change;
+        if !checks_outputs && !notes_changes {
+            return None;
+        }
+
+        let context = self.context.clone();
+        let own = self.location.clone();
+        Some(LastCheck(Box::new(move || {
+            if checks_outputs {
+                context.check_outputs(&own, is_saved)?;
+            }
+            if notes_changes {
+                let noted = context.wait(state.change_link(|link| {
+                    link.note_changes();
+                    true
+                }));
+                noted.map_err(|error| RunError::failed(error.to_string()))?;
+            }
+            Ok(())
+        })))
     }
 
     /// Accepts the drift of resources, each given with true if it was gone. One that an apply has

@@ -82,7 +82,8 @@ fn apply_selection(
         .select(selection)
         .map_err(|why| selection_error(&name, &why, &saved.plan.spelling()))?;
     if saved.finished {
-        return Ok(request.already_applied(context, &name));
+        let applied = request.already_applied(context, &name);
+        return request.publish(&context.as_planned(saved), Ok(applied));
     }
 
     let context = &context.as_planned(saved);
@@ -106,7 +107,10 @@ fn apply_selection(
     let selected = part.count();
     let mut applied = expected_of(saved, &part, &context.commands());
     options.later = Some(part.later);
-    let outcome = run.apply(options, part.plan)?;
+    let outcome = match run.apply(options, part.plan) {
+        Ok(outcome) => outcome,
+        Err(error) => return request.publish(context, Err(error)),
+    };
 
     let state = run.locker.state().clone();
     drop(run);
@@ -119,7 +123,7 @@ fn apply_selection(
         done: outcome.done.keys().cloned().collect(),
         remaining: mark_progress(context, source, &state, saved, &outcome),
     });
-    applied.finish(outcome)
+    request.publish(context, applied.finish(outcome))
 }
 
 /// The storage of a saved plan and its progress: a file or the state.
@@ -166,6 +170,10 @@ struct Request {
 }
 
 impl Request {
+    fn publish(&self, context: &Context, result: Result<Applied, Error>) -> Result<Applied, Error> {
+        context.publish_after_apply(result, self.options.lock_timeout)
+    }
+
     fn already_applied(&self, context: &Context, name: &str) -> Applied {
         self.emit(
             context,

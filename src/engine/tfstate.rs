@@ -9,7 +9,8 @@ pub(crate) use export::{Export, Restored, export};
 pub(crate) use places::{Declared, LeftOut, places};
 pub(crate) use whole::Whole;
 
-use pravo_state::terraform::{InstanceName, module_calls, source};
+use pravo_state::hash::sha256_hex;
+use pravo_state::terraform::{InstanceName, Stamp, module_calls, source};
 use pravo_state::{
     Address, AttributePath, Attributes, Deposed, Mode, Opaque, Origin, Output, Outputs, PathStep,
     Record, RecordExtras, Step, TransactionId,
@@ -302,6 +303,29 @@ fn check_format(text: &str) -> Result<(), String> {
         None if head.format_version.is_some() => format!("is the output of \"show -json\"; {PULL}"),
         None => format!("has no field \"version\"; {PULL}"),
     })
+}
+
+/// Returns the version of a state file, also of an encrypted one. A text that is no state file has
+/// only its digest.
+pub(crate) fn version_of(text: &str) -> Stamp {
+    #[derive(Default, Deserialize)]
+    struct Version {
+        lineage: String,
+        serial: u64,
+    }
+
+    let Version { lineage, serial } = serde_json::from_str(text).unwrap_or_default();
+    Stamp {
+        lineage,
+        serial,
+        sha256: sha256_hex(text.as_bytes()),
+        ..Stamp::default()
+    }
+}
+
+/// Returns true if OpenTofu has encrypted a state file.
+pub(crate) fn is_encrypted(text: &str) -> bool {
+    serde_json::from_str::<Head>(text).is_ok_and(|head| head.encrypted_data.is_some())
 }
 
 /// Describes a JSON error without the parser's own message, which may quote a secret.

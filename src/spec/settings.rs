@@ -57,6 +57,8 @@ pub struct Settings {
     pub state: StateLocation,
     /// `$settings.omit_null_outputs`. If true, an output whose value is null is not recorded.
     pub omit_null_outputs: bool,
+    /// `$settings.publish_tfstate`. If true, pravo keeps Terraform's state file up to date.
+    pub publish_tfstate: Option<bool>,
     /// For a Terraform folder, the place of Terraform's own state.
     pub backend: Option<crate::terraform::Backend>,
 }
@@ -69,6 +71,7 @@ impl Default for Settings {
             dialect: None,
             state: StateLocation::Local("pravo.state".into()),
             omit_null_outputs: false,
+            publish_tfstate: None,
             backend: None,
         }
     }

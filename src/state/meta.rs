@@ -69,6 +69,43 @@ pub struct TakeOver {
     pub exported: Option<(String, u64)>,
     /// The number of exports since the import.
     pub exports: u64,
+    /// The versions of the state file that pravo has written since the import.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub published: Option<Publication>,
+}
+
+/// The versions of Terraform's state file that pravo has written.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Publication {
+    /// The serial number of the newest version.
+    pub serial: u64,
+    /// True if pravo has begun an apply or an edit since that version.
+    pub is_outdated: bool,
+    /// The digests of the last few versions. Each is noted before its version is written.
+    pub digests: Vec<String>,
+}
+
+impl TakeOver {
+    /// Returns true if pravo has imported or written the version of the file with this digest.
+    pub fn knows(&self, digest: &str) -> bool {
+        self.tfstate.as_ref().is_some_and(|it| it.sha256 == digest) || self.has_published(digest)
+    }
+
+    /// Returns true if pravo has written the version of the file with this digest.
+    pub fn has_published(&self, digest: &str) -> bool {
+        let mut digests = self.published.iter().flat_map(|it| &it.digests);
+        digests.any(|it| it == digest)
+    }
+
+    /// Notes that the records are about to change, so that no file written so far holds them all.
+    pub fn note_changes(&mut self) {
+        self.has_changes = true;
+        self.exported = None;
+        if let Some(published) = &mut self.published {
+            published.is_outdated = true;
+        }
+    }
 }
 
 impl Meta {

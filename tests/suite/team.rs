@@ -21,6 +21,7 @@ mod logins;
 mod others;
 mod pack;
 mod policies;
+mod publish;
 mod races;
 mod remote;
 mod review;

@@ -4,11 +4,13 @@ mod account;
 mod connections;
 mod credentials;
 mod headers;
+mod json_call;
 mod profiles;
 mod role;
-mod table;
 
 pub(crate) use credentials::NO_CREDENTIALS;
+
+pub(crate) use json_call::JsonCall;
 
 use crate::failure::Failure;
 use crate::meter::Meter;
@@ -81,20 +83,20 @@ impl Setup {
     }
 }
 
-/// Returns true if a table of DynamoDB has Terraform's lock with this ID.
-pub(crate) async fn has_lock_item(
+/// Calls another service of AWS with the credentials of a bucket, and returns its answer.
+pub(crate) async fn call(
     location: &BucketLocation,
     surroundings: &Surroundings,
     secrets: &Secrets,
-    (table, id): (&str, &str),
-) -> Result<bool, Failure> {
+    call: &JsonCall,
+) -> Result<serde_json::Value, Failure> {
     let profiles = Profiles::load(location, &surroundings.directory).await;
     let connections = || {
         Connections::new(location, profiles.ca_bundle().as_deref(), secrets)
             .map_err(Failure::permanent)
     };
     let setup = Setup::load(location, &profiles, connections()?, secrets).await;
-    setup.has_item(location, &connections()?, table, id).await
+    setup.call(location, &connections()?, call).await
 }
 
 /// Creates a client, or returns what is wrong with the AWS configuration. Also returns its

@@ -6,7 +6,7 @@ use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_state::meta::Cloud;
 use pravo_state::time::brief_span;
-use pravo_state::{BucketLocation, Event, LockKind, StateLocation};
+use pravo_state::{BucketLocation, Event, Lock, LockKind, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -210,13 +210,16 @@ impl Context {
         self.writer(Self::existing(self.read_state()?)?)
     }
 
+    /// Returns a lock that an apply holds, or has held when it was killed.
+    pub(crate) fn running_apply(&self, state: &State) -> Result<Option<Lock>, Error> {
+        let mut locks = self.wait(state.list_locks())?.found.into_iter();
+        let found = locks.find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some());
+        Ok(found.map(|it| it.value))
+    }
+
     /// Fails if an apply holds a lock.
     pub(crate) fn refuse_during_apply(&self, state: &State) -> Result<(), Error> {
-        let locks = self.wait(state.list_locks())?.found;
-        if let Some(lock) = locks
-            .iter()
-            .find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some())
-        {
+        if let Some(lock) = self.running_apply(state)? {
             let advice = format!(
                 "wait for that apply, or run {} if it was cut off",
                 self.command("apply")

@@ -13,6 +13,7 @@ mod plugins;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
 mod shelter;
+pub(crate) mod stored_file;
 mod survey;
 mod switch;
 pub(crate) mod take_over;

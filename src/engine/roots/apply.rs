@@ -202,6 +202,13 @@ impl Applier<'_> {
         {
             return self.stop(index, error);
         }
+        // An earlier command may have failed to write Terraform's file.
+        let Previews { roots, options, .. } = self.previews;
+        let patience = roots.plan_options(index, options).lock_timeout;
+        if let Err(error) = Context::begin(&roots.members[index].project).publish(patience) {
+            return self.stop(index, error);
+        }
+
         self.exchange.link(index).hand_on(NextOutputs::default());
         let has_applied = self.progress(index).applied.is_some();
         let status = if has_applied {

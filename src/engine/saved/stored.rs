@@ -47,7 +47,7 @@ pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Ap
         .wait(async { Ok::<_, Error>(store.locker.claim_plan(summary, addrs).await) })?
     {
         Err(Unclaimed::Closed(PlanStatus::Applied(_))) => {
-            return Ok(request.already_applied(context, id));
+            return request.publish(context, Ok(request.already_applied(context, id)));
         }
         claimed => claimed.map_err(|why| unclaimed(id, why))?,
     };
@@ -127,7 +127,7 @@ impl Claimed<'_> {
             context.wait(self.store.locker.plan_status(self.summary))?,
         );
         if let PlanStatus::Applied(_) = now.status {
-            return Ok(request.already_applied(context, id));
+            return request.publish(context, Ok(request.already_applied(context, id)));
         }
         let own = BTreeSet::from_iter(&self.claim.addrs);
         if let Some(other) = now

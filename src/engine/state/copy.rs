@@ -92,11 +92,11 @@ impl StateEditor {
                 // copy.
                 context.wait(locker.state().change_link(|own| {
                     *own = TakeOver {
-                        has_changes: true,
-                        exported: None,
                         place: own.place.clone().or(theirs.place.clone()),
+                        published: own.published.take().or(theirs.published.clone()),
                         ..theirs.clone()
                     };
+                    own.note_changes();
                     true
                 }))?;
             }
@@ -116,7 +116,7 @@ impl StateEditor {
             }
             copied
         };
-        report(context, &source, &target, copied)
+        context.publish_after(report(context, &source, &target, copied))
     }
 }
 

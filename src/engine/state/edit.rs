@@ -3,6 +3,7 @@
 use super::{RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard, Door};
 use crate::error::Error;
+use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use pravo_actors::plugins::Source;
 use pravo_state::record::Moves;
@@ -232,7 +233,13 @@ impl StateEditor {
                 revision: found.count,
             },
         };
-        let results = context.wait(locker.recover(&recovery))?;
+        if link(locker.state()).is_some() {
+            context.wait(locker.state().change_link(|link| {
+                link.note_changes();
+                true
+            }))?;
+        }
+        let results = context.publish_after(context.wait(locker.recover(&recovery)))?;
         Ok(results
             .into_iter()
             .map(|(address, it)| (address, outcome(it)))

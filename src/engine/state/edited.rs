@@ -32,18 +32,19 @@ impl Context {
         edit: impl Fn(&Edited<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let edited = self.open_for_edit(door)?;
-        let result = edit(&edited)?;
+        let result = edit(&edited);
 
         match edited.home {
-            Home::Stored => Ok(result),
-            Home::File(file) => file.write(self).map(|()| result),
+            Home::Stored => self.publish_after(result),
+            Home::File(file) => result.and_then(|it| file.write(self).map(|()| it)),
             Home::Trial => {
+                result?;
                 let opened = self.open_root(&self.settings()?, Access::Write, None)?;
-                edit(&Edited {
+                self.publish_after(edit(&Edited {
                     context: self,
                     state: opened.state,
                     home: Home::Stored,
-                })
+                }))
             }
         }
     }

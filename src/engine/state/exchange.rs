@@ -2,6 +2,7 @@
 
 mod export;
 mod loops;
+mod publish;
 mod transfer;
 
 pub use export::TfstateExport;
@@ -64,7 +65,11 @@ impl StateEditor {
         let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref()) else {
             return Err(Error::failed("-prefer is for a Terraform folder"));
         };
-        folder.take_over_by_hand(&settings, backend, path, prefer, dry_run)
+        let count = folder.take_over_by_hand(&settings, backend, path, prefer, dry_run)?;
+        if dry_run {
+            return Ok(count);
+        }
+        context.publish_after(Ok(count))
     }
 
     /// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.

@@ -4,6 +4,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::compare::{read_text, refuse_if_locked, supersedes};
+use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::tfstate::{self, Restored, Whole};
 use pravo_spec::terraform::Tfstate;
@@ -12,9 +13,6 @@ use pravo_state::terraform::Stamp;
 use pravo_state::{TransactionId, json};
 use pravo_store::State;
 use std::collections::HashMap;
-use std::io::{self, Write};
-use std::path::Path;
-use tempfile::NamedTempFile;
 
 /// A state file that is being edited.
 pub(crate) struct StateFile {
@@ -87,17 +85,16 @@ impl StateFile {
         let export = tfstate::export(&records, &outputs, &self.restored, &context.commands())?;
 
         let place = &self.place;
-        let now = read_text(context, place)?.map(|it| sha256_hex(it.as_bytes()));
-        if now.unwrap_or_default() != self.restored.stamp.sha256 {
-            return Err(Error::stale(format!(
-                "{place} has changed in the meantime; run the command again"
-            )));
+        let stored = StoredFile::read(context, place)?;
+        let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
+        if digest.unwrap_or_default() == self.restored.stamp.sha256
+            && stored.replace(context, place, &json::pretty(&export.file))?
+        {
+            return Ok(());
         }
-        replace(
-            &context.provider_dir.join(&place.path),
-            &json::pretty(&export.file),
-        )
-        .map_err(|error| Error::failed(format!("cannot write {place}: {error}")))
+        Err(Error::stale(format!(
+            "{place} has changed in the meantime; run the command again"
+        )))
     }
 }
 
@@ -109,18 +106,4 @@ fn empty(context: &Context) -> Whole {
         ..Stamp::default()
     };
     file
-}
-
-/// Writes a file in one step. A link stays a link, and only the owner can read a new file.
-fn replace(path: &Path, text: &str) -> io::Result<()> {
-    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let mut file = NamedTempFile::new_in(path.parent().unwrap_or(&path))?;
-    if let Ok(old) = path.metadata() {
-        file.as_file().set_permissions(old.permissions())?;
-    }
-
-    file.write_all(text.as_bytes())?;
-    file.as_file().sync_all()?;
-    file.persist(&path)?;
-    Ok(())
 }

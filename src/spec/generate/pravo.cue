@@ -19,6 +19,9 @@ package pravo
 	// In a Terraform folder, the tool to follow where the two read a text differently.
 	dialect?: "terraform" | "opentofu"
 
+	// In a Terraform folder, true to write Terraform's state file after each change.
+	publish_tfstate?: bool
+
 	// The Terraform modules that can be imported as "pravo.dev/modules/NAME".
 	modules?: [string]: {
 		source!:  string

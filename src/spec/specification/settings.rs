@@ -39,7 +39,7 @@ pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
                 refuse(view, field, format!("$settings.refresh: {REFRESH}"));
             }
             // The modules are read before the package is loaded.
-            "refresh" | "modules" | "omit_null_outputs" | "dialect" => {}
+            "refresh" | "modules" | "omit_null_outputs" | "dialect" | "publish_tfstate" => {}
             "state" => {
                 for (part, problem) in state::wrong_parts(view, field, "$settings.state") {
                     refuse(view, part, problem);
@@ -142,16 +142,17 @@ pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
             return Err(SpecErrors::at(problem.to_owned(), position.as_ref()));
         }
     }
-    match setting(view, &[label], &["omit_null_outputs"])? {
-        Some(Shape::Bool(omit)) => settings.omit_null_outputs = omit,
-        Some(_) => {
-            return Err(SpecErrors::at(
-                "$settings.omit_null_outputs: want true or false".to_owned(),
-                position.as_ref(),
-            ));
-        }
-        None => {}
-    }
+    let mut flag = |name: &str| match setting(view, &[label], &[name])? {
+        Some(Shape::Bool(value)) => Ok(Some(value)),
+        Some(_) => Err(SpecErrors::at(
+            format!("$settings.{name}: want true or false"),
+            position.as_ref(),
+        )),
+        None => Ok(None),
+    };
+    settings.omit_null_outputs = flag("omit_null_outputs")?.unwrap_or_default();
+    settings.publish_tfstate = flag("publish_tfstate")?;
+
     settings.state = state::read(view, &[label])?;
     Ok(settings)
 }

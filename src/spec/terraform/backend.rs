@@ -29,6 +29,8 @@ pub struct Backend {
     /// True if `-state` names a file, although the folder keeps its state by other means than a
     /// local file.
     pub is_bypassed: bool,
+    /// True if pravo keeps the state file up to date.
+    pub is_published: bool,
 }
 
 /// The settings that complete a `backend` block.
@@ -60,6 +62,7 @@ impl Backend {
                 encryption: root.encryption().filter(|_| !is_bypassed),
                 is_state_named: false,
                 is_bypassed,
+                is_published: false,
             });
         }
 
@@ -72,6 +75,7 @@ impl Backend {
             encryption: root.encryption(),
             is_state_named: false,
             is_bypassed: false,
+            is_published: false,
         })
     }
 }

@@ -53,6 +53,7 @@ pub(super) fn declare(
     }
 
     let mut backend = Backend::of(root, own)?;
+    backend.is_published = declared.settings.publish_tfstate == Some(true);
     if cue.as_mut().is_some_and(Specification::sets_state) {
         backend.is_bypassed = own.state_file.is_some();
         backend.is_state_named = !backend.is_bypassed;

@@ -3,7 +3,7 @@
 use super::{APPLY, seal, shell, store};
 use crate::estate::Estate;
 use crate::plans::fresh;
-use crate::world::text;
+use crate::world::{has, text};
 use std::collections::BTreeSet;
 
 /// A reader, a writer and an admin.
@@ -166,4 +166,31 @@ fn no_command_gets_around_a_role_or_a_policy() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn no_command_publishes_a_sealed_state() {
+    let (estate, plan) = guarded();
+    let settings = format!("{POLICY}\n{}", super::publish::SETTING);
+    estate.world.write("_pravo.cue", settings);
+    has(
+        &estate.by("ada").ends(1, APPLY),
+        "publish_tfstate is set, but the state is sealed",
+    );
+
+    for (name, arguments, _) in WRITING {
+        let line = format!("{name} {}", arguments.replace("PLAN", &plan));
+        estate
+            .by("ada")
+            .run(&Vec::from_iter(line.split_whitespace()));
+
+        assert!(
+            !estate.world.dir.join("terraform.tfstate").exists(),
+            "{line}"
+        );
+        shell(
+            &estate,
+            "rm -rf pravo.state people out.json; cp -a kept/* .",
+        );
+    }
 }

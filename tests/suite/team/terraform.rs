@@ -27,7 +27,7 @@ resource "test_thing" "part" {
 }
 "#;
 
-const KEY: &str = "shop/state";
+pub(super) const KEY: &str = "shop/state";
 
 pub(super) fn folder() -> Estate {
     let estate = fresh("");
@@ -40,7 +40,7 @@ pub(super) fn folder() -> Estate {
 }
 
 /// Returns a folder whose backend is a bucket with a state file of 16 parts, and that file.
-fn with_tfstate_in(server: &Server) -> (Estate, Vec<u8>) {
+pub(super) fn with_tfstate_in(server: &Server) -> (Estate, Vec<u8>) {
     let estate = folder();
     estate.world.write("terraform.tfvars", "size = 16");
     estate.apply();

@@ -47,14 +47,14 @@ pub(crate) fn read_text(context: &Context, place: &Tfstate) -> Result<Option<Str
     }
 }
 
-/// Returns the state file, unless it is absent or has this version.
+/// Returns the state file, unless it is absent or the link knows its version.
 pub(super) fn read_if_changed(
     context: &Context,
     place: &Tfstate,
-    known: Option<&Stamp>,
+    link: &TakeOver,
 ) -> Result<Option<Whole>, Error> {
     let Some(text) = read_text(context, place)? else {
-        if known.is_some_and(|it| it.sha256.is_empty()) {
+        if link.tfstate.as_ref().is_some_and(|it| it.sha256.is_empty()) {
             return Err(Error::failed(format!(
                 "{place} is missing, and its import was not finished; put it back"
             )));
@@ -62,7 +62,7 @@ pub(super) fn read_if_changed(
         return Ok(None);
     };
 
-    if known.is_some_and(|it| it.sha256 == sha256_hex(text.as_bytes())) {
+    if link.knows(&sha256_hex(text.as_bytes())) {
         return Ok(None);
     }
     let mut file = Whole::parse(&text).map_err(|problem| format!("{place} {problem}"))?;
@@ -82,7 +82,7 @@ pub(super) fn read_named(
             .place
             .tfstate
             .as_ref()
-            .map(|place| read_if_changed(context, place, None));
+            .map(|place| read_if_changed(context, place, &TakeOver::default()));
         return own.transpose()?.flatten().ok_or_else(|| {
             Error::failed("pravo finds no state file in the backend; name a copy of it")
         });

@@ -60,7 +60,7 @@ impl Folder<'_> {
     }
 
     /// Returns the settings in `_pravo.cue`. Whatever loads the folder reports their errors.
-    pub(super) fn written_settings(&self) -> Option<&Settings> {
+    pub(crate) fn written_settings(&self) -> Option<&Settings> {
         let read = || {
             let workspace = workspace::of(self).ok()?;
             pravo_spec::terraform::written_settings(&self.load_options(), self.context, &workspace)
@@ -91,7 +91,7 @@ impl Folder<'_> {
 
         // A file that is about to be taken over has a say before the link.
         if let Some(tfstate) = tfstate.filter(|_| !link.has_changes || link.exported.is_some())
-            && let Some(file) = read_if_changed(self, tfstate, link.tfstate.as_ref())?
+            && let Some(file) = read_if_changed(self, tfstate, &link)?
             && supersedes(&file.stamp, &link)
             && file.dialect.is_some()
         {

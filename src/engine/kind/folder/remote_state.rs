@@ -5,8 +5,8 @@
 
 use super::compare::supersedes;
 use crate::context::{Context, Unreadable, Upstream};
+use crate::tfstate::version_of;
 use pravo_spec::terraform::{Place, Tfstate};
-use pravo_state::hash::sha256_hex;
 use pravo_state::terraform::Stamp;
 use pravo_state::{Address, OutputNames, Published, Type, json};
 use pravo_terraform::{RemoteOutput, RemoteState};
@@ -20,8 +20,6 @@ pub(crate) const LACKS_TYPE: &str = "lacks_type";
 /// The part of a state file that other roots need.
 #[derive(Deserialize)]
 struct File {
-    lineage: String,
-    serial: u64,
     outputs: BTreeMap<String, Output>,
 }
 
@@ -106,18 +104,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     let file = text
         .as_ref()
         .and_then(|it| serde_json::from_str::<File>(it).ok());
-    let stamp = text.as_ref().map(|text| {
-        let (lineage, serial) = file
-            .as_ref()
-            .map(|it| (it.lineage.clone(), it.serial))
-            .unwrap_or_default();
-        Stamp {
-            lineage,
-            serial,
-            sha256: sha256_hex(text.as_bytes()),
-            ..Stamp::default()
-        }
-    });
+    let stamp = text.as_deref().map(version_of);
 
     let manager = manager_of(context, place, stamp.as_ref())?;
     if manager == Manager::Terraform {
@@ -174,12 +161,14 @@ fn manager_of(
     let Some(file) = file else {
         return Ok(Manager::Folder);
     };
-    match &link.tfstate {
-        _ if supersedes(file, &link) => Ok(Manager::Terraform),
-        Some(imported) if imported.sha256 == file.sha256 => Ok(Manager::Folder),
-        _ => Err(format!(
+    if supersedes(file, &link) {
+        Ok(Manager::Terraform)
+    } else if link.knows(&file.sha256) {
+        Ok(Manager::Folder)
+    } else {
+        Err(format!(
             "both {place} and {location} have changed; make a plan in that root to choose one"
         )
-        .into()),
+        .into())
     }
 }

@@ -248,7 +248,8 @@ impl Switch<'_> {
             && let (Some(from), Some(to)) = (&old.tfstate, &backend.place.tfstate)
             && read_beside(context, to, &to.path)?.is_none()
         {
-            source = read_if_changed(context, from, None)?.map(|file| Source::File(file.into()));
+            source = read_if_changed(context, from, &TakeOver::default())?
+                .map(|file| Source::File(file.into()));
         }
         Ok(source.map(|source| Migration {
             old,

@@ -11,7 +11,7 @@ use crate::context::Door;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
 use crate::tfstate::Whole;
-use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
+use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE, Tfstate};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::meta::{Dialect, TakeOver};
 use pravo_state::{Address, Commands, Diagnostic, Severity, StateLocation};
@@ -40,6 +40,9 @@ impl Folder<'_> {
         access: Access,
         declared: Option<&Declarations>,
     ) -> Result<Opened, Error> {
+        if backend.is_published && access != Access::Look {
+            self.refuse_to_publish(backend, &stored.state)?;
+        }
         if let Some(link) = link(&stored.state).filter(|_| access == Access::Write) {
             self.settle_in(backend, &settings.state, self.dialect_of_link(link));
         }
@@ -79,12 +82,16 @@ impl Folder<'_> {
         }
         let locker = self.claim(backend, stored.state)?;
         if let Some(file) = file {
-            let is_due = |link: &TakeOver| {
-                link.tfstate.as_ref() != Some(&file.stamp) && supersedes(&file.stamp, link)
-            };
+            let is_due =
+                |link: &TakeOver| !link.knows(&file.stamp.sha256) && supersedes(&file.stamp, link);
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
+                let fate = if backend.is_published {
+                    "is kept up to date"
+                } else {
+                    "stays as it is"
+                };
                 self.warn(&format!(
-                    "pravo has taken over {} into {}; the file stays as it is",
+                    "pravo has taken over {} into {}; the file {fate}",
                     name_of(backend),
                     settings.state
                 ));
@@ -116,7 +123,7 @@ impl Folder<'_> {
                 self.command("state import-tfstate")
             )));
         };
-        let Some(file) = read_if_changed(self, place, link.tfstate.as_ref())? else {
+        let Some(file) = self.read_unknown(backend, place, &link, state)? else {
             return Ok(None);
         };
 
@@ -130,6 +137,47 @@ impl Folder<'_> {
             &self.wait(state.records())?,
             &self.commands(),
         )]))
+    }
+
+    /// Returns the state file, unless pravo has imported or written it. Another job may have
+    /// published it since `state` was opened, so an unknown file is also looked for in the present
+    /// link.
+    fn read_unknown(
+        &self,
+        backend: &Backend,
+        place: &Tfstate,
+        opened: &TakeOver,
+        state: &State,
+    ) -> Result<Option<Whole>, Error> {
+        let Some(file) = read_if_changed(self, place, opened)? else {
+            return Ok(None);
+        };
+        if !backend.is_published && opened.published.is_none() {
+            return Ok(Some(file));
+        }
+
+        let present = self.wait(State::open_read(Arc::clone(state.objects())))?;
+        let is_own = link(&present).is_some_and(|it| it.has_published(&file.stamp.sha256));
+        Ok((!is_own).then_some(file))
+    }
+
+    /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
+    pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
+        let has_encryption =
+            backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some();
+        let obstacle = if state.is_sealed() || self.wants_seal() {
+            "the state is sealed, and Terraform's file would hold its secrets in the clear"
+                .to_owned()
+        } else if has_encryption {
+            "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
+        } else if backend.place.tfstate.is_none() {
+            format!("pravo can't write to {}", backend.place)
+        } else {
+            return Ok(());
+        };
+        Err(Error::failed(format!(
+            "publish_tfstate is set, but {obstacle}; take the setting out of {SETTINGS_FILE}"
+        )))
     }
 
     /// Fails if pravo has the records of a place in another location than `empty`, as it has after
@@ -265,7 +313,7 @@ impl Folder<'_> {
 
         refuse_if_locked(self, backend.place.tfstate.as_ref())?;
         if let Some(place) = &backend.place.tfstate
-            && read_if_changed(self, place, opened.tfstate.as_ref())?.is_some()
+            && self.read_unknown(backend, place, opened, state)?.is_some()
         {
             return Err(outdated());
         }
@@ -274,18 +322,26 @@ impl Folder<'_> {
             .unwrap_or_else(|| self.dialect());
         let is_current = self.wait(state.change_link(|link| {
             link.dialect.get_or_insert(dialect);
-            link.has_changes = true;
-            link.exported = None;
+            link.note_changes();
             link.tfstate == opened.tfstate
         }))?;
         if !is_current {
             return Err(outdated());
         }
 
-        if opened.tfstate.is_some() && !opened.has_changes {
+        let was_current = match &opened.published {
+            Some(published) => !published.is_outdated,
+            None => opened.tfstate.is_some() && !opened.has_changes,
+        };
+        if was_current && !backend.is_published {
+            let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
+                ", or keep it current with $settings: publish_tfstate: true"
+            } else {
+                ""
+            };
             self.warn_once(format!(
                 "{} is out of date from now on, also for any terraform_remote_state that reads \
-                 it; before you use Terraform here again, run {}",
+                 it; before you use Terraform here again, run {}{or_publish}",
                 name_of(backend),
                 self.command("state export-tfstate")
             ));
@@ -328,7 +384,7 @@ impl Folder<'_> {
             self.wait(locker.state().change_link(|link| {
                 link.tfstate = Some(file.stamp.clone());
                 link.dialect = self.dialect_of_link(link).or(file.dialect);
-                link.has_changes = true;
+                link.note_changes();
                 true
             }))?;
         } else {

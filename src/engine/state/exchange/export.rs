@@ -18,7 +18,7 @@ use tempfile::NamedTempFile;
 /// The distance between the serial numbers of two exports, and between the first and the imported
 /// file. Terraform does not get that far by itself, so a file with such a number descends from that
 /// export.
-const SERIAL_GAP: u64 = 1_000_000;
+pub(super) const SERIAL_GAP: u64 = 1_000_000;
 
 /// The names that [`StateEditor::export_tfstate`] has given. No two things share one.
 #[derive(Clone, Debug)]
@@ -170,6 +170,21 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
     }
 }
 
+/// Returns the newest version of the state file that a folder's state has imported or published.
+pub(super) fn last_version(state: &State) -> Option<Stamp> {
+    let link = link(state)?;
+    let Some(published) = &link.published else {
+        return link.tfstate.clone();
+    };
+
+    let mut stamp = link.tfstate.clone().unwrap_or_else(|| Stamp {
+        lineage: state.lineage().unwrap_or_default().to_owned(),
+        ..Stamp::default()
+    });
+    stamp.serial = stamp.serial.max(published.serial);
+    Some(stamp)
+}
+
 /// Returns the version that the export gets. That of a folder follows the file that it has taken
 /// over, and is noted before any record is read, so that an apply in the meantime withdraws the
 /// note.
@@ -184,7 +199,7 @@ fn next_stamp(context: &Context, state: &State) -> Stamp {
     };
 
     let exports = before.exports.saturating_add(1);
-    let mut stamp = before.tfstate.clone().unwrap_or(first);
+    let mut stamp = last_version(state).unwrap_or(first);
     stamp.serial = stamp
         .serial
         .saturating_add(SERIAL_GAP.saturating_mul(exports));

@@ -1,10 +1,10 @@
 //! Pulls and pushes the state of a Terraform folder as a state file.
 //!
 //! Unlike an export, a pull leaves no trace in the state. Its serial is that of the file that was
-//! taken over, plus the number of transactions once pravo has changed anything. So a push notices
-//! whatever was written in between.
+//! taken over or published, plus the number of transactions once pravo has changed anything since.
+//! So a push notices whatever was written in between.
 
-use super::export::Contents;
+use super::export::{Contents, last_version};
 use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::Variables;
@@ -13,6 +13,7 @@ use crate::state::edited::Edited;
 use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
 use pravo_plan::decide::same;
+use pravo_state::meta::TakeOver;
 use pravo_state::terraform::Stamp;
 use pravo_state::{OutputChanges, Record, TransactionId};
 use serde_json::Value;
@@ -142,14 +143,17 @@ fn parse(text: &str) -> Result<Whole, Error> {
 }
 
 /// Returns the lineage and the serial that a pull has now.
-fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
-    let taken_over = link(state).and_then(|it| it.tfstate.clone());
-    let mut stamp = taken_over.unwrap_or_else(|| Stamp {
+pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
+    let mut stamp = last_version(state).unwrap_or_else(|| Stamp {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         ..Stamp::default()
     });
 
-    if link(state).is_none_or(|it| it.has_changes) {
+    let is_ahead = |link: &TakeOver| match &link.published {
+        Some(published) => published.is_outdated,
+        None => link.has_changes,
+    };
+    if link(state).is_none_or(is_ahead) {
         let transactions = context.wait(state.keys("txn/", ".json"))?;
         stamp.serial = stamp.serial.saturating_add(transactions.len() as u64);
     }

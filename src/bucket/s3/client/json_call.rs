@@ -1,5 +1,5 @@
-//! Reads Terraform's lock from a table of DynamoDB. That is one call, so it is signed here and
-//! needs no further SDK.
+//! Calls the services of AWS besides S3. pravo needs only a few calls of JSON, so they are signed
+//! here and need no further SDK.
 
 use super::connections::Connections;
 use super::profiles::variable;
@@ -16,26 +16,44 @@ use serde_json::{Value, json};
 use std::error::Error;
 use std::time::SystemTime;
 
-const HEADERS: [(&str, &str); 2] = [
-    ("content-type", "application/x-amz-json-1.0"),
-    ("x-amz-target", "DynamoDB_20120810.GetItem"),
-];
+/// A call of a service that speaks JSON.
+#[derive(Clone)]
+pub(crate) struct JsonCall {
+    /// The name of the action, such as `GetItem`.
+    action: &'static str,
+    question: Value,
+}
+
+impl JsonCall {
+    /// Reads an item from Terraform's table of locks.
+    pub(crate) fn get_item(table: &str, id: &str) -> Self {
+        Self {
+            action: "GetItem",
+            question: json!({"TableName": table, "Key": {"LockID": {"S": id}}, 
+                "ConsistentRead"
+: true}),
+        }
+    }
+
+    /// Writes the item in which Terraform keeps the MD5 of its state file.
+    pub(crate) fn put_digest(table: &str, id: &str, md5: &str) -> Self {
+        let item = json!({"LockID": {"S": id}, "Digest": {"S": md5}});
+        Self {
+            action: "PutItem",
+            question: json!({"TableName": table, "Item": item}),
+        }
+    }
+}
 
 impl Setup {
-    /// Returns true if a table has the item with this `LockID`.
-    pub(crate) async fn has_item(
+    /// Makes a call, and returns its answer.
+    pub(super) async fn call(
         &self,
         location: &BucketLocation,
         connections: &Connections,
-        table: &str,
-        id: &str,
-    ) -> Result<bool, Failure> {
-        let question = json!({
-            "TableName": table,
-            "Key": {"LockID": {"S": id}},
-            "ConsistentRead": true,
-        });
-        let request = self.signed(location, question.to_string()).await;
+        call: &JsonCall,
+    ) -> Result<Value, Failure> {
+        let request = self.signed(location, call).await;
         let unreachable = |error: &dyn Error| Failure::unreachable(error, "AWS_CA_BUNDLE");
         let request = request.map_err(|error| unreachable(&*error))?;
 
@@ -46,16 +64,23 @@ impl Setup {
         let body = body.map_err(|error| unreachable(&error))?.to_vec();
 
         match serde_json::from_slice::<Value>(&body) {
-            Ok(answer) if status == 200 => Ok(answer.get("Item").is_some()),
-            answer => Err(refusal(status, &answer.unwrap_or_default())),
+            Ok(answer) if status == 200 => Ok(answer),
+            answer => Err(refusal(call, status, &answer.unwrap_or_default())),
         }
     }
 
     async fn signed(
         &self,
         location: &BucketLocation,
-        body: String,
+        call: &JsonCall,
     ) -> Result<HttpRequest, Box<dyn Error + Send + Sync>> {
+        let body = call.question.to_string();
+        let target = format!("DynamoDB_20120810.{}", call.action);
+        let headers = [
+            ("content-type", "application/x-amz-json-1.0"),
+            ("x-amz-target", &target),
+        ];
+
         let region = self.shared.region().map_or("us-east-1", AsRef::as_ref);
         let url = self.endpoint(location, region);
         let identity = self.credentials.provide_credentials().await?.into();
@@ -69,11 +94,11 @@ impl Setup {
             .build()?;
 
         let bytes = SignableBody::Bytes(body.as_bytes());
-        let signable = SignableRequest::new("POST", &url, HEADERS.into_iter(), bytes)?;
+        let signable = SignableRequest::new("POST", &url, headers.into_iter(), bytes)?;
         let (signature, _) = sign(signable, &parameters.into())?.into_parts();
 
         let mut request = http::Request::post(&url);
-        for (name, value) in HEADERS.into_iter().chain(signature.headers()) {
+        for (name, value) in headers.into_iter().chain(signature.headers()) {
             request = request.header(name, value);
         }
         Ok(request.body(SdkBody::from(body))?.try_into()?)
@@ -98,7 +123,7 @@ impl Setup {
 }
 
 /// DynamoDB answers 400 if a right or the table is missing, and also if it limits the rate.
-fn refusal(status: u16, answer: &Value) -> Failure {
+fn refusal(call: &JsonCall, status: u16, answer: &Value) -> Failure {
     let code = answer["__type"].as_str().unwrap_or_default();
     let code = code.rsplit('#').next().unwrap_or(code);
     let message = answer["message"].as_str().or(answer["Message"].as_str());
@@ -108,7 +133,7 @@ fn refusal(status: u16, answer: &Value) -> Failure {
     match status {
         400..=405 | 501 if !is_throttled => Failure {
             cause: Cause::Denied,
-            text: text + "; pravo needs dynamodb:GetItem on the table",
+            text: format!("{text}; pravo needs dynamodb:{} on the table", call.action),
         },
         _ => Failure {
             cause: Cause::Temporary,

@@ -1,0 +1,248 @@
+//! A folder with `publish_tfstate`, whose state file pravo keeps up to date.
+
+use super::terraform::{KEY, folder, with_tfstate_in};
+use super::{APPLY, assert_unlocked, shell, together};
+use crate::estate::Estate;
+use crate::world::has;
+use pravo_test_bucket::{Fault, Request, Server};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+pub(super) const SETTING: &str = "$settings: publish_tfstate: true\n";
+
+pub(super) fn pulled(estate: &Estate) -> Value {
+    serde_json::from_str(&estate.ok(&["state", "pull"])).unwrap()
+}
+
+fn in_bucket(server: &Server) -> Value {
+    serde_json::from_slice(&server.store().objects[KEY].bytes).unwrap()
+}
+
+fn on_disk(estate: &Estate) -> Value {
+    serde_json::from_str(&estate.world.read("terraform.tfstate")).unwrap()
+}
+
+/// Returns a folder that has taken over a file in a bucket, and has published once.
+fn published_in(server: &Server) -> Estate {
+    let (estate, _) = with_tfstate_in(server);
+    estate.world.write(
+        "_pravo.cue",
+        format!("{SETTING}$settings: refresh: \"always\""),
+    );
+    estate.ends(0, "apply -auto-approve -var note=published");
+    estate.forget();
+    estate
+}
+
+/// Returns the file that Terraform would leave after removing the last part.
+pub(super) fn after_terraform(mut file: Value) -> Value {
+    file["serial"] = json!(file["serial"].as_u64().unwrap() + 1);
+    file["resources"][1]["instances"]
+        .as_array_mut()
+        .unwrap()
+        .pop();
+    file
+}
+
+#[test]
+fn a_file_that_pravo_has_not_read_is_never_overwritten() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+
+    // Terraform applies from the same file while pravo is at work.
+    let theirs = after_terraform(on_disk(&estate));
+    estate.world.write("theirs.json", theirs.to_string());
+    estate.world.write(
+        "meanwhile.tf",
+        r#"resource "terraform_data" "meanwhile" {
+  provisioner "local-exec" { command = "cp theirs.json terraform.tfstate" }
+}"#,
+    );
+    let printed = estate.ends(1, "apply -auto-approve -allow-local-exec");
+    has(&printed, "the changes are recorded");
+    has(&printed, "has changes that pravo has not read");
+    assert_eq!(on_disk(&estate), theirs);
+
+    has(
+        &estate.ends(1, APPLY),
+        "test_thing.part[1] is only in pravo's state",
+    );
+    assert_eq!(on_disk(&estate), theirs);
+
+    estate.ends(0, "state import-tfstate -prefer=pravo");
+    assert_eq!(on_disk(&estate), pulled(&estate));
+    assert_eq!(on_disk(&estate)["resources"].as_array().unwrap().len(), 3);
+}
+
+#[test]
+fn the_import_of_an_older_copy_does_not_count_as_reading_the_file() {
+    let estate = folder();
+    estate.apply();
+    estate.ends(0, "state export-tfstate copy.json");
+    shell(&estate, "rm -r pravo.state");
+
+    let copy = serde_json::from_str(&estate.world.read("copy.json")).unwrap();
+    let newer = after_terraform(copy);
+    estate.world.write("terraform.tfstate", newer.to_string());
+    estate.ends(0, "state import-tfstate copy.json");
+
+    estate.world.write("_pravo.cue", SETTING);
+    has(
+        &estate.ends(1, "apply -auto-approve -var note=new"),
+        "has not read",
+    );
+    assert_eq!(on_disk(&estate), newer);
+}
+
+#[test]
+fn terraform_takes_its_turn_from_the_newest_file_only() {
+    let server = Server::start(&[]);
+    let estate = published_in(&server);
+    let plant = |file: Value| {
+        server.store().plant(KEY, file.to_string().into_bytes());
+    };
+
+    let earlier = in_bucket(&server);
+    estate.ends(0, "apply -auto-approve -var note=newest");
+    let newest = in_bucket(&server);
+
+    plant(after_terraform(earlier));
+    has(
+        &estate.ends(1, "plan"),
+        "would replace what pravo has recorded",
+    );
+
+    plant(after_terraform(newest));
+    estate.ends(0, "apply -auto-approve -var note=newest");
+    assert_eq!(estate.deeds().last().unwrap(), "create part15");
+    assert_eq!(in_bucket(&server), pulled(&estate));
+}
+
+#[test]
+fn sixteen_jobs_at_once_leave_the_newest_file() {
+    let server = Server::start(&[]);
+    let estate = published_in(&server);
+
+    let apply = format!("{APPLY} -var note=second");
+    let lines = (0..16).map(|n| format!("{apply} -target=test_thing.part[{n}]"));
+    for (code, printed) in together(&estate, &Vec::from_iter(lines)) {
+        assert_eq!(code, 0, "{printed}");
+    }
+
+    assert_unlocked(&estate);
+    assert_eq!(in_bucket(&server), pulled(&estate));
+    has(&estate.ends(0, "plan -var note=second"), "planned 0 of 17");
+
+    // Terraform may go on from that file.
+    let theirs = after_terraform(in_bucket(&server));
+    server.store().plant(KEY, theirs.to_string().into_bytes());
+    has(&estate.ends(0, "plan -var note=second"), "1 to add");
+}
+
+/// Lets a server take some writes and refuse all later ones, as if the command had been killed.
+/// Returns the counter of the writes.
+fn stop_after(server: &Server, allowed: usize) -> Arc<AtomicUsize> {
+    let writes = Arc::new(AtomicUsize::new(0));
+    let counter = Arc::clone(&writes);
+    server.fail(move |request: &Request| {
+        let is_write = matches!(request.method.as_str(), "PUT" | "DELETE");
+        let is_late = is_write && counter.fetch_add(1, Ordering::Relaxed) >= allowed;
+        is_late.then_some(Fault::Refuse(403, "AccessDenied"))
+    });
+    writes
+}
+
+#[test]
+fn one_more_apply_mends_a_stop_at_any_write() {
+    let server = Server::start(&[]);
+    let estate = published_in(&server);
+
+    for allowed in 0.. {
+        let line = format!("{APPLY} -var note=n{allowed} -target=test_thing.part[0]");
+        let writes = stop_after(&server, allowed);
+        let first = estate.run(&Vec::from_iter(line.split(' ')));
+
+        server.fail(|_| None);
+        if first.status.success() {
+            assert_eq!(in_bucket(&server), pulled(&estate), "{allowed}");
+        }
+        estate.ends(0, &line);
+        assert_eq!(in_bucket(&server), pulled(&estate), "{allowed}");
+
+        if writes.load(Ordering::Relaxed) <= allowed {
+            assert!(allowed > 5, "only {allowed} writes");
+            break;
+        }
+    }
+}
+
+#[test]
+fn nothing_is_written_while_terraform_holds_its_lock() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+    let before = on_disk(&estate);
+
+    estate.world.write(
+        "meanwhile.tf",
+        r#"resource "terraform_data" "meanwhile" {
+  provisioner "local-exec" { command = "touch .terraform.tfstate.lock.info" }
+}"#,
+    );
+    has(
+        &estate.ends(1, "apply -auto-approve -allow-local-exec"),
+        "Terraform is working",
+    );
+    assert_eq!(on_disk(&estate), before);
+
+    shell(&estate, "rm .terraform.tfstate.lock.info");
+    has(&estate.ends(0, APPLY), "No changes");
+    assert_eq!(on_disk(&estate), pulled(&estate));
+    assert_ne!(on_disk(&estate), before);
+}
+
+#[test]
+fn each_command_that_changes_records_publishes() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+    estate.ends(0, "state pull backup");
+    estate.ends(0, "plan -var note=saved -out saved.plan");
+    estate
+        .world
+        .write("copy.json", after_terraform(on_disk(&estate)).to_string());
+
+    let commands = [
+        (0, "apply saved.plan"),
+        (0, "taint test_thing.base"),
+        (0, "untaint test_thing.base"),
+        (0, "state mv test_thing.part[1] test_thing.part[5]"),
+        (0, "state rm test_thing.part[5]"),
+        (0, "state push -force copy.json"),
+        (0, "state push -force backup"),
+        (0, "destroy -auto-approve -target=test_thing.part[0]"),
+        (0, "apply -all -auto-approve"),
+    ];
+    for (code, line) in commands {
+        let before = on_disk(&estate);
+        estate.ends(code, line);
+        assert_ne!(on_disk(&estate)["resources"], before["resources"], "{line}");
+        assert_eq!(on_disk(&estate), pulled(&estate), "{line}");
+    }
+
+    let before = on_disk(&estate);
+    estate.world.write(
+        "more.tf",
+        r#"resource "terraform_data" "imported" {}
+resource "terraform_data" "failing" {
+  provisioner "local-exec" { command = "false" }
+}"#,
+    );
+    estate.ends(0, "import terraform_data.imported x");
+    assert_ne!(on_disk(&estate), before);
+    estate.ends(1, "apply -auto-approve -allow-local-exec");
+    has(&on_disk(&estate).to_string(), "tainted");
+    assert_eq!(on_disk(&estate), pulled(&estate));
+}
