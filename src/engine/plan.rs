@@ -174,6 +174,7 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Refused`] or [`Error::MissingApprovals`] if you may not.
     pub fn check_apply(&mut self) -> Result<(), Error> {
+        self.run.refuse_copy()?;
         self.admitted = None;
         self.admitted = Some(self.admit()?);
         self.has_passed = true;

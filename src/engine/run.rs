@@ -35,7 +35,7 @@ use pravo_plan::Plan;
 use pravo_plan::saved::Inputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
-use pravo_spec::terraform::Backend;
+use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_state::policy::Policies;
 use pravo_state::{Address, Data, Event, Spelling, StateLocation};
@@ -322,6 +322,15 @@ impl Run {
         self.context.wait(self.locker.accept_drift(unchanged))
     }
 
+    /// Fails if the run has a pulled copy in place of the state, so that its plan can only be
+    /// shown.
+    pub(crate) fn refuse_copy(&self) -> Result<(), Error> {
+        match &self.backend {
+            Some(backend) if backend.is_copy => Err(copy_is_only_planned(&self.context)),
+            _ => Ok(()),
+        }
+    }
+
     /// Notes that the state of a Terraform folder is about to get ahead of Terraform's own.
     pub(crate) fn begin_changes(&self) -> Result<(), Error> {
         if self.is_temporary {
@@ -444,6 +453,14 @@ pub(crate) fn open_state(
     options: &Options,
 ) -> Result<Opened, Error> {
     let settings = specification.settings();
+    if let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref())
+        && backend.is_copy
+    {
+        if options.must_last {
+            return Err(copy_is_only_planned(context));
+        }
+        return folder.open_copy(backend, specification.declarations());
+    }
     if settings.backend.as_ref().is_some_and(|it| it.is_bypassed) {
         return Err(Error::failed(
             "-state is for a folder whose state is a local file; leave it out",
@@ -473,6 +490,14 @@ pub(crate) fn open_state(
         context.bucket(location)?.expect_writes();
     }
     Ok(opened)
+}
+
+fn copy_is_only_planned(context: &Context) -> Error {
+    Error::failed(format!(
+        "a plan of a copy can be neither saved nor applied; set $settings: state in \
+         {SETTINGS_FILE}, and give the copy to {}",
+        context.command("state import-tfstate")
+    ))
 }
 
 fn with_project_options(context: &Context, options: Options) -> Options {

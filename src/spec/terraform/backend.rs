@@ -12,6 +12,7 @@ pub use written::check_names;
 use super::Options;
 use crate::{Position, SpecErrors};
 use pravo_state::Entries;
+use pravo_state::meta::Cloud;
 use pravo_terraform::Configuration;
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +30,8 @@ pub struct Backend {
     /// True if `-state` names a file, although the folder keeps its state by other means than a
     /// local file.
     pub is_bypassed: bool,
+    /// True if that file is a pulled copy of a state that is neither on a disk nor in a bucket.
+    pub is_copy: bool,
     /// True if pravo keeps the state file up to date.
     pub is_published: bool,
 }
@@ -53,7 +56,8 @@ impl Backend {
     pub(super) fn of(root: &Configuration, options: &Options) -> Result<Self, SpecErrors> {
         let mut block = Block::of(root, options.completion.as_ref())?;
         if let Some(path) = &options.state_file {
-            let is_bypassed = std::mem::replace(&mut block.kind, "local".to_owned()) != "local";
+            let kind = std::mem::replace(&mut block.kind, "local".to_owned());
+            let is_bypassed = kind != "local";
             let settings = Entries::from_iter([("path", path.as_str().into())]);
             let place = Place::new(&block.kind, &settings, &*options.host, "default");
             return Ok(Self {
@@ -62,6 +66,7 @@ impl Backend {
                 encryption: root.encryption().filter(|_| !is_bypassed),
                 is_state_named: false,
                 is_bypassed,
+                is_copy: is_bypassed && Cloud::of_backend(&kind).is_none(),
                 is_published: false,
             });
         }
@@ -75,6 +80,7 @@ impl Backend {
             encryption: root.encryption(),
             is_state_named: false,
             is_bypassed: false,
+            is_copy: false,
             is_published: false,
         })
     }

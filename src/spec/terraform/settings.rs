@@ -90,7 +90,9 @@ pub(super) fn declare_for_test(
 fn unsupported(backend: &Backend, commands: &Commands) -> SpecErrors {
     let kind = &backend.place.kind;
     let help = format!(
-        "set $settings: state in {SETTINGS_FILE}, and give a pulled copy of the state to {}",
+        "try a pulled copy of the state with {}; to apply, set $settings: state in \
+         {SETTINGS_FILE}, and give the copy to {}",
+        commands.quote("plan -state=COPY"),
         commands.quote("state import-tfstate")
     );
     Diagnostic::error(format!("pravo does not support the backend {kind} yet"))

@@ -100,6 +100,32 @@ impl Folder<'_> {
         self.open_root(settings, access, declared)
     }
 
+    /// Reads the pulled copy that `-state` names into memory, for a plan that is not kept.
+    pub(crate) fn open_copy(
+        &self,
+        backend: &Backend,
+        declared: &Declarations,
+    ) -> Result<Opened, Error> {
+        let name = name_of(backend);
+        let place = backend.place.tfstate.as_ref();
+        let file = place
+            .map(|it| read_if_changed(self, it, &TakeOver::default()))
+            .transpose()?;
+        let mut file = file.flatten().ok_or_else(|| {
+            format!("-state: {name} is missing or empty; write it with \"tofu state pull\"")
+        })?;
+
+        self.warn_once(format!(
+            "this plan is of the copy {name}, and lacks any later change in the backend"
+        ));
+        file.link(&edges(Some(declared)));
+        Ok(Opened {
+            state: self.in_memory(Some(&file))?,
+            seal: None,
+            is_temporary: true,
+        })
+    }
+
     /// Returns the state file if it has to be imported. [`Error::Stale`] says that the state does
     /// not fit it.
     fn due_import(
