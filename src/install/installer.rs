@@ -63,6 +63,13 @@ impl Options {
             roots: Vec::new(),
         }
     }
+
+    /// Returns the logins that the environment and a CLI configuration give.
+    pub(crate) fn tokens(&self, config: &Config) -> Tokens {
+        let home = self.plugins.config.home.iter();
+        let helpers = Vec::from_iter(home.map(|home| home.join(".terraform.d/plugins")));
+        Tokens::new(config, &self.environment, &helpers)
+    }
 }
 
 /// The origin of an installed plugin.
@@ -374,9 +381,7 @@ impl<'a> Installer<'a> {
         if let Some(web) = self.web.get() {
             return Ok(web);
         }
-        let home = self.options.plugins.config.home.iter();
-        let helpers: Vec<PathBuf> = home.map(|home| home.join(".terraform.d/plugins")).collect();
-        let tokens = Tokens::new(&self.config, &self.options.environment, &helpers);
+        let tokens = self.options.tokens(&self.config);
         let web = Web::new(
             tokens,
             self.options.pause,

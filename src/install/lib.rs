@@ -3,6 +3,7 @@
 //!
 //! - `registry`, `mirror` and `directory` list the available versions.
 //! - [`modules`] installs Terraform modules, and the dependencies of a CUE module.
+//! - [`states`] reads and writes the state file on a server, with the same logins.
 //! - `web` and `tokens` make the requests.
 //! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 
@@ -17,6 +18,7 @@ pub mod modules;
 mod plugin_dir;
 mod registry;
 mod signature;
+pub mod states;
 mod tokens;
 mod web;
 

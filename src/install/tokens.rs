@@ -93,6 +93,17 @@ impl Tokens {
         }
     }
 
+    /// Sets the token of a host, in place of any other.
+    pub(crate) fn set(&mut self, host: &str, token: &str) {
+        self.variables
+            .insert(0, (normal(host), Secret(token.to_owned())));
+    }
+
+    /// Returns true if a host has a token.
+    pub(crate) fn has(&self, host: &str) -> Result<bool, String> {
+        Ok(self.token(&normal(host))?.is_some())
+    }
+
     /// Returns the login for a request. None is sent without TLS, except to this machine.
     ///
     /// # Errors
@@ -162,7 +173,7 @@ impl Helper {
 }
 
 /// A host as addresses have it: in small letters, without the usual port, other scripts encoded.
-fn normal(name: &str) -> String {
+pub(crate) fn normal(name: &str) -> String {
     let url = Url::parse(&format!("https://{name}/")).ok();
     url.and_then(|url| host(&url))
         .unwrap_or_else(|| name.to_owned())

@@ -1,6 +1,10 @@
 //! The HTTP client. It follows redirects itself, so that a token goes only to its own host. It
 //! retries if a server is busy or a connection breaks.
 
+mod exchange;
+
+pub(crate) use exchange::{Call, Reply};
+
 use crate::Event;
 use crate::tokens::{Credential, Login, Tokens};
 use reqwest::StatusCode;
@@ -380,13 +384,17 @@ pub(crate) fn host(url: &Url) -> Option<String> {
 /// Returns true if a URL can't be tampered with in transit, because it uses TLS or is on this
 /// machine.
 pub(crate) fn is_safe(url: &Url) -> bool {
-    let here = match url.host() {
+    url.scheme() == "https" || (url.scheme() == "http" && is_here(url))
+}
+
+/// Returns true if a URL is on this machine.
+pub(crate) fn is_here(url: &Url) -> bool {
+    match url.host() {
         Some(Host::Domain(name)) => name == "localhost",
         Some(Host::Ipv4(address)) => address.is_loopback(),
         Some(Host::Ipv6(address)) => address.is_loopback(),
         None => false,
-    };
-    url.scheme() == "https" || (url.scheme() == "http" && here)
+    }
 }
 
 /// Returns the offset in the file at which a response begins.

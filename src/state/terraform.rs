@@ -29,4 +29,14 @@ pub struct Stamp {
     pub sha256: String,
     /// The sources of providers that it spells differently, by pravo's spelling.
     pub sources: BTreeMap<String, String>,
+    /// True if pravo has read it from a server itself, and was not given a pulled copy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_from_server: bool,
+}
+
+impl Stamp {
+    /// Returns true if two files have the same lineage and serial number, whatever their text.
+    pub fn is_same_version(&self, other: &Self) -> bool {
+        self.lineage == other.lineage && self.serial == other.serial
+    }
 }

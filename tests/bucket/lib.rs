@@ -6,8 +6,10 @@ mod azure;
 mod google;
 mod http;
 mod s3;
+mod states;
 
 pub use http::Request;
+pub use states::{KeptState, StateServer, TOKEN};
 
 use http::{Api, Response};
 use socket2::SockRef;

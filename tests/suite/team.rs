@@ -28,6 +28,7 @@ mod review;
 mod rollback;
 mod roots;
 mod sealed;
+mod servers;
 mod site;
 mod stored;
 mod terraform;

@@ -1,6 +1,7 @@
 //! Provides the variables and the outputs of other roots that a specification reads.
 
 use super::{Context, Upstream};
+use crate::kind::folder::server;
 use crate::platform;
 use pravo_spec::{ExternalValues, RemoteRead};
 use pravo_state::{Meta, OutputNames, Outputs, Published, StateLocation};
@@ -72,11 +73,19 @@ impl Context {
         &self,
         place: &pravo_spec::terraform::Tfstate,
     ) -> Result<Option<Vec<u8>>, Unreadable> {
+        if let Some(host) = &place.server {
+            return Ok(server::read(self, place, host)?);
+        }
         if let Some(bucket) = &place.bucket {
             return Ok(wait(self.new_bucket(bucket, None)?.get(&place.path))?.map(|it| it.bytes));
         }
 
         Ok(self.read_optional(&place.path)?)
+    }
+
+    /// Returns true if the root is planned together with others.
+    pub(crate) fn has_other_roots(&self) -> bool {
+        self.other_roots.is_some()
     }
 
     /// Reads `meta.json` of another root's state, if there is such a state.

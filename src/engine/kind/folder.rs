@@ -12,6 +12,7 @@ pub(crate) mod installation;
 mod plugins;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
+pub(crate) mod server;
 mod shelter;
 pub(crate) mod stored_file;
 mod survey;

@@ -51,7 +51,7 @@ impl Whole {
             lineage: file.lineage.clone(),
             serial: file.serial,
             sha256: sha256_hex(text.as_bytes()),
-            sources: BTreeMap::new(),
+            ..Stamp::default()
         };
         let mut whole = Self {
             stamp,

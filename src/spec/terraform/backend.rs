@@ -2,10 +2,12 @@
 
 mod kinds;
 mod place;
+mod server;
 mod tfstate;
 mod written;
 
 pub use place::Place;
+pub use server::Server;
 pub use tfstate::{SHELTER, Tfstate};
 pub use written::check_names;
 

@@ -1,8 +1,9 @@
 //! The settings of Terraform's backends, each with its variables and what pravo does with it.
 //!
-//! The rows of `local`, `s3`, `azurerm` and `gcs` are complete, and a setting without a row is
-//! refused. pravo never contacts the other backends, so only the settings that say which state is
-//! meant have a row. A setting in a nested object is named by its path, such as `endpoints.s3`.
+//! The rows of `local`, `s3`, `azurerm`, `gcs`, `http`, `cloud` and `remote` are complete, and a
+//! setting without a row is refused. pravo never contacts the other backends, so only the settings
+//! that say which state is meant have a row. A setting in a nested object is named by its path,
+//! such as `endpoints.s3`.
 
 use SettingKind::{Flag, List, Map, Secret, Text};
 
@@ -15,7 +16,7 @@ pub struct Setting {
     pub kind: SettingKind,
     /// The environment variables that stand in for it, in the order in which they count.
     pub variables: &'static [&'static str],
-    /// The value that it has if nothing sets it, for a backend that pravo never contacts.
+    /// The value that it has if nothing sets it, for a backend that is no bucket.
     pub default: Option<&'static str>,
     /// Says if pravo uses, ignores or refuses it.
     pub purpose: Purpose,
@@ -242,6 +243,9 @@ const CLOUD: &[Setting] = &[
     place("organization").or(&["TF_CLOUD_ORGANIZATION"]),
     place("workspaces.name"),
     place("workspaces.prefix"),
+    access("token", Secret),
+    unneeded("workspaces.project"),
+    unneeded("workspaces.tags"),
 ];
 
 const CONSUL: &[Setting] = &[
@@ -256,7 +260,37 @@ const COS: &[Setting] = &[
     place("key").unless_set("terraform.tfstate"),
 ];
 
-const HTTP: &[Setting] = &[place("address").or(&["TF_HTTP_ADDRESS"])];
+const USE_PASSWORD: &str = "log in with a password or a header";
+
+const HTTP: &[Setting] = &[
+    place("address").or(&["TF_HTTP_ADDRESS"]),
+    access("update_method", Text)
+        .or(&["TF_HTTP_UPDATE_METHOD"])
+        .unless_set("POST"),
+    access("lock_address", Secret).or(&["TF_HTTP_LOCK_ADDRESS"]),
+    access("lock_method", Text)
+        .or(&["TF_HTTP_LOCK_METHOD"])
+        .unless_set("LOCK"),
+    access("unlock_address", Secret).or(&["TF_HTTP_UNLOCK_ADDRESS"]),
+    access("unlock_method", Text)
+        .or(&["TF_HTTP_UNLOCK_METHOD"])
+        .unless_set("UNLOCK"),
+    access("username", Secret).or(&["TF_HTTP_USERNAME"]),
+    access("password", Secret).or(&["TF_HTTP_PASSWORD"]),
+    access("headers", Map),
+    unneeded("retry_max"),
+    unneeded("retry_wait_min"),
+    unneeded("retry_wait_max"),
+    // pravo checks the certificate anyway.
+    unneeded("skip_cert_verification"),
+    refused(
+        "client_ca_certificate_pem",
+        "name a file with the certificate in SSL_CERT_FILE",
+    )
+    .or(&["TF_HTTP_CLIENT_CA_CERTIFICATE_PEM"]),
+    refused("client_certificate_pem", USE_PASSWORD).or(&["TF_HTTP_CLIENT_CERTIFICATE_PEM"]),
+    refused("client_private_key_pem", USE_PASSWORD).or(&["TF_HTTP_CLIENT_PRIVATE_KEY_PEM"]),
+];
 
 const KUBERNETES: &[Setting] = &[
     place("host").or(&["KUBE_HOST"]),

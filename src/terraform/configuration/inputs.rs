@@ -167,6 +167,16 @@ impl Configuration {
             .collect()
     }
 
+    /// Returns the names of the root's variables that nothing has given a value. They may have a
+    /// default.
+    pub fn unassigned_variables(&self) -> Vec<&str> {
+        let variables = self.text(ROOT).variables.iter().zip(&self.values);
+        let unassigned = variables.filter(|(_, value)| value.is_none());
+        unassigned
+            .map(|(variable, _)| variable.name.as_str())
+            .collect()
+    }
+
     /// Returns the values that a saved plan has to keep: all that were given and are not ephemeral.
     ///
     /// # Errors

@@ -1,9 +1,9 @@
 //! Reads Terraform's state file and its lock, and compares the file with pravo's state.
 
-use super::Folder;
+use super::{Folder, server};
 use crate::context::Context;
 use crate::error::Error;
-use crate::tfstate::Whole;
+use crate::tfstate::{Whole, version_of};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_state::hash::sha256_hex;
 use pravo_state::meta::TakeOver;
@@ -16,12 +16,15 @@ use std::path::Path;
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
 
-/// Reads a file from the directory or the bucket of a state file.
+/// Reads a file from the directory or the bucket of a state file. A server has only the state file.
 pub(super) fn read_beside(
     context: &Context,
     place: &Tfstate,
     path: &str,
 ) -> Result<Option<Vec<u8>>, Error> {
+    if let Some(host) = &place.server {
+        return server::read(context, place, host).map_err(|error| server::failure(place, error));
+    }
     let Some(bucket) = &place.bucket else {
         return Ok(context.read_optional(path)?);
     };
@@ -53,7 +56,16 @@ pub(super) fn read_if_changed(
     place: &Tfstate,
     link: &TakeOver,
 ) -> Result<Option<Whole>, Error> {
-    let Some(text) = read_text(context, place)? else {
+    let text = match read_text(context, place) {
+        Err(error) if server::is_of_copy(place, link) => {
+            context.warn_once(format!(
+                "pravo can't tell if Terraform has applied since the import: {error}"
+            ));
+            return Ok(None);
+        }
+        other => other?,
+    };
+    let Some(text) = text else {
         if link.tfstate.as_ref().is_some_and(|it| it.sha256.is_empty()) {
             return Err(Error::failed(format!(
                 "{place} is missing, and its import was not finished; put it back"
@@ -62,12 +74,21 @@ pub(super) fn read_if_changed(
         return Ok(None);
     };
 
-    if link.knows(&sha256_hex(text.as_bytes())) {
+    if is_known(place, &text, link) {
         return Ok(None);
     }
     let mut file = Whole::parse(&text).map_err(|problem| format!("{place} {problem}"))?;
+    file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
     Ok(Some(file))
+}
+
+/// Returns true if pravo has imported or written a text of the state file. A pull writes the file
+/// anew, so a copy from a server is recognised by its lineage and its serial number.
+pub(crate) fn is_known(place: &Tfstate, text: &str, link: &TakeOver) -> bool {
+    let is_copy = |imported: &Stamp| imported.is_same_version(&version_of(text));
+    link.knows(&sha256_hex(text.as_bytes()))
+        || server::is_of_copy(place, link) && link.tfstate.as_ref().is_some_and(is_copy)
 }
 
 /// Reads a pulled copy of the state file, or else the file in the backend. A copy gets the digest
@@ -93,6 +114,7 @@ pub(super) fn read_named(
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
     Folder::of(context).decide_dialect(&mut file);
     if let Some(place) = &backend.place.tfstate
+        && place.server.is_none()
         && let Some(bytes) = read_beside(context, place, &place.path)?
     {
         file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes());
@@ -105,6 +127,10 @@ pub(crate) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
     let Some(place) = place else {
         return Ok(());
     };
+
+    if let Some(host) = &place.server {
+        return server::refuse_if_locked(context, place, host);
+    }
 
     let way_out = if let Some(path) = place.lock_path() {
         read_beside(context, place, &path)?.map(|_| format!("delete {path}"))

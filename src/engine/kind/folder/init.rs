@@ -316,8 +316,8 @@ fn shared_schema(context: &Context, plugin: &Located) -> Option<PathBuf> {
 fn local_settings(context: &Context) -> Option<Settings> {
     let settings = context.settings().ok()?;
     let tfstate = settings.backend.as_ref()?.place.tfstate.as_ref();
-    let is_local = matches!(settings.state, StateLocation::Local(_))
-        && tfstate.is_none_or(|it| it.bucket.is_none());
+    let is_local =
+        matches!(settings.state, StateLocation::Local(_)) && tfstate.is_none_or(|it| it.is_local());
     is_local.then_some(settings)
 }
 

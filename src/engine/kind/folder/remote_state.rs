@@ -41,7 +41,15 @@ pub(super) fn outputs(
     state: &RemoteState,
     read: &OutputNames,
 ) -> Result<Vec<RemoteOutput>, String> {
-    let place = Upstream::File(Place::of_remote(state, context)?.into());
+    let file = Place::of_remote(state, context)?;
+    if file.server.is_some() && context.has_other_roots() {
+        return Err(format!(
+            "-all can't tell which root writes {file}, so it can't put the two in order; run this \
+             root by itself"
+        ));
+    }
+
+    let place = Upstream::File(file.into());
     context.note_names(&place, read);
     let mut pinned = context.pinned_outputs(&place)?;
 

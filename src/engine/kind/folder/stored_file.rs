@@ -2,6 +2,8 @@
 //!
 //! This is the only code that writes that file. `state/exchange/publish.rs` decides what it gets.
 
+use super::compare::read_beside;
+use super::server;
 use crate::context::Context;
 use crate::error::Error;
 use md5::{Digest, Md5};
@@ -27,7 +29,7 @@ impl StoredFile {
     pub(crate) fn read(context: &Context, place: &Tfstate) -> Result<Self, Error> {
         let Some(bucket) = &place.bucket else {
             return Ok(Self {
-                bytes: context.read_optional(&place.path)?,
+                bytes: read_beside(context, place, &place.path)?,
                 version: None,
             });
         };
@@ -56,6 +58,10 @@ impl StoredFile {
     ) -> Result<bool, Error> {
         if let Some(bucket) = &place.bucket {
             return self.replace_object(context, place, bucket, text);
+        }
+
+        if let Some(host) = &place.server {
+            return server::replace(context, place, host, self.bytes.as_deref(), text);
         }
 
         let path = context.provider_dir.join(&place.path);

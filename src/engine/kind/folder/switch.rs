@@ -246,6 +246,8 @@ impl Switch<'_> {
 
         if source.is_none()
             && let (Some(from), Some(to)) = (&old.tfstate, &backend.place.tfstate)
+            && from.has_valid_workspace()
+            && to.has_valid_workspace()
             && read_beside(context, to, &to.path)?.is_none()
         {
             source = read_if_changed(context, from, &TakeOver::default())?
@@ -268,6 +270,7 @@ impl Switch<'_> {
             backend,
             target,
         } = migration;
+        folder.require_named_state(&backend)?;
 
         match source {
             Source::State(location) if location.full_name() == target.full_name() => {}

@@ -59,6 +59,12 @@ impl Folder<'_> {
             other => other?,
         };
         let is_only_read = matches!(access, Access::Look | Access::Export);
+        if declared.is_some() && !is_only_read && self.planned.is_none() {
+            self.refuse_missing_variables(
+                backend,
+                &link(&stored.state).cloned().unwrap_or_default(),
+            )?;
+        }
         if file.is_none() && (link(&stored.state).is_some() || is_only_read) {
             return Ok(stored);
         }
@@ -77,6 +83,9 @@ impl Folder<'_> {
             });
         }
 
+        if link(&stored.state).is_none() {
+            self.require_choice_to_publish(backend, settings)?;
+        }
         if file.is_some() {
             self.admit(Door::TakeOver)?;
         }
@@ -198,6 +207,10 @@ impl Folder<'_> {
             "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
         } else if backend.place.tfstate.is_none() {
             format!("pravo can't write to {}", backend.place)
+        } else if self.lacks_lock(backend) {
+            "the backend has no lock_address and unlock_address, so pravo could overwrite the \
+             work of others"
+                .to_owned()
         } else {
             return Ok(());
         };
@@ -295,6 +308,8 @@ impl Folder<'_> {
 
     /// Creates a state if needed, and marks it as that of a place.
     pub(super) fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
+        self.require_named_state(backend)?;
+
         let locker = self.writer(state)?;
         self.wait(locker.state().change_link(|link| {
             let is_new = link.workspace.is_empty();
@@ -337,6 +352,7 @@ impl Folder<'_> {
             ))
         };
 
+        self.refuse_runs_on_server(backend, opened)?;
         refuse_if_locked(self, backend.place.tfstate.as_ref())?;
         if let Some(place) = &backend.place.tfstate
             && self.read_unknown(backend, place, opened, state)?.is_some()
@@ -403,6 +419,9 @@ impl Folder<'_> {
             return Ok(file.records.len());
         }
 
+        if path.is_none() && link.workspace.is_empty() {
+            self.require_choice_to_publish(backend, settings)?;
+        }
         self.admit(Door::ImportTfstate)?;
         refuse_if_locked(self, backend.place.tfstate.as_ref())?;
         let locker = self.claim(backend, state)?;

@@ -73,6 +73,10 @@ impl Workspaces {
         }
 
         match tfstate(&settings) {
+            // A server fails for a workspace that it does not have.
+            Some(place) if place.server.is_some() => {
+                read_beside(context, place, &place.path).map(|_| true)
+            }
             Some(place) if place.bucket.is_some() => {
                 Ok(read_beside(context, place, &place.path)?.is_some())
             }
@@ -259,7 +263,7 @@ fn remove_directories(context: &Context, settings: &Settings) {
         directories.extend(DIRECTORIES.map(|it| state.join(it)));
         directories.push(state);
     }
-    if let Some(place) = tfstate(settings).filter(|it| it.bucket.is_none()) {
+    if let Some(place) = tfstate(settings).filter(|it| it.is_local()) {
         directories.push(context.root.join(&place.path).with_file_name(""));
     }
 
@@ -284,6 +288,15 @@ fn require(project: &Project, name: &str) -> Result<(), Error> {
 
 /// Returns the workspaces that have a state of either tool, without the default one.
 pub(super) fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<String>, Error> {
+    if let Some(server) = &place.server {
+        if !server.has_one_state {
+            context.warn(
+                "pravo does not list the workspaces of a server, and knows only the selected one",
+            );
+        }
+        return Ok(BTreeSet::new());
+    }
+
     let (before, after) = &place.around_workspace();
     let Some(bucket) = &place.bucket else {
         let directory = context.root.join(before);

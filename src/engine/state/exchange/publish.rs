@@ -13,10 +13,10 @@ use crate::applied::Applied;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::Folder;
-use crate::kind::folder::compare::{refuse_if_locked, supersedes};
+use crate::kind::folder::compare::{is_known, refuse_if_locked, supersedes};
 use crate::kind::folder::stored_file::{StoredFile, write_digest};
 use crate::kind::folder::take_over::link;
+use crate::kind::folder::{Folder, server};
 use crate::retry::{self, Attempt};
 use crate::tfstate::{is_encrypted, version_of};
 use pravo_spec::terraform::{Backend, Tfstate};
@@ -29,6 +29,10 @@ use std::time::Duration;
 
 /// The number of digests that a state remembers. Many jobs may note theirs before one has written.
 const KEPT_DIGESTS: usize = 64;
+
+/// The distance between two serial numbers on a server, which may keep them in 32 bits. Terraform
+/// writes there only every 20 seconds, so it does not get that far in one apply.
+const SERIAL_GAP_ON_SERVER: u64 = 2_000;
 
 /// The number of times that a job starts again because others were faster.
 const MOST_ATTEMPTS: usize = 100;
@@ -101,6 +105,12 @@ fn publish(folder: Folder<'_>, patience: Duration) -> Result<(), Error> {
         place,
         location: &settings.state,
     };
+
+    // The lock of a server is also taken by other jobs, while they publish.
+    let patience = match place.server {
+        Some(_) => patience.max(server::PATIENCE),
+        None => patience,
+    };
     retry::within(patience, &CancelToken::default(), Attempt::OneStep, |_| {
         publisher.run()
     })
@@ -150,7 +160,7 @@ impl Publisher<'_> {
         let old_text = stored.text();
         let old = old_text.as_deref().map(version_of);
         if let Some((text, old)) = old_text.as_ref().zip(old.as_ref()) {
-            if !opened.knows(&old.sha256) && supersedes(old, opened) {
+            if !is_known(self.place, text, opened) && supersedes(old, opened) {
                 return Ok(Outcome::NotNeeded);
             }
             self.refuse_unread(text, old, opened)?;
@@ -180,9 +190,9 @@ impl Publisher<'_> {
         }
 
         // The import of a pulled copy notes the digest of the file, although the copy may be older.
-        let is_same_version = |it: &Stamp| (&it.lineage, it.serial) == (&old.lineage, old.serial);
+        let is_same_version = |it: &Stamp| it.is_same_version(old);
         let is_imported =
-            link.knows(&old.sha256) && link.tfstate.as_ref().is_some_and(is_same_version);
+            is_known(place, text, link) && link.tfstate.as_ref().is_some_and(is_same_version);
         if is_imported || link.has_published(&old.sha256) {
             return Ok(());
         }
@@ -251,6 +261,11 @@ impl Publisher<'_> {
             ..Stamp::default()
         });
         let last = next.serial;
+        let gap = self
+            .place
+            .server
+            .as_ref()
+            .map_or(SERIAL_GAP, |_| SERIAL_GAP_ON_SERVER);
 
         let is_reserved = self.folder.wait(state.change_link(|link| {
             let exported = SERIAL_GAP.saturating_mul(link.exports);
@@ -258,7 +273,7 @@ impl Publisher<'_> {
             next.serial = last
                 .max(published.serial)
                 .saturating_add(exported)
-                .saturating_add(SERIAL_GAP);
+                .saturating_add(gap);
 
             published.serial = next.serial;
             published.is_outdated = false;

@@ -3,6 +3,7 @@
 mod s3;
 
 use super::place::Names;
+use super::server;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
 use pravo_load::path::clean;
@@ -24,7 +25,10 @@ pub(super) fn locate(
         "s3" => s3::locate(settings)?,
         "azurerm" => azurerm(settings)?,
         "gcs" => gcs(settings)?,
-        _ => return Ok((None, unreadable(settings)?)),
+        _ => {
+            let names = names_by_table(settings)?;
+            return Ok((server::locate(kind, settings, &names), names));
+        }
     };
     Ok((Some(tfstate), names))
 }
@@ -120,9 +124,9 @@ fn gcs(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     Ok((Tfstate::new(Some(bucket), path, around_workspace), names))
 }
 
-/// Returns the names of a place in a backend that pravo never contacts. For an unknown type of
+/// Returns the names of a place that is neither on a disk nor in a bucket. For an unknown type of
 /// backend, each setting counts unless its name suggests a credential.
-fn unreadable(settings: &Written<'_>) -> Result<Names, String> {
+fn names_by_table(settings: &Written<'_>) -> Result<Names, String> {
     let mut names = Names::new();
     for row in settings
         .rows

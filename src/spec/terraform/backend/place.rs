@@ -76,7 +76,11 @@ impl Place {
         written::check_supported(backend, settings, host)?;
         Self::new(backend, settings, host, workspace)?
             .tfstate
-            .ok_or_else(|| format!("pravo does not support the backend {backend} yet"))
+            .ok_or_else(|| match backend.as_str() {
+                "http" => "config: address is not set".to_owned(),
+                "cloud" | "remote" => "config: organization is not set".to_owned(),
+                _ => format!("pravo does not support the backend {backend} yet"),
+            })
     }
 
     /// Returns the place of another workspace in the same backend.

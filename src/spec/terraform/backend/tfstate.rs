@@ -1,6 +1,8 @@
 //! The name of a state file, and of what lies beside it: its lock, and pravo's own state.
 
+use super::Server;
 use pravo_load::path::clean;
+use pravo_state::hash::sha256_hex;
 use pravo_state::meta::{Cloud, is_prefix};
 use pravo_state::{BucketLocation, StateLocation};
 use pravo_terraform::{FileKind, Host};
@@ -16,9 +18,12 @@ pub const SHELTER: &str = ".pravo";
 /// A state file of Terraform.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tfstate {
-    /// Its bucket, without a prefix. A local file has none.
+    /// Its bucket, without a prefix, if it is in one.
     pub bucket: Option<BucketLocation>,
-    /// Its key in the bucket, or its path from the root.
+    /// Its server, if it is on one.
+    #[serde(default)]
+    pub server: Option<Server>,
+    /// Its key in the bucket, its name on the server, or its path from the root.
     pub path: String,
     /// Its workspace, unless that is the default one.
     workspace: Option<String>,
@@ -37,6 +42,7 @@ impl Tfstate {
     ) -> Self {
         Self {
             bucket,
+            server: None,
             default_path: path.clone(),
             path,
             workspace: None,
@@ -49,6 +55,9 @@ impl Tfstate {
         let (before, after) = &self.around_workspace;
         let path = match &workspace {
             None => self.default_path.clone(),
+            Some(_) if self.server.as_ref().is_some_and(|it| it.has_one_state) => {
+                self.default_path.clone()
+            }
             // Terraform joins the parts of such a key as a path.
             Some(_) if self.cloud() == Some(Cloud::Aws) => clean(&format!("{before}{name}{after}")),
             Some(_) => format!("{before}{name}{after}"),
@@ -68,6 +77,23 @@ impl Tfstate {
         (before.to_owned(), after.to_owned())
     }
 
+    /// Returns true if it is a file on this machine.
+    pub fn is_local(&self) -> bool {
+        self.bucket.is_none() && self.server.is_none()
+    }
+
+    /// Returns false if its server has no state for this workspace, whatever it holds.
+    pub fn has_valid_workspace(&self) -> bool {
+        match &self.server {
+            // The name in a `cloud` block is the workspace itself.
+            Some(server) if server.has_one_state => {
+                self.workspace.is_none() || server.kind == "cloud"
+            }
+            Some(_) => self.workspace.is_some(),
+            None => true,
+        }
+    }
+
     /// Returns the default location of pravo's state.
     pub fn state_beside(&self, host: &dyn Host) -> StateLocation {
         let has_state = |directory: &Path| {
@@ -85,8 +111,13 @@ impl Tfstate {
         }
     }
 
-    /// Returns the location of pravo's state that follows from the name of the file alone.
+    /// Returns the location of pravo's state that follows from the name of the file alone. A server
+    /// can't hold such a state, so its location is one that stays empty.
     pub fn usual_state(&self) -> StateLocation {
+        if self.server.is_some() {
+            let digest = sha256_hex(self.path.as_bytes());
+            return StateLocation::Local(format!("{SHELTER}/no-state/{}", &digest[..16]).into());
+        }
         if self.has_plain_name() || self.bucket.is_none() {
             return self.state_named_after(&self.path);
         }
@@ -112,13 +143,13 @@ impl Tfstate {
     pub fn earlier_state(&self) -> Option<StateLocation> {
         let (before, after) = &self.around_workspace;
         let path = format!("{before}{}{after}", self.workspace.as_ref()?);
-        (path != self.path).then(|| self.state_named_after(&path))
+        (path != self.path && self.server.is_none()).then(|| self.state_named_after(&path))
     }
 
     /// Returns the directory in which the state of a local workspace is safe from Terraform, which
     /// deletes the directory of a workspace that it takes to be empty.
     pub fn sheltered_state(&self) -> Option<PathBuf> {
-        let name = self.workspace.as_ref().filter(|_| self.bucket.is_none())?;
+        let name = self.workspace.as_ref().filter(|_| self.is_local())?;
         let (before, _) = &self.around_workspace;
         Some(format!("{before}{SHELTER}/{name}.state").into())
     }
@@ -131,6 +162,7 @@ impl Tfstate {
             Some(Cloud::Aws) => Some(format!("{path}.tflock")),
             Some(Cloud::Azure) => None,
             Some(Cloud::Google) => Some(format!("{}.tflock", path.strip_suffix(".tfstate")?)),
+            None if self.server.is_some() => None,
             None => Some(match path.rsplit_once('/') {
                 Some((directory, name)) => format!("{directory}/.{name}.lock.info"),
                 None => format!(".{path}.lock.info"),

@@ -153,9 +153,22 @@ pub(super) fn check_supported(
     settings: &Entries,
     host: &dyn Host,
 ) -> Result<(), String> {
-    check_names(kind, settings, host)?;
+    if is_checked_on_load(kind) {
+        check_all(&Written::new(kind, settings, host))?;
+    }
+    Ok(())
+}
 
-    let written = Written::new(kind, settings, host);
+/// Returns false for a backend whose state can be given to pravo as a copy. The settings of a
+/// server are checked only when it is asked.
+fn is_checked_on_load(kind: &str) -> bool {
+    kind == "local" || Cloud::of_backend(kind).is_some()
+}
+
+/// Refuses the first setting or variable that pravo would not obey.
+pub(super) fn check_all(written: &Written<'_>) -> Result<(), String> {
+    check_written_names(written)?;
+
     for row in written.rows {
         if let Purpose::Refused(advice) = row.purpose
             && let Some((variable, value)) = written.variable(row.name)
@@ -172,11 +185,13 @@ pub(super) fn check_supported(
 /// # Errors
 /// Returns a sentence that names the first one.
 pub fn check_names(kind: &str, settings: &Entries, host: &dyn Host) -> Result<(), String> {
-    if kind != "local" && Cloud::of_backend(kind).is_none() {
-        return Ok(());
+    if is_checked_on_load(kind) {
+        check_written_names(&Written::new(kind, settings, host))?;
     }
+    Ok(())
+}
 
-    let written = Written::new(kind, settings, host);
+fn check_written_names(written: &Written<'_>) -> Result<(), String> {
     for (name, value) in &written.values {
         let changes_nothing = text_of(value).is_some_and(|it| changes_nothing(&it));
         let row = written.rows.iter().find(|row| row.name == name);

@@ -1,0 +1,288 @@
+//! Reaches a state file on a server, and checks what else its workspace holds.
+//!
+//! A server has one file and one lock, so it can't hold pravo's own state. pravo reads the file,
+//! and may publish to it.
+
+use super::Folder;
+use crate::context::{Context, Unreadable};
+use crate::error::Error;
+use crate::init::{InitOptions, options};
+use pravo_install::states::{HttpSettings, HttpState, Lock, ServerError, StateServer, Workspace};
+use pravo_spec::Settings;
+use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
+use pravo_state::meta::TakeOver;
+use pravo_state::{Diagnostic, TransactionId};
+use pravo_terraform::Configuration;
+use std::time::{Duration, Instant};
+
+/// The time to wait for a lock that another job may hold while it publishes.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// The execution mode in which a server starts no run.
+const LOCAL: &str = "local";
+
+impl From<ServerError> for Unreadable {
+    fn from(error: ServerError) -> Self {
+        match error {
+            ServerError::Denied(text) => Self::Denied(text),
+            other => Self::Failed(other.to_string()),
+        }
+    }
+}
+
+/// Reads the state file. Returns `None` if the server says that there is no state.
+pub(crate) fn read(
+    context: &Context,
+    place: &Tfstate,
+    server: &Server,
+) -> Result<Option<Vec<u8>>, ServerError> {
+    connect(context, place, server)?.read()
+}
+
+/// Writes a text under the server's lock, if the file still has the `old` bytes. Returns false if
+/// it has others.
+pub(super) fn replace(
+    context: &Context,
+    place: &Tfstate,
+    server: &Server,
+    old: Option<&[u8]>,
+    text: &str,
+) -> Result<bool, Error> {
+    let holder = context.holder();
+    let lock = Lock {
+        id: TransactionId::make(&*context.clock()).to_string(),
+        who: format!("{}@{}", holder.user, holder.host),
+        created: context.now().to_string(),
+    };
+
+    let locked = || {
+        let connection = connect(context, place, server)?;
+        connection.lock(&lock)?;
+
+        let written = connection.read().and_then(|present| {
+            let is_same = present.as_deref() == old;
+            if is_same {
+                connection.write(&lock, text)?;
+            }
+            Ok(is_same)
+        });
+        let released = connection.unlock(&lock);
+        written.and_then(|it| released.map(|()| it))
+    };
+    locked().map_err(|error| failure(place, error))
+}
+
+/// Fails while Terraform holds the lock of a workspace. The lock of `http` can't be seen without
+/// taking it. A server that can't be asked is reported by whatever reads the file.
+pub(super) fn refuse_if_locked(
+    context: &Context,
+    place: &Tfstate,
+    server: &Server,
+) -> Result<(), Error> {
+    let started = Instant::now();
+    while let Ok(Some(workspace)) = workspace(context, place, server)
+        && workspace.status().is_locked
+    {
+        if !workspace.status().is_locked_by_pravo || started.elapsed() > PATIENCE {
+            let id = place.path.split_once('/').map_or("", |it| it.1);
+            return Err(failure(place, ServerError::Locked(id.to_owned())));
+        }
+        std::thread::sleep(PAUSE);
+    }
+    Ok(())
+}
+
+/// Returns true if a state was taken over from a pulled copy of a server's file. pravo then does
+/// not insist on reaching the server.
+pub(super) fn is_of_copy(place: &Tfstate, link: &TakeOver) -> bool {
+    place.server.is_some()
+        && link
+            .tfstate
+            .as_ref()
+            .is_some_and(|it| !it.is_from_server && !it.sha256.is_empty())
+}
+
+/// Turns the error of a server into that of a command.
+pub(super) fn failure(place: &Tfstate, error: ServerError) -> Error {
+    match error {
+        ServerError::Locked(id) => Error::locked(format!(
+            "{place} is locked; wait for its holder, or run \"tofu force-unlock {id}\" if that \
+             was killed"
+        )),
+        other => Error::failed(format!("cannot use {place}: {other}")),
+    }
+}
+
+impl Folder<'_> {
+    /// Fails if pravo's state has no location, because the backend is a server and nothing names
+    /// one.
+    pub(super) fn require_named_state(&self, backend: &Backend) -> Result<(), Error> {
+        if on_server(backend).is_none() || backend.is_state_named {
+            return Ok(());
+        }
+        let error = Diagnostic::error(format!(
+            "{} can't hold pravo's state, which has a lock for each resource",
+            backend.place
+        ));
+        let help = format!(
+            "name a directory or a bucket as $settings: state in {SETTINGS_FILE}, and set \
+             publish_tfstate there"
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
+    }
+
+    /// Fails before the first write, unless the settings say what becomes of the server's file. No
+    /// reader of that file can find pravo's state.
+    pub(super) fn require_choice_to_publish(
+        &self,
+        backend: &Backend,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        self.require_named_state(backend)?;
+        if on_server(backend).is_none() || settings.publish_tfstate.is_some() {
+            return Ok(());
+        }
+        let error = Diagnostic::error(format!(
+            "whoever reads {} will not see what pravo applies, unless pravo writes it there",
+            backend.place
+        ));
+        let help = format!(
+            "set $settings: publish_tfstate in {SETTINGS_FILE} to true, or to false if nobody \
+             reads that state"
+        );
+        Err(Error::Failed(vec![error.with_help(help)]))
+    }
+
+    /// Returns true if the backend is `http` without a lock, so that no write to it is safe.
+    pub(super) fn lacks_lock(&self, backend: &Backend) -> bool {
+        on_server(backend).is_some_and(|(place, server)| {
+            server.kind == "http" && http(self, place, server).is_ok_and(|it| !it.has_lock())
+        })
+    }
+
+    /// Fails if the server gives a value to a variable that has none here. A default would take its
+    /// place unnoticed.
+    pub(super) fn refuse_missing_variables(
+        &self,
+        backend: &Backend,
+        link: &TakeOver,
+    ) -> Result<(), Error> {
+        let root =
+            || Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification);
+        let Some((place, workspace)) = self.checked_workspace(backend, link)? else {
+            return Ok(());
+        };
+        let root = root()?;
+        let mut missing = root.unassigned_variables();
+        if missing.is_empty() {
+            return Ok(());
+        }
+
+        let on_server = workspace
+            .variables()
+            .map_err(|error| failure(place, error))?;
+        missing.retain(|name| on_server.contains(*name));
+        if missing.is_empty() {
+            return Ok(());
+        }
+        let error = Diagnostic::error(format!(
+            "{place} sets variables that have no value here: {}",
+            missing.join(", ")
+        ));
+        let help = "give each its value with -var, with TF_VAR_NAME or in a .tfvars file; pravo reads no \
+             value from the server";
+        Err(Error::Failed(vec![error.with_help(help)]))
+    }
+
+    /// Fails if the server starts runs of its own, which would go on applying beside pravo.
+    pub(super) fn refuse_runs_on_server(
+        &self,
+        backend: &Backend,
+        link: &TakeOver,
+    ) -> Result<(), Error> {
+        match self.checked_workspace(backend, link)? {
+            Some((place, workspace)) if workspace.status().execution_mode != LOCAL => {
+                Err(Error::failed(format!(
+                    "{place} has the execution mode {:?}, so the server would go on applying; set \
+                     it to {LOCAL:?} there before pravo changes anything",
+                    workspace.status().execution_mode
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the workspace of the backend, unless it has none or the state is of a pulled copy.
+    fn checked_workspace<'b>(
+        &self,
+        backend: &'b Backend,
+        link: &TakeOver,
+    ) -> Result<Option<(&'b Tfstate, Workspace)>, Error> {
+        let Some((place, server)) = on_server(backend)
+            .filter(|(place, _)| backend.is_published || !is_of_copy(place, link))
+        else {
+            return Ok(None);
+        };
+        let found = workspace(self, place, server).map_err(|error| failure(place, error))?;
+        Ok(found.map(|it| (place, it)))
+    }
+}
+
+fn on_server(backend: &Backend) -> Option<(&Tfstate, &Server)> {
+    let place = backend.place.tfstate.as_ref()?;
+    Some((place, place.server.as_ref()?))
+}
+
+fn connect(
+    context: &Context,
+    place: &Tfstate,
+    server: &Server,
+) -> Result<Box<dyn StateServer>, ServerError> {
+    Ok(match workspace(context, place, server)? {
+        Some(workspace) => Box::new(workspace),
+        None => Box::new(http(context, place, server)?),
+    })
+}
+
+/// Opens the workspace. The backend `http` has none.
+fn workspace(
+    context: &Context,
+    place: &Tfstate,
+    server: &Server,
+) -> Result<Option<Workspace>, ServerError> {
+    if let Some(refusal) = &server.refusal {
+        return Err(ServerError::Failed(refusal.clone()));
+    }
+    if !place.has_valid_workspace() {
+        return Err(ServerError::Failed(format!(
+            "the backend {} has no state for this workspace; select another",
+            server.kind
+        )));
+    }
+    if server.kind == "http" {
+        return Ok(None);
+    }
+
+    let token = server.setting("token", context);
+    Workspace::open(
+        &options(context, &InitOptions::default()),
+        &place.path,
+        token.as_deref(),
+    )
+    .map(Some)
+}
+
+fn http(context: &Context, place: &Tfstate, server: &Server) -> Result<HttpState, ServerError> {
+    // A place that the folder has only remembered lacks its settings, and its path is the address.
+    let text = |name: &str| match name {
+        "address" => Some(server.address().unwrap_or(&place.path).to_owned()),
+        _ => server.setting(name, context),
+    };
+    let settings = HttpSettings {
+        text: &text,
+        headers: &server.headers,
+    };
+    HttpState::new(&options(context, &InitOptions::default()), &settings)
+}

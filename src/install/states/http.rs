@@ -1,0 +1,193 @@
+//! The protocol of the backend `http`, which GitLab and others serve.
+
+use super::{Client, LOCK_REASON, Lock, ServerError, StateServer, unexpected};
+use crate::Options;
+use crate::tokens::Login;
+use crate::web::{Call, Reply};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use md5::{Digest, Md5};
+use pravo_provider::find::config::Config;
+use pravo_state::text::one_line;
+use reqwest::Method;
+use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use url::Url;
+
+const LOGIN_ADVICE: &str = "check username and password, or TF_HTTP_USERNAME and TF_HTTP_PASSWORD";
+
+/// The settings of the backend, by their names there.
+pub struct HttpSettings<'a> {
+    /// Returns the value of a setting that is a string.
+    pub text: &'a dyn Fn(&str) -> Option<String>,
+    /// The setting `headers`.
+    pub headers: &'a BTreeMap<String, String>,
+}
+
+/// A state file behind a URL.
+pub struct HttpState {
+    client: Client,
+    headers: HeaderMap,
+    update: Endpoint,
+    /// The endpoints that take and release the lock, if the backend names both.
+    locking: Option<[Endpoint; 2]>,
+}
+
+#[derive(Clone)]
+struct Endpoint {
+    method: Method,
+    url: Url,
+}
+
+impl HttpState {
+    /// Checks the settings. No request is sent yet.
+    ///
+    /// # Errors
+    /// Names a setting that is wrong, without its value.
+    pub fn new(options: &Options, settings: &HttpSettings<'_>) -> Result<Self, ServerError> {
+        let update = endpoint(settings, "address", "update_method")?;
+        let lock = endpoint(settings, "lock_address", "lock_method")?;
+        let unlock = endpoint(settings, "unlock_address", "unlock_method")?;
+
+        Ok(Self {
+            client: Client::new(options, options.tokens(&Config::default()))?,
+            headers: headers(settings)?,
+            update: update.ok_or_else(|| wrong("address", "a URL"))?,
+            locking: lock.zip(unlock).map(Into::into),
+        })
+    }
+
+    /// Returns true if the backend has a lock.
+    pub fn has_lock(&self) -> bool {
+        self.locking.is_some()
+    }
+
+    /// Sends a request, and fails unless its status is one of those `expected`.
+    fn send(&self, to: Endpoint, body: String, expected: &[u16]) -> Result<Reply, ServerError> {
+        let mut headers = self.headers.clone();
+        if !body.is_empty() {
+            let md5 = BASE64_STANDARD.encode(Md5::digest(&body));
+            headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+            headers.extend(
+                md5.parse()
+                    .ok()
+                    .map(|it| (HeaderName::from_static("content-md5"), it)),
+            );
+        }
+
+        let call = Call {
+            method: to.method,
+            url: to.url,
+            login: Login::None,
+            headers,
+            body: body.into_bytes(),
+        };
+        let reply = self.client.exchange(&call)?;
+        if expected.contains(&reply.status) {
+            Ok(reply)
+        } else {
+            Err(unexpected(&call, &reply, LOGIN_ADVICE))
+        }
+    }
+
+    fn locking(&self) -> Result<[Endpoint; 2], ServerError> {
+        let missing = || wrong("lock_address and unlock_address", "their URLs");
+        self.locking.clone().ok_or_else(missing)
+    }
+}
+
+impl StateServer for HttpState {
+    fn read(&self) -> Result<Option<Vec<u8>>, ServerError> {
+        let from = Endpoint {
+            method: Method::GET,
+            url: self.update.url.clone(),
+        };
+        let reply = self.send(from, String::new(), &[200, 204, 404])?;
+        Ok((reply.status == 200).then_some(reply.body))
+    }
+
+    fn lock(&self, lock: &Lock) -> Result<(), ServerError> {
+        let [take, _] = self.locking()?;
+        let reply = self.send(take, lock_info(lock), &[200, 409, 423])?;
+        if reply.status == 200 {
+            return Ok(());
+        }
+
+        let held: Value = serde_json::from_slice(&reply.body).unwrap_or_default();
+        let id = held["ID"].as_str().unwrap_or("that the server shows");
+        Err(ServerError::Locked(one_line(id)))
+    }
+
+    fn write(&self, lock: &Lock, text: &str) -> Result<(), ServerError> {
+        let mut to = self.update.clone();
+        to.url.query_pairs_mut().append_pair("ID", &lock.id);
+        self.send(to, text.to_owned(), &[200, 201, 204]).map(drop)
+    }
+
+    fn unlock(&self, lock: &Lock) -> Result<(), ServerError> {
+        let [_, release] = self.locking()?;
+        self.send(release, lock_info(lock), &[200]).map(drop)
+    }
+}
+
+fn lock_info(lock: &Lock) -> String {
+    let info = json!({
+        "ID": lock.id,
+        "Operation": "OperationTypeApply",
+        "Info": LOCK_REASON,
+        "Who": lock.who,
+        "Version": "",
+        "Created": lock.created,
+        "Path": "",
+    });
+    info.to_string()
+}
+
+/// Reads the settings of an address and its method. Returns `None` if the address is not set.
+fn endpoint(
+    settings: &HttpSettings<'_>,
+    address: &str,
+    method: &str,
+) -> Result<Option<Endpoint>, ServerError> {
+    let Some(url) = (settings.text)(address) else {
+        return Ok(None);
+    };
+    let url = Url::parse(&url)
+        .ok()
+        .filter(|it| matches!(it.scheme(), "http" | "https"));
+    let verb = (settings.text)(method).unwrap_or_default();
+
+    Ok(Some(Endpoint {
+        url: url.ok_or_else(|| wrong(address, "a URL"))?,
+        method: verb
+            .parse()
+            .map_err(|_| wrong(method, "a method of HTTP"))?,
+    }))
+}
+
+/// Returns the headers of every request, with the login.
+fn headers(settings: &HttpSettings<'_>) -> Result<HeaderMap, ServerError> {
+    let mut all = settings.headers.clone();
+    if let Some(user) = (settings.text)("username") {
+        let password = (settings.text)("password").unwrap_or_default();
+        let login = BASE64_STANDARD.encode(format!("{user}:{password}"));
+        all.insert(AUTHORIZATION.to_string(), format!("Basic {login}"));
+    }
+
+    let mut headers = HeaderMap::new();
+    for (name, value) in all {
+        let pair = name
+            .parse::<HeaderName>()
+            .ok()
+            .zip(value.trim().parse::<HeaderValue>().ok());
+        let (name, mut value) =
+            pair.ok_or_else(|| wrong("headers", "names and values in ASCII"))?;
+        value.set_sensitive(true);
+        headers.insert(name, value);
+    }
+    Ok(headers)
+}
+
+fn wrong(setting: &str, wanted: &str) -> ServerError {
+    ServerError::Failed(format!("{setting}: want {wanted}"))
+}

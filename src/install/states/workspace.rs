@@ -1,0 +1,321 @@
+//! A workspace of HCP Terraform or of a server with the same API, `tfe.v2`.
+//!
+//! Such a server answers 404 also to a token that lacks a right. So only the workspace itself can
+//! say that it has no state.
+
+use super::{Client, LOCK_REASON, Lock, ServerError, StateServer, unexpected};
+use crate::Options;
+use crate::registry::discover;
+use crate::tokens::{Login, normal};
+use crate::web::{Call, Reply};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use md5::{Digest, Md5};
+use pravo_provider::find::config;
+use reqwest::Method;
+use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use url::Url;
+
+const SERVICE: &str = "tfe.v2";
+
+/// The maximum number of pages of one list.
+const MOST_PAGES: u64 = 1000;
+
+/// The number of times that a release is tried while the server still reads the new version.
+const RELEASE_ATTEMPTS: u32 = 8;
+
+/// A workspace on a server.
+pub struct Workspace {
+    api: Api,
+    /// `ORGANIZATION/NAME`, which is also the ID of its lock.
+    name: String,
+    id: String,
+    status: Status,
+}
+
+/// The facts about a workspace when it was opened.
+#[derive(Clone, Debug)]
+pub struct Status {
+    /// True if somebody holds its lock.
+    pub is_locked: bool,
+    /// True if that is pravo, which holds it only while it publishes.
+    pub is_locked_by_pravo: bool,
+    /// Where its runs take place: `local`, `remote` or `agent`.
+    pub execution_mode: String,
+    has_state: bool,
+}
+
+/// The API of one host.
+struct Api {
+    client: Client,
+    host: String,
+    base: Url,
+    pause: Duration,
+}
+
+impl Workspace {
+    /// Finds the workspace at `HOST/ORGANIZATION/NAME`. `token` replaces the token of the host.
+    ///
+    /// # Errors
+    /// Fails if the host has no token, or if it does not show the workspace.
+    pub fn open(options: &Options, path: &str, token: Option<&str>) -> Result<Self, ServerError> {
+        let (host, name) = path.split_once('/').unwrap_or((path, ""));
+        let (organization, short_name) = name.split_once('/').unwrap_or((name, ""));
+        let api = Api::of(options, host, token)?;
+
+        let url = api.url(&["organizations", organization, "workspaces", short_name]);
+        let found = api.get(url)?.ok_or_else(|| {
+            ServerError::Denied(format!(
+                "{host} shows no workspace {name}; it does not exist, or the token may not see it"
+            ))
+        })?;
+        let data = &found["data"];
+        let attributes = &data["attributes"];
+
+        let id = data["id"]
+            .as_str()
+            .ok_or_else(|| api.odd_answer("a workspace"))?;
+        Ok(Self {
+            name: name.to_owned(),
+            id: id.to_owned(),
+            status: Status {
+                is_locked: attributes["locked"] == true,
+                is_locked_by_pravo: attributes["locked-reason"] == LOCK_REASON,
+                execution_mode: attributes["execution-mode"]
+                    .as_str()
+                    .unwrap_or("remote")
+                    .to_owned(),
+                has_state: !data["relationships"]["current-state-version"]["data"].is_null(),
+            },
+            api,
+        })
+    }
+
+    /// Returns its status.
+    pub fn status(&self) -> &Status {
+        &self.status
+    }
+
+    /// Returns the names of the variables that the server gives its runs, also through variable
+    /// sets.
+    ///
+    /// # Errors
+    /// Fails if a list can't be read.
+    pub fn variables(&self) -> Result<BTreeSet<String>, ServerError> {
+        let api = &self.api;
+        let mut all = api.list(&["workspaces", &self.id, "vars"])?;
+        for set in api.list(&["workspaces", &self.id, "varsets"])? {
+            let id = set["id"]
+                .as_str()
+                .ok_or_else(|| api.odd_answer("a variable set"))?;
+            all.extend(api.list(&["varsets", id, "relationships", "vars"])?);
+        }
+
+        let names = all.iter().filter_map(|variable| {
+            let attributes = &variable["attributes"];
+            let key = attributes["key"].as_str()?;
+            if attributes["category"] == "env" {
+                key.strip_prefix("TF_VAR_")
+            } else {
+                Some(key)
+            }
+        });
+        Ok(names.map(str::to_owned).collect())
+    }
+
+    fn action(&self, name: &str, body: &Value) -> Call<'_> {
+        let url = self.api.url(&["workspaces", &self.id, "actions", name]);
+        self.api.call(Method::POST, url, body)
+    }
+}
+
+impl StateServer for Workspace {
+    fn read(&self) -> Result<Option<Vec<u8>>, ServerError> {
+        let api = &self.api;
+        let unreadable = || {
+            ServerError::Denied(format!(
+                "{} has a state that the token may not read",
+                self.name
+            ))
+        };
+
+        let url = api.url(&["workspaces", &self.id, "current-state-version"]);
+        let version = match api.get(url)? {
+            Some(version) => version,
+            None if self.status.has_state => return Err(unreadable()),
+            None => return Ok(None),
+        };
+        let address = version["data"]["attributes"]["hosted-state-download-url"].as_str();
+        let url = address
+            .and_then(|it| api.base.join(it).ok())
+            .ok_or_else(unreadable)?;
+
+        // The address of a download is a secret, so no error names it.
+        let failed = |how: String| format!("the download of the state of {} {how}", self.name);
+        match api
+            .client
+            .exchange(&api.call(Method::GET, url, &Value::Null))
+        {
+            Ok(Reply { status: 200, body }) if !body.is_empty() => Ok(Some(body)),
+            Ok(Reply {
+                status: 401 | 403 | 404,
+                ..
+            }) => Err(unreadable()),
+            Ok(Reply { status, .. }) => Err(ServerError::Failed(failed(format!(
+                "gave no state, with the status {status}"
+            )))),
+            Err(_) => Err(ServerError::Failed(failed("has failed".to_owned()))),
+        }
+    }
+
+    fn lock(&self, _: &Lock) -> Result<(), ServerError> {
+        let call = self.action("lock", &json!({"reason": LOCK_REASON}));
+        match self.api.send(&call, &[200, 409])?.status {
+            200 => Ok(()),
+            _ => Err(ServerError::Locked(self.name.clone())),
+        }
+    }
+
+    fn write(&self, _: &Lock, text: &str) -> Result<(), ServerError> {
+        let file: Value = serde_json::from_str(text).unwrap_or_default();
+        let attributes = json!({
+            "serial": file["serial"],
+            "lineage": file["lineage"],
+            "md5": format!("{:x}", Md5::digest(text)),
+            "state": BASE64_STANDARD.encode(text),
+            "json-state-outputs": BASE64_STANDARD.encode(file["outputs"].to_string()),
+        });
+        let version = json!({"data": {"type": "state-versions", "attributes": attributes}});
+
+        let url = self.api.url(&["workspaces", &self.id, "state-versions"]);
+        let call = self.api.call(Method::POST, url, &version);
+        self.api.send(&call, &[200, 201]).map(drop)
+    }
+
+    fn unlock(&self, _: &Lock) -> Result<(), ServerError> {
+        let call = self.action("unlock", &Value::Null);
+        for _ in 1..RELEASE_ATTEMPTS {
+            if self.api.send(&call, &[200, 400])?.status == 200 {
+                return Ok(());
+            }
+            std::thread::sleep(self.api.pause);
+        }
+        self.api.send(&call, &[200]).map(drop)
+    }
+}
+
+impl Api {
+    /// Asks a host for its API. Nothing is sent to a host without a token.
+    fn of(options: &Options, host: &str, token: Option<&str>) -> Result<Self, ServerError> {
+        let config = config::load(&options.plugins.config);
+        let config = config.map_err(|error| ServerError::Failed(error.to_string()))?;
+        let host = normal(host);
+
+        let mut tokens = options.tokens(&config);
+        if let Some(token) = token {
+            tokens.set(&host, token);
+        }
+        if !tokens.has(&host).map_err(ServerError::Denied)? {
+            return Err(ServerError::Denied(format!(
+                "no token is known for {host}; run \"tofu login {host}\", or set its TF_TOKEN_ \
+                 variable"
+            )));
+        }
+
+        let client = Client::new(options, tokens)?;
+        let start = Url::parse(&format!("https://{host}"));
+        client
+            .refuse_if_offline(&start.map_err(|_| {
+                ServerError::Failed("hostname: want the name of a host".to_owned())
+            })?)?;
+
+        Ok(Self {
+            base: discover(&client.web, &host, SERVICE, &config.services)?,
+            pause: options.pause,
+            client,
+            host,
+        })
+    }
+
+    fn url(&self, segments: &[&str]) -> Url {
+        let mut url = self.base.clone();
+        if let Ok(mut path) = url.path_segments_mut() {
+            path.pop_if_empty().extend(segments);
+        }
+        url
+    }
+
+    /// Returns a call with a document, or without a body if that is null.
+    fn call(&self, method: Method, url: Url, document: &Value) -> Call<'_> {
+        let kind = HeaderValue::from_static("application/vnd.api+json");
+        let body = (!document.is_null()).then(|| document.to_string());
+        Call {
+            method,
+            url,
+            login: Login::Registry {
+                host: &self.host,
+                service: &self.base,
+            },
+            headers: HeaderMap::from_iter([(CONTENT_TYPE, kind)]),
+            body: body.unwrap_or_default().into_bytes(),
+        }
+    }
+
+    /// Sends a request, and fails unless its status is one of those `expected`.
+    fn send(&self, call: &Call<'_>, expected: &[u16]) -> Result<Reply, ServerError> {
+        let reply = self.client.exchange(call)?;
+        if expected.contains(&reply.status) {
+            return Ok(reply);
+        }
+        let advice = format!("is the token for {} still valid?", self.host);
+        Err(unexpected(call, &reply, &advice))
+    }
+
+    /// Reads a document. Returns `None` if the server does not show it.
+    fn get(&self, url: Url) -> Result<Option<Value>, ServerError> {
+        let reply = self.send(&self.call(Method::GET, url, &Value::Null), &[200, 404])?;
+        if reply.status == 404 {
+            return Ok(None);
+        }
+        serde_json::from_slice(&reply.body)
+            .map(Some)
+            .map_err(|_| self.odd_answer("JSON"))
+    }
+
+    /// Reads all pages of a list.
+    fn list(&self, segments: &[&str]) -> Result<Vec<Value>, ServerError> {
+        let hidden = || {
+            ServerError::Denied(format!(
+                "the token may not read {} on {}",
+                segments.join("/"),
+                self.host
+            ))
+        };
+
+        let mut all = Vec::new();
+        for number in 1..=MOST_PAGES {
+            let mut url = self.url(segments);
+            url.query_pairs_mut()
+                .append_pair("page[number]", &number.to_string());
+
+            let page = self.get(url)?.ok_or_else(hidden)?;
+            let items = page["data"]
+                .as_array()
+                .ok_or_else(|| self.odd_answer("a list"))?;
+            all.extend_from_slice(items);
+            if page["meta"]["pagination"]["next-page"].is_null() {
+                return Ok(all);
+            }
+        }
+        Err(self.odd_answer("a list with an end"))
+    }
+
+    fn odd_answer(&self, wanted: &str) -> ServerError {
+        ServerError::Failed(format!(
+            "{} returned an unexpected response; want {wanted}",
+            self.host
+        ))
+    }
+}

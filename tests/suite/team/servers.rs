@@ -1,0 +1,314 @@
+//! A folder whose state is on a server: the backends `http`, `cloud` and `remote`.
+
+use super::publish::{SETTING, after_terraform, pulled};
+use super::terraform::folder;
+use super::{APPLY, shell, together};
+use crate::estate::Estate;
+use crate::world::{World, has, text};
+use pravo_test_bucket::{StateServer, TOKEN};
+use serde_json::{Value, json};
+
+const KINDS: [&str; 3] = ["http", "cloud", "remote"];
+
+const NAMED_STATE: &str = "$settings: state: path: \"records\"\n";
+
+/// Returns the settings of a backend on the server, as arguments in HCL.
+fn settings(kind: &str, server: &StateServer) -> String {
+    let url = server.url();
+    match kind {
+        "http" => format!(
+            "address = \"{url}/state\"\nlock_address = \"{url}/lock\"\nunlock_address = \
+             \"{url}/lock\"\nusername = \"ada\"\npassword = \"{TOKEN}\""
+        ),
+        _ => format!(
+            "hostname = \"{}\"\norganization = \"acme\"",
+            server.hostname()
+        ),
+    }
+}
+
+fn backend(kind: &str, server: &StateServer) -> String {
+    let (block, workspaces) = match kind {
+        "http" => ("backend \"http\"", ""),
+        "cloud" => ("cloud", "workspaces { name = \"prod\" }"),
+        _ => ("backend \"remote\"", "workspaces { name = \"prod\" }"),
+    };
+    format!(
+        "terraform {{\n{block} {{\n{}\n{workspaces}\n}}\n}}\n",
+        settings(kind, server)
+    )
+}
+
+/// Returns the CLI configuration that names the server's API and its token.
+fn configuration(server: &StateServer) -> String {
+    let (host, api) = (server.hostname(), server.url() + "/api/v2/");
+    format!(
+        "host \"{host}\" {{\nservices = {{\n\"tfe.v2\" = \"{api}\"\n\"tfe.v2.1\" = \
+         \"{api}\"\n}}\n}}\ncredentials \"{host}\" {{\ntoken = \"{TOKEN}\"\n}}\n"
+    )
+}
+
+/// Returns a folder whose state file is on a server, and that pravo has not taken over.
+fn on_server(kind: &str, server: &StateServer) -> Estate {
+    let estate = folder();
+    estate.apply();
+    estate.ends(0, "state export-tfstate exported");
+    server.state().file = Some(estate.world.read("exported").into_bytes());
+    shell(&estate, "rm -r exported pravo.state");
+
+    estate
+        .world
+        .write("rc", estate.world.read("rc") + &configuration(server));
+    estate.world.write("backend.tf", backend(kind, server));
+    estate.ends(0, "init -reconfigure");
+    estate.forget();
+    estate
+}
+
+fn file_on(server: &StateServer) -> Value {
+    serde_json::from_slice(server.state().file.as_ref().unwrap()).unwrap()
+}
+
+#[test]
+fn a_trial_plan_only_reads_and_the_first_write_asks_for_settings() {
+    for kind in KINDS {
+        let server = StateServer::start();
+        let estate = on_server(kind, &server);
+        estate.ends(0, "plan -detailed-exitcode");
+
+        has(&estate.ends(1, APPLY), "can't hold pravo's state");
+        estate.world.write("_pravo.cue", NAMED_STATE);
+        has(&estate.ends(1, APPLY), "set $settings: publish_tfstate");
+
+        estate.world.write(
+            "_pravo.cue",
+            format!("{NAMED_STATE}$settings: publish_tfstate: false"),
+        );
+        estate.ends(0, "apply -auto-approve -var note=new");
+        let log = server.state().log.clone();
+        assert!(
+            log.iter().all(|(line, _)| line.starts_with("GET")),
+            "{log:?}"
+        );
+
+        server.state().file = Some(after_terraform(file_on(&server)).to_string().into_bytes());
+        has(
+            &estate.ends(1, "plan"),
+            "would replace what pravo has recorded",
+        );
+        assert_eq!(estate.world.holding(".terraform", TOKEN), [""; 0]);
+        assert_eq!(estate.world.holding("records", TOKEN), [""; 0]);
+    }
+}
+
+#[test]
+fn no_status_but_the_documented_ones_gives_an_empty_state() {
+    let cases = [
+        ("http", "/state", &[202, 301, 401, 403, 410, 418][..]),
+        ("cloud", "/workspaces/prod", &[204, 401, 403, 404]),
+        ("cloud", "/current-state-version", &[204, 403, 404]),
+        ("cloud", "/download", &[200, 204, 403, 404]),
+        ("cloud", "/varsets", &[403, 404]),
+    ];
+    for (kind, end, statuses) in cases {
+        let server = StateServer::start();
+        let estate = on_server(kind, &server);
+        for status in statuses {
+            server.state().refusals = vec![(end, *status)];
+            let printed = estate.ends(1, "plan");
+            assert!(
+                !printed.contains("to add") && !printed.contains(TOKEN),
+                "{printed}"
+            );
+        }
+
+        server.state().refusals.clear();
+        server.state().file = None;
+        has(&estate.ends(0, "plan"), "3 to add");
+    }
+}
+
+#[test]
+fn a_login_does_not_follow_a_redirect_to_another_host() {
+    for kind in ["http", "cloud"] {
+        let (server, other) = (StateServer::start(), StateServer::start());
+        let estate = on_server(kind, &server);
+        other.state().file = server.state().file.clone();
+        server.state().downloads_from = Some(other.url());
+
+        estate.ends(0, "plan -detailed-exitcode");
+        let log = other.state().log.clone();
+        assert!(
+            !log.is_empty() && log.iter().all(|(_, has_login)| !has_login),
+            "{log:?}"
+        );
+    }
+}
+
+#[test]
+fn the_variables_and_the_runs_of_a_workspace_are_not_lost_in_silence() {
+    let server = StateServer::start();
+    let estate = on_server("cloud", &server);
+    estate
+        .world
+        .write("_pravo.cue", [NAMED_STATE, SETTING].concat());
+
+    server.state().variables = vec!["note", "undeclared"];
+    has(
+        &estate.ends(1, "plan"),
+        "sets variables that have no value here: note\n",
+    );
+
+    server.state().runs_remotely = true;
+    estate.ends(0, "plan -var note=new");
+    has(
+        &estate.ends(1, "apply -auto-approve -var note=new"),
+        "execution mode \"remote\"",
+    );
+
+    server.state().runs_remotely = false;
+    server.state().lock = Some(json!({"reason": "Locked by OpenTofu"}));
+    has(
+        &estate.ends(4, "apply -auto-approve -var note=new"),
+        "force-unlock acme/prod",
+    );
+    assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn jobs_at_once_publish_under_the_lock() {
+    for kind in ["http", "cloud"] {
+        let server = StateServer::start();
+        let estate = on_server(kind, &server);
+        estate
+            .world
+            .write("_pravo.cue", [NAMED_STATE, SETTING].concat());
+        estate.ends(0, "apply -auto-approve -var size=4");
+
+        let apply = format!("{APPLY} -var size=4 -var note=second");
+        let lines = (0..4).map(|n| format!("{apply} -target=test_thing.part[{n}]"));
+        for (code, printed) in together(&estate, &Vec::from_iter(lines)) {
+            assert_eq!(code, 0, "{printed}");
+        }
+        assert_eq!(file_on(&server), pulled(&estate));
+        assert_eq!(server.state().lock, None);
+    }
+}
+
+#[test]
+fn a_held_lock_is_waited_for_and_never_broken() {
+    let server = StateServer::start();
+    let estate = on_server("http", &server);
+    estate
+        .world
+        .write("_pravo.cue", [NAMED_STATE, SETTING].concat());
+    let before = file_on(&server);
+
+    let theirs = Some(json!({"ID": "theirs"}));
+    server.state().lock = theirs.clone();
+    let mut apply = estate.start("apply -auto-approve -var note=new");
+    let refused = || {
+        server
+            .state()
+            .log
+            .iter()
+            .filter(|it| it.0 == "LOCK /lock")
+            .count()
+    };
+    crate::plans::wait_until(|| refused() >= 2);
+    assert_eq!(server.state().lock, theirs);
+    assert_eq!(file_on(&server), before);
+
+    server.state().lock = None;
+    assert!(apply.wait().unwrap().success());
+    assert_eq!(file_on(&server), pulled(&estate));
+}
+
+#[test]
+fn a_team_leaves_the_server_with_one_init() {
+    let server = StateServer::start();
+    let estate = on_server("remote", &server);
+
+    shell(&estate, "rm backend.tf");
+    estate.ends(0, "init -migrate-state");
+    estate.ends(0, "plan -detailed-exitcode");
+}
+
+/// Lets pravo and another tool take turns on each kind of server, beside a root that reads it.
+fn take_turns_with(tool: &str) {
+    for kind in KINDS {
+        let server = StateServer::start();
+        let world = World::new("turns");
+        let run = |program: &str, line: &str| {
+            let mut command = world.command(program);
+            command
+                .args(line.split(' '))
+                .env("TF_CLI_CONFIG_FILE", world.dir.join("rc"))
+                .env("CHECKPOINT_DISABLE", "1");
+            let output = command.output().unwrap();
+            assert!(
+                output.status.success(),
+                "{kind}: {program} {line}: {}{}",
+                text(&output.stdout),
+                text(&output.stderr)
+            );
+            text(&output.stdout)
+        };
+
+        world.write("rc", configuration(&server));
+        world.write("net/backend.tf", backend(kind, &server));
+        world.write("net/_pravo.cue", [NAMED_STATE, SETTING].concat());
+        world.write(
+            "net/main.tf",
+            r#"variable "name" {}
+resource "terraform_data" "net" { input = var.name }
+output "name" { value = terraform_data.net.output }"#,
+        );
+
+        let (reads, workspaces) = match kind {
+            "http" => ("http", ""),
+            _ => ("remote", "workspaces = { name = \"prod\" }"),
+        };
+        world.write(
+            "app/main.tf",
+            format!(
+                "data \"terraform_remote_state\" \"net\" {{\nbackend = \"{reads}\"\nconfig = \
+                 {{\n{}\n{workspaces}\n}}\n}}\noutput \"seen\" {{ value = \
+                 data.terraform_remote_state.net.outputs.name }}",
+                settings(kind, &server)
+            ),
+        );
+
+        for program in [tool, "pravo"] {
+            run(program, "-chdir=net init");
+            run(program, "-chdir=app init");
+        }
+        for (turn, program) in [tool, "pravo", tool, "pravo"].into_iter().enumerate() {
+            run(
+                program,
+                &format!("-chdir=net apply -auto-approve -var name=turn{turn}"),
+            );
+
+            for program in [tool, "pravo"] {
+                run(
+                    program,
+                    &format!("-chdir=net plan -detailed-exitcode -var name=turn{turn}"),
+                );
+                has(&run(program, "-chdir=net output"), &format!("turn{turn}"));
+                has(&run(program, "-chdir=app plan"), &format!("turn{turn}"));
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs tofu"]
+fn takes_turns_with_opentofu() {
+    take_turns_with("tofu");
+}
+
+#[test]
+#[ignore = "needs terraform"]
+fn takes_turns_with_terraform() {
+    take_turns_with("terraform");
+}
