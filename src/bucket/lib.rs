@@ -255,6 +255,16 @@ impl Bucket {
             .await
     }
 
+    /// Lets KMS decrypt a data key, with the credentials of this location. Both keys are in base64.
+    ///
+    /// # Errors
+    /// Fails if KMS does not answer or refuses.
+    pub async fn decrypt(&self, key_id: &str, ciphertext: &str) -> Result<String, Error> {
+        let [key_id, ciphertext] = [key_id, ciphertext].map(str::to_owned);
+        self.run(async move |store| store.requests.decrypt(&key_id, &ciphertext).await)
+            .await
+    }
+
     /// Learns from another prefix of the same bucket which conditions the store supports. A probe
     /// writes an object, which must not lie among the files of others.
     ///

@@ -1,5 +1,6 @@
 //! Reads a state file of OpenTofu or Terraform, format 4, as records. [`export`] writes one.
 
+pub(crate) mod encrypted;
 mod export;
 mod places;
 mod repeats;

@@ -10,7 +10,9 @@ mod opinion;
 mod settings;
 mod watched;
 
-pub use backend::{Backend, Completion, Place, SHELTER, Server, Tfstate, check_names, place};
+pub use backend::{
+    Backend, Completion, Place, SHELTER, Server, Tfstate, check_names, kms_login, place,
+};
 pub(crate) use declare::node_declaration;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};

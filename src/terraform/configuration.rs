@@ -5,10 +5,12 @@
 
 mod backend;
 mod constants;
+mod encryption;
 mod inputs;
 mod sketch;
 
 pub use backend::Backend;
+pub use encryption::{Encrypted, StateKey};
 pub use inputs::{Assignment, Inputs};
 pub(crate) use inputs::{Given, automatic_files};
 pub use sketch::{RemoteBlocks, Sketch};

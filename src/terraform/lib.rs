@@ -46,7 +46,9 @@ mod value;
 
 pub use called::{Callable, Parameter, Passed, PassedProvider};
 pub use codes::CONDITION;
-pub use configuration::{Assignment, Backend, Configuration, Inputs, RemoteBlocks, Sketch};
+pub use configuration::{
+    Assignment, Backend, Configuration, Encrypted, Inputs, RemoteBlocks, Sketch, StateKey,
+};
 pub use console::data_text;
 pub use dialect::Rules;
 pub use evaluation::Evaluation;

@@ -47,7 +47,7 @@ pub(crate) struct Module {
     pub(crate) removed: Vec<Removed>,
     /// The `backend` or `cloud` block.
     pub(crate) backend: Option<Block>,
-    pub(crate) encryption: Option<Span>,
+    pub(crate) encryption: Option<Block>,
     pub(crate) required_versions: Vec<(String, Span)>,
 }
 
@@ -183,7 +183,7 @@ impl Module {
         check_edition(body.take("language"), "TF2021")?;
         refuse_experiments(&mut body)?;
         if let Some(encryption) = body.take_block("encryption")? {
-            self.encryption = Some(encryption.span);
+            self.encryption = Some(encryption);
         }
 
         for required in body.take_blocks("required_providers", 0)? {

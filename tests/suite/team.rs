@@ -13,6 +13,7 @@ mod cost;
 mod crowd;
 mod doors;
 mod earlier;
+mod encrypted;
 mod faults;
 mod format;
 mod intruder;

@@ -5,6 +5,7 @@ mod cloud;
 pub(crate) mod compare;
 mod describe;
 mod dialect;
+mod encryption;
 mod host;
 pub(crate) mod init;
 mod initialised;
@@ -41,9 +42,10 @@ use pravo_state::terraform::InstanceName;
 use pravo_state::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_store::State;
 use pravo_terraform::{Configuration, Inputs};
+use std::collections::HashMap;
 use std::ops::{Deref, RangeInclusive};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
 const LANGUAGES: RangeInclusive<u32> = 11..=15;
@@ -187,6 +189,8 @@ pub(crate) struct Facts {
     settings: OnceLock<Option<Settings>>,
     /// The server that keeps the workspaces, if there is one.
     server: OnceLock<Option<Server>>,
+    /// The texts of the state files that were decrypted, by the digests of those files.
+    decrypted: Mutex<HashMap<String, String>>,
 }
 
 impl Deref for Folder<'_> {

@@ -25,6 +25,8 @@ pub(crate) struct Whole {
     pub(crate) providers: BTreeSet<String>,
     /// The tool that has written it, once the importer has decided that.
     pub(crate) dialect: Option<Dialect>,
+    /// True if OpenTofu had encrypted it.
+    pub(crate) is_encrypted: bool,
     /// The blocks that each record depends on.
     used_blocks: HashMap<Address, Vec<String>>,
     /// The records of each block.

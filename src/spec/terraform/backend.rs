@@ -6,7 +6,7 @@ mod server;
 mod tfstate;
 mod written;
 
-pub use place::Place;
+pub use place::{Place, kms_login};
 pub use server::Server;
 pub use tfstate::{SHELTER, Tfstate};
 pub use written::check_names;

@@ -65,11 +65,11 @@ impl Configuration {
 
     /// Returns the position of the root's `encryption` block.
     pub fn encryption(&self) -> Option<Position> {
-        Some(self.text(ROOT).encryption.as_ref()?.start())
+        Some(self.text(ROOT).encryption.as_ref()?.span.start())
     }
 }
 
-fn settings(body: &Body, constants: &Constants<'_>) -> Result<Entries> {
+pub(super) fn settings(body: &Body, constants: &Constants<'_>) -> Result<Entries> {
     let mut entries = Entries::default();
     for argument in &body.arguments {
         let value = constants.known(&argument.value.clone().with_templates()?)?;

@@ -16,9 +16,35 @@ use serde_json::{Value, json};
 use std::error::Error;
 use std::time::SystemTime;
 
-/// A call of a service that speaks JSON.
+/// A service that speaks JSON.
+struct Service {
+    /// Its name in messages and in the configuration of endpoints.
+    title: &'static str,
+    /// Its name in hosts, signatures and permissions.
+    name: &'static str,
+    /// The start of the header that names an action.
+    target: &'static str,
+    content_type: &'static str,
+}
+
+const DYNAMODB: Service = Service {
+    title: "DynamoDB",
+    name: "dynamodb",
+    target: "DynamoDB_20120810",
+    content_type: "application/x-amz-json-1.0",
+};
+
+const KMS: Service = Service {
+    title: "KMS",
+    name: "kms",
+    target: "TrentService",
+    content_type: "application/x-amz-json-1.1",
+};
+
+/// A call of such a service.
 #[derive(Clone)]
 pub(crate) struct JsonCall {
+    service: &'static Service,
     /// The name of the action, such as `GetItem`.
     action: &'static str,
     question: Value,
@@ -28,6 +54,7 @@ impl JsonCall {
     /// Reads an item from Terraform's table of locks.
     pub(crate) fn get_item(table: &str, id: &str) -> Self {
         Self {
+            service: &DYNAMODB,
             action: "GetItem",
             question: json!({"TableName": table, "Key": {"LockID": {"S": id}}, 
                 "ConsistentRead"
@@ -35,10 +62,20 @@ impl JsonCall {
         }
     }
 
+    /// Decrypts a data key, which is given in base64.
+    pub(crate) fn decrypt(key_id: &str, ciphertext: &str) -> Self {
+        Self {
+            service: &KMS,
+            action: "Decrypt",
+            question: json!({"KeyId": key_id, "CiphertextBlob": ciphertext}),
+        }
+    }
+
     /// Writes the item in which Terraform keeps the MD5 of its state file.
     pub(crate) fn put_digest(table: &str, id: &str, md5: &str) -> Self {
         let item = json!({"LockID": {"S": id}, "Digest": {"S": md5}});
         Self {
+            service: &DYNAMODB,
             action: "PutItem",
             question: json!({"TableName": table, "Item": item}),
         }
@@ -75,20 +112,20 @@ impl Setup {
         call: &JsonCall,
     ) -> Result<HttpRequest, Box<dyn Error + Send + Sync>> {
         let body = call.question.to_string();
-        let target = format!("DynamoDB_20120810.{}", call.action);
+        let target = format!("{}.{}", call.service.target, call.action);
         let headers = [
-            ("content-type", "application/x-amz-json-1.0"),
+            ("content-type", call.service.content_type),
             ("x-amz-target", &target),
         ];
 
         let region = self.shared.region().map_or("us-east-1", AsRef::as_ref);
-        let url = self.endpoint(location, region);
+        let url = self.endpoint(call.service, location, region);
         let identity = self.credentials.provide_credentials().await?.into();
         let clock = self.shared.time_source();
         let parameters = SigningParams::builder()
             .identity(&identity)
             .region(region)
-            .name("dynamodb")
+            .name(call.service.name)
             .time(clock.map_or(SystemTime::UNIX_EPOCH, |it| it.now()))
             .settings(SigningSettings::default())
             .build()?;
@@ -104,36 +141,42 @@ impl Setup {
         Ok(request.body(SdkBody::from(body))?.try_into()?)
     }
 
-    fn endpoint(&self, location: &BucketLocation, region: &str) -> String {
-        let setting = |name| location.settings.get(name).map(str::to_owned);
-        let given = setting("endpoints.dynamodb")
-            .or_else(|| setting("dynamodb_endpoint"))
-            .or_else(|| variable("AWS_DYNAMODB_ENDPOINT"))
-            .or_else(|| configured_endpoint(&self.shared, "DynamoDB"));
+    fn endpoint(&self, service: &Service, location: &BucketLocation, region: &str) -> String {
+        let name = service.name;
+        let setting = |name: String| location.settings.get(&name).map(str::to_owned);
+        let given = setting(format!("endpoints.{name}"))
+            .or_else(|| setting(format!("{name}_endpoint")))
+            .or_else(|| variable("AWS_DYNAMODB_ENDPOINT").filter(|_| name == DYNAMODB.name))
+            .or_else(|| configured_endpoint(&self.shared, service.title));
 
         match given {
             Some(url) if url.contains("://") => url,
             Some(host) => format!("https://{host}"),
             None if region.starts_with("cn-") => {
-                format!("https://dynamodb.{region}.amazonaws.com.cn")
+                format!("https://{name}.{region}.amazonaws.com.cn")
             }
-            None => format!("https://dynamodb.{region}.amazonaws.com"),
+            None => format!("https://{name}.{region}.amazonaws.com"),
         }
     }
 }
 
-/// DynamoDB answers 400 if a right or the table is missing, and also if it limits the rate.
+/// A service answers 400 if a right, a table or a key is missing, and also if it limits the rate.
 fn refusal(call: &JsonCall, status: u16, answer: &Value) -> Failure {
     let code = answer["__type"].as_str().unwrap_or_default();
     let code = code.rsplit('#').next().unwrap_or(code);
     let message = answer["message"].as_str().or(answer["Message"].as_str());
-    let text = describe("DynamoDB", status, code, message.unwrap_or_default());
+    let text = describe(
+        call.service.title,
+        status,
+        code,
+        message.unwrap_or_default(),
+    );
 
     let is_throttled = code.contains("Throttling") || code.contains("Exceeded");
     match status {
         400..=405 | 501 if !is_throttled => Failure {
             cause: Cause::Denied,
-            text: format!("{text}; pravo needs dynamodb:{} on the table", call.action),
+            text: format!("{text}; pravo needs {}:{}", call.service.name, call.action),
         },
         _ => Failure {
             cause: Cause::Temporary,

@@ -10,6 +10,7 @@ use pravo_state::meta::TakeOver;
 use pravo_state::terraform::Stamp;
 use pravo_state::{Commands, Diagnostic, Mode};
 use pravo_store::{ObjectStore, Records};
+use pravo_terraform::Encrypted;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -77,7 +78,14 @@ pub(super) fn read_if_changed(
     if is_known(place, &text, link) {
         return Ok(None);
     }
-    let mut file = Whole::parse(&text).map_err(|problem| format!("{place} {problem}"))?;
+
+    let decrypted = Folder::of(context).decrypt(place, &text, Encrypted::OwnState)?;
+    let mut file = Whole::parse(decrypted.as_ref().unwrap_or(&text))
+        .map_err(|problem| format!("{place} {problem}"))?;
+    if decrypted.is_some() {
+        file.is_encrypted = true;
+        file.stamp.sha256 = sha256_hex(text.as_bytes());
+    }
     file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
     Ok(Some(file))

@@ -9,7 +9,7 @@ use crate::tfstate::version_of;
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::terraform::Stamp;
 use pravo_state::{Address, OutputNames, Published, Type, json};
-use pravo_terraform::{RemoteOutput, RemoteState};
+use pravo_terraform::{Encrypted, RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -116,7 +116,15 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 
     let manager = manager_of(context, place, stamp.as_ref())?;
     if manager == Manager::Terraform {
-        return file.map(|it| it.outputs).ok_or_else(|| match text {
+        let file = match (file, &text, context.folder()) {
+            (None, Some(text), Some(folder)) => {
+                let decrypted = folder.decrypt(place, text, Encrypted::RemoteStates);
+                let decrypted = decrypted.map_err(|error| error.to_string())?;
+                decrypted.and_then(|it| serde_json::from_str(&it).ok())
+            }
+            (file, ..) => file,
+        };
+        return file.map(|it: File| it.outputs).ok_or_else(|| match text {
             Some(_) => format!("{place} is encrypted, or is not a state file of version 4").into(),
             None => Unreadable::Missing(place.to_string()),
         });

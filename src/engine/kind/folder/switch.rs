@@ -291,6 +291,7 @@ impl Switch<'_> {
                     )));
                 }
 
+                folder.require_seal(&backend, &state, file.is_encrypted)?;
                 file.link(&HashMap::new());
                 let locker = folder.claim(&backend, state)?;
                 context.wait(locker.import_tfstate(file.contents(), |_| true))?;

@@ -83,6 +83,11 @@ impl Folder<'_> {
             });
         }
 
+        self.require_seal(
+            backend,
+            &stored.state,
+            file.as_ref().is_some_and(|it| it.is_encrypted),
+        )?;
         if link(&stored.state).is_none() {
             self.require_choice_to_publish(backend, settings)?;
         }
@@ -162,6 +167,10 @@ impl Folder<'_> {
             return Ok(None);
         };
 
+        if !file.is_encrypted {
+            self.refuse_clear_file(backend, place)?;
+        }
+
         // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
         if supersedes(&file.stamp, &link) && !(state.is_sealed() && self.has_records(state)?) {
             return Ok(Some(file));
@@ -198,12 +207,10 @@ impl Folder<'_> {
 
     /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
     pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
-        let has_encryption =
-            backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some();
         let obstacle = if state.is_sealed() || self.wants_seal() {
             "the state is sealed, and Terraform's file would hold its secrets in the clear"
                 .to_owned()
-        } else if has_encryption {
+        } else if self.has_encryption(backend) {
             "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
         } else if backend.place.tfstate.is_none() {
             format!("pravo can't write to {}", backend.place)
@@ -249,15 +256,8 @@ impl Folder<'_> {
     /// Returns the link of a state, after checking that the state belongs to this place.
     fn checked_link(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
         let location = state.location();
-        if let Some(position) = &backend.encryption
-            && !state.is_sealed()
-        {
-            let error = Diagnostic::error(format!(
-                "the folder asks for encryption, and {location} is not sealed"
-            ));
-            return Err(Error::Failed(vec![error.at(Some(position)).with_help(
-                format!("run {}", self.command("protect init --encrypt")),
-            )]));
+        if link(state).is_some() {
+            self.require_seal(backend, state, false)?;
         }
 
         // A state beside the file belongs to it by lying there, also after both were moved.
@@ -407,6 +407,7 @@ impl Folder<'_> {
         let link = self.checked_link(backend, &state)?;
 
         let mut file = read_named(self, backend, path)?;
+        self.require_seal(backend, &state, file.is_encrypted)?;
         if prefer.is_none() && !supersedes(&file.stamp, &link) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",

@@ -5,8 +5,8 @@
 
 use super::written::{self, Written};
 use super::{Tfstate, kinds};
-use pravo_state::Entries;
 use pravo_state::hash::sha256_hex;
+use pravo_state::{BucketLocation, Entries};
 use pravo_terraform::{Host, RemoteState};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -141,6 +141,26 @@ impl Place {
         let parts = serde_json::json!([self.kind, self.names, self.workspace]);
         sha256_hex(parts.to_string().as_bytes())
     }
+}
+
+/// Returns the credentials of the key provider `aws_kms`, as those of a bucket that is never asked.
+/// Its settings for logging in are those of the backend `s3`.
+///
+/// # Errors
+/// Returns a sentence if a setting is wrong or unsupported. It quotes no value.
+pub fn kms_login(settings: &Entries, host: &dyn Host) -> Result<BucketLocation, String> {
+    const OWN: [&str; 3] = ["kms_key_id", "key_spec", "encrypted_metadata_alias"];
+
+    let mut of_s3 = Entries::from_iter([("bucket", "kms".into()), ("key", "kms".into())]);
+    for (name, value) in settings {
+        if !OWN.contains(&name) {
+            of_s3.insert(name, value.clone());
+        }
+    }
+
+    written::check_supported("s3", &of_s3, host)?;
+    let (tfstate, _) = kinds::locate("s3", &Written::new("s3", &of_s3, host))?;
+    Ok(tfstate.and_then(|it| it.bucket).unwrap_or_default())
 }
 
 impl fmt::Display for Place {

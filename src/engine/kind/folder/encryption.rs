@@ -1,0 +1,135 @@
+//! Opens the state files that OpenTofu has encrypted, with the keys that the folder names.
+//!
+//! The text stays in memory. pravo's own state is protected by its seal, so such a file is imported
+//! only into a sealed state.
+
+use super::Folder;
+use crate::error::Error;
+use crate::tfstate::encrypted::{Envelope, decoded};
+use pravo_spec::terraform::{Backend, Tfstate, kms_login};
+use pravo_state::hash::sha256_hex;
+use pravo_state::{Data, Diagnostic};
+use pravo_store::State;
+use pravo_terraform::{Configuration, Encrypted, StateKey};
+use std::sync::PoisonError;
+
+impl Folder<'_> {
+    /// Returns the text inside an encrypted state file, or `None` if the file is not encrypted.
+    pub(super) fn decrypt(
+        &self,
+        place: &Tfstate,
+        text: &str,
+        files: Encrypted,
+    ) -> Result<Option<String>, Error> {
+        let Some(envelope) = Envelope::parse(text) else {
+            return Ok(None);
+        };
+
+        // A key takes long to derive, and a command reads the same file several times.
+        let digest = sha256_hex(text.as_bytes());
+        let opened = || {
+            self.folder_facts
+                .decrypted
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+        };
+        if let Some(known) = opened().get(&digest) {
+            return Ok(Some(known.clone()));
+        }
+
+        let keys = self
+            .root_for_keys()?
+            .state_keys(files)
+            .map_err(Error::Specification)?;
+        let mut reasons = Vec::new();
+        for key in &keys {
+            match self
+                .key_of(&envelope, key)
+                .and_then(|it| envelope.open(&it, &key.aad))
+            {
+                Ok(clear) => {
+                    opened().insert(digest, clear.clone());
+                    return Ok(Some(clear));
+                }
+                Err(problem) => reasons.push(format!("{}: {problem}", key.address)),
+            }
+        }
+
+        if keys.is_empty() {
+            reasons.push(
+                "neither an encryption block nor TF_ENCRYPTION has a method for it".to_owned(),
+            );
+        }
+        Err(Error::failed(format!(
+            "{place} is encrypted, and no key opens it; {}",
+            reasons.join("; ")
+        )))
+    }
+
+    /// Fails if the folder wants an encrypted state file, and has no fallback for one in the clear.
+    /// Somebody without the key could have put such a file there.
+    pub(super) fn refuse_clear_file(
+        &self,
+        backend: &Backend,
+        place: &Tfstate,
+    ) -> Result<(), Error> {
+        if !self.has_encryption(backend)
+            || self
+                .root_for_keys()?
+                .allows_clear_state()
+                .map_err(Error::Specification)?
+        {
+            return Ok(());
+        }
+        let error = Diagnostic::error(format!(
+            "{place} is not encrypted, and the folder asks for encryption"
+        ));
+        Err(Error::Failed(vec![error.with_help(
+            "if that file is right, add a fallback with the method unencrypted",
+        )]))
+    }
+
+    /// Returns true if the folder or the environment has settings for encryption.
+    pub(super) fn has_encryption(&self, backend: &Backend) -> bool {
+        backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some()
+    }
+
+    /// Fails if a state is not sealed, although the folder or an encrypted file asks for that.
+    pub(super) fn require_seal(
+        &self,
+        backend: &Backend,
+        state: &State,
+        has_encrypted_file: bool,
+    ) -> Result<(), Error> {
+        if state.is_sealed() || backend.encryption.is_none() && !has_encrypted_file {
+            return Ok(());
+        }
+        let error = Diagnostic::error(format!(
+            "the folder asks for encryption, and {} is not sealed",
+            state.location()
+        ));
+        let help = format!("run {}", self.command("protect init --encrypt"));
+        Err(Error::Failed(vec![
+            error.at(backend.encryption.as_ref()).with_help(help),
+        ]))
+    }
+
+    fn root_for_keys(&self) -> Result<Configuration, Error> {
+        Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification)
+    }
+
+    fn key_of(&self, envelope: &Envelope, key: &StateKey) -> Result<Vec<u8>, String> {
+        let text = |name: &str| key.settings.get(name).and_then(Data::as_str);
+        let required = |name: &str| text(name).ok_or_else(|| format!("{name} is not set"));
+        let name_in_file = text("encrypted_metadata_alias").unwrap_or(&key.address);
+
+        if key.kind == "pbkdf2" {
+            return envelope.derive_key(name_in_file, required("passphrase")?);
+        }
+
+        let wrapped = envelope.wrapped_key(name_in_file)?;
+        let kms = self.new_bucket(&kms_login(&key.settings, self.context)?, None)?;
+        let answer = self.wait(kms.decrypt(required("kms_key_id")?, &wrapped));
+        decoded(&answer.map_err(|error| error.to_string())?)
+    }
+}
