@@ -49,7 +49,7 @@ fn blocks(page: &str) -> Vec<Block> {
 
 /// Returns the block of YAML whose first line names a file.
 pub(crate) fn yaml_in(world: &World, page: &str, name: &str) -> serde_json::Value {
-    let page = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap();
+    let page = read(page);
     let is_named = |block: &Block| {
         block
             .text
@@ -183,6 +183,14 @@ fn the_tutorial_can_be_followed() {
 
 #[test]
 fn the_way_in_from_terraform_can_be_followed() {
+    let page = read("docs/start/terraform.md");
+    let (without_tofu, _) = page.split_once("## One root at a time").unwrap();
+    follow(&World::new("manual"), without_tofu);
+}
+
+#[test]
+#[ignore = "needs tofu"]
+fn one_root_of_three_takes_turns_with_opentofu() {
     check("docs/start/terraform.md");
 }
 
@@ -207,14 +215,17 @@ fn check(page: &str) {
         ".gitconfig",
         "[user]\nname = tester\nemail = tester@example.com\n",
     );
-    check_in(&world, page);
+    follow(&world, &read(page));
 }
 
-fn check_in(world: &World, page: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(page);
-    let page = fs::read_to_string(path).unwrap();
+fn read(page: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(page)).unwrap()
+}
+
+/// Writes the files of a page and runs its commands.
+fn follow(world: &World, page: &str) {
     let (mut faults, mut ran) = (Vec::new(), 0);
-    for block in blocks(&page) {
+    for block in blocks(page) {
         match (block.language.as_str(), file_name(&block.text)) {
             ("cue" | "hcl", Some(name)) => world.write(name, &block.text),
             ("cue", None) => {

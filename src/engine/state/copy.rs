@@ -85,6 +85,7 @@ impl StateEditor {
                 return Err(state.unfit(problem).into());
             }
 
+            let before = link(&state).cloned().unwrap_or_default();
             let locker = context.writer(state)?;
             let copied = context.wait(locker.push(&source, overwrite))?;
             if let Some(theirs) = link(&source) {
@@ -93,9 +94,15 @@ impl StateEditor {
                 context.wait(locker.state().change_link(|own| {
                     *own = TakeOver {
                         place: own.place.clone().or(theirs.place.clone()),
-                        published: own.published.take().or(theirs.published.clone()),
                         ..theirs.clone()
                     };
+
+                    // A state that publishes has read the present file, which may be newer than the
+                    // copy.
+                    if before.published.is_some() {
+                        own.tfstate.clone_from(&before.tfstate);
+                        own.published.clone_from(&before.published);
+                    }
                     own.note_changes();
                     true
                 }))?;

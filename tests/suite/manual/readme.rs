@@ -1,6 +1,6 @@
 //! The README's way from a fresh checkout to a first scoped plan.
 
-use super::{blocks, check_in};
+use super::{blocks, follow, read};
 use crate::world::{World, has};
 use regex::Regex;
 
@@ -23,11 +23,12 @@ fn example() -> World {
 
 #[test]
 fn the_example_gives_the_plan_that_the_readme_shows() {
-    let blocks = blocks(include_str!("../../../README.md"));
+    let page = read("README.md");
+    let blocks = blocks(&page);
     let excerpt = blocks.iter().find(|it| it.language == "hcl").unwrap();
     has(MAIN, &excerpt.text);
 
-    check_in(&example(), "README.md");
+    follow(&example(), &page);
 }
 
 #[test]

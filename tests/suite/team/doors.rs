@@ -104,21 +104,38 @@ fn guarded() -> (Estate, String) {
     (estate, plan)
 }
 
+/// The overview has a line for each daily command, and lists the others behind their topics.
+fn commands_in_overview(estate: &Estate) -> BTreeSet<String> {
+    let help = estate.ends(0, "-help");
+    let (_, listed) = help.split_once("Daily work:\n").unwrap();
+
+    let names =
+        listed.lines().flat_map(
+            |line| match (line.strip_prefix("  "), line.split_once(':')) {
+                (Some(daily), _) => Vec::from_iter(daily.split(' ').next()),
+                (None, Some((_, names))) => names.split(',').map(str::trim).collect(),
+                (None, None) => Vec::new(),
+            },
+        );
+    names
+        .filter(|it| *it != "help")
+        .map(str::to_owned)
+        .collect()
+}
+
 fn commands_below(estate: &Estate, parent: &str) -> Vec<String> {
-    let help = estate.ends(0, format!("{parent} -help").trim_start());
+    let help = estate.ends(0, &format!("{parent} -help"));
     let (_, listed) = help.split_once("Commands:\n").unwrap_or_default();
     let lines = listed.lines().take_while(|it| !it.is_empty());
     let names = lines.filter_map(|it| it.strip_prefix("  ")?.split(' ').next());
     let names = names.filter(|it| !matches!(*it, "" | "help"));
-    names
-        .map(|it| format!("{parent} {it}").trim_start().to_owned())
-        .collect()
+    names.map(|it| format!("{parent} {it}")).collect()
 }
 
 #[test]
 fn each_command_is_listed_as_writing_or_not() {
     let estate = fresh("");
-    let mut all = BTreeSet::from_iter(commands_below(&estate, ""));
+    let mut all = commands_in_overview(&estate);
     for parent in all.clone().iter().filter(|it| *it != "cue") {
         all.extend(commands_below(&estate, parent));
     }

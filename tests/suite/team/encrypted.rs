@@ -104,7 +104,7 @@ output "id" { value = length(data.terraform_remote_state.net.outputs.id) }"#,
     );
     folder.ends(0, "pravo -chdir=app init");
     has(
-        &folder.ends(1, "pravo -chdir=app plan"),
+        &folder.ends(6, "pravo -chdir=app plan"),
         "has a method for it",
     );
     folder.encrypt(

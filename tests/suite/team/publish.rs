@@ -215,19 +215,19 @@ fn each_command_that_changes_records_publishes() {
         .write("copy.json", after_terraform(on_disk(&estate)).to_string());
 
     let commands = [
-        (0, "apply saved.plan"),
-        (0, "taint test_thing.base"),
-        (0, "untaint test_thing.base"),
-        (0, "state mv test_thing.part[1] test_thing.part[5]"),
-        (0, "state rm test_thing.part[5]"),
-        (0, "state push -force copy.json"),
-        (0, "state push -force backup"),
-        (0, "destroy -auto-approve -target=test_thing.part[0]"),
-        (0, "apply -all -auto-approve"),
+        "apply saved.plan",
+        "taint test_thing.base",
+        "untaint test_thing.base",
+        "state mv test_thing.part[1] test_thing.part[5]",
+        "state rm test_thing.part[5]",
+        "state push -force copy.json",
+        "state push -force backup",
+        "destroy -auto-approve -target=test_thing.part[0]",
+        "apply -all -auto-approve",
     ];
-    for (code, line) in commands {
+    for line in commands {
         let before = on_disk(&estate);
-        estate.ends(code, line);
+        estate.ends(0, line);
         assert_ne!(on_disk(&estate)["resources"], before["resources"], "{line}");
         assert_eq!(on_disk(&estate), pulled(&estate), "{line}");
     }

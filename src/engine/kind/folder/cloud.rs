@@ -47,7 +47,7 @@ impl Folder<'_> {
             return Err(Error::failed(format!(
                 "the cloud block names no workspace, and none is selected; set TF_WORKSPACE, or \
                  run {}",
-                self.command("workspace new NAME")
+                self.command("workspace select NAME")
             )));
         }
         Ok(())

@@ -87,7 +87,8 @@ impl Folder<'_> {
         let tfstate = settings
             .backend
             .as_ref()
-            .and_then(|it| it.place.tfstate.as_ref());
+            .and_then(|it| it.place.tfstate.as_ref())
+            .filter(|it| it.has_valid_workspace());
 
         // A file that is about to be taken over has a say before the link.
         if let Some(tfstate) = tfstate.filter(|_| !link.has_changes || link.exported.is_some())
