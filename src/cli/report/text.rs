@@ -54,7 +54,7 @@ impl Reporter for Text {
     fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {
         applied::completion(self.ui, applied);
         if !applied.outputs.is_empty() {
-            let outputs = if project.is_terraform() {
+            let outputs = if project.spelling().syntax.has_blocks() {
                 TypedOutputs::applied(project, applied, false).text(false)
             } else {
                 aligned(&applied.outputs)?

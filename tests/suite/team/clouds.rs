@@ -244,7 +244,7 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
         "output": {"seen": {"value": "${data.terraform_remote_state.shop.outputs.size}"}},
     });
     reader.world.write("remote.tf.json", blocks.to_string());
-    has(&run_at(&site, &reader, 0, APPLY), "seen: 2");
+    has(&run_at(&site, &reader, 0, APPLY), "seen = 2");
 
     plant(lock, vec![("x-ms-lease-status".into(), "locked".into())]);
     has(&run(4, APPLY), "Terraform is working");
@@ -259,7 +259,7 @@ fn take_over(backend: &str, config: &Value, keys: [&str; 3]) {
     has(&run(0, "apply -auto-approve -var size=3"), "has taken over");
     assert_eq!(estate.deeds(), ["create part2"]);
     assert_eq!(site.server().store().objects[key].bytes, tfstate);
-    has(&run_at(&site, &reader, 0, APPLY), "seen: 3");
+    has(&run_at(&site, &reader, 0, APPLY), "seen = 3");
 
     run(0, "workspace new green");
     run(0, "workspace select blue");
