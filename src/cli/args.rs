@@ -30,7 +30,6 @@ pub(crate) use terraform::flags::FolderFlags;
 /// Plans and applies a Terraform folder or CUE, as a graph of resources.
 #[derive(Debug, Parser)]
 #[command(name = "pravo", version, args_override_self = true)]
-
 pub(crate) struct Cli {
     /// Flags of every command.
     #[command(flatten)]

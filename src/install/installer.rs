@@ -165,7 +165,7 @@ impl<'a> Installer<'a> {
             let constraint = constraint.to_owned();
             return Err(InstallError::from(FindError::Locked {
                 file: plugins.lock_file,
-                source,
+                source: Box::new(source),
                 version,
                 constraint,
                 upgrade: plugins.commands.quote("init -upgrade"),

@@ -143,7 +143,7 @@ pub enum FindError {
         /// The lock file.
         file: LockFile,
         /// The provider.
-        source: Source,
+        source: Box<Source>,
         /// The version in the lock file.
         version: String,
         /// The constraint in the specification.
@@ -232,7 +232,7 @@ pub fn find(source: &str, constraint: &str, options: &Options) -> Result<Located
         Some(locked) if !wanted.allows(&locked.version) => {
             return Err(FindError::Locked {
                 file: options.lock_file,
-                source,
+                source: source.into(),
                 version: locked.version.to_string(),
                 constraint: constraint.to_owned(),
                 upgrade: options.commands.quote("init -upgrade"),
