@@ -5,6 +5,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import { box, draws, isAccessible, shows } from "./harness.js";
 
 const SHOP = `
@@ -211,6 +212,27 @@ export async function the_keyboard_is_enough(root) {
   await tabTo(page, `#list [data-key="${id}"]`);
   await tabTo(page, "#inspector .command button");
   assert.equal(await page.evaluate(() => String(getSelection())), `pravo apply ${id}`);
+}
+
+/** @param {Root} root */
+export async function enter_waits_for_the_results_of_a_search(root) {
+  apply(root, SHOP);
+  const page = await root.open(await root.view());
+  await shows(page, "#list", "dns");
+
+  // The first answer comes once the state has changed and the page has asked again, but before the second.
+  const results = /api\/list\?q=web/;
+  let nextRequest;
+  await page.route(results, async (route) => {
+    if (nextRequest) await setTimeout(500);
+    else await (nextRequest = page.waitForRequest(results));
+    await route.continue();
+  });
+
+  await Promise.all([page.waitForRequest(results), page.fill("#search", "web")]);
+  await page.keyboard.press("Enter");
+  root.store("dan", "-replace", "db");
+  await shows(page, "#inspector h2", "web");
 }
 
 /** @param {Root} root */

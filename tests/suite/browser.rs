@@ -30,6 +30,7 @@ scenarios![
     an_apply_moves_on_the_page,
     a_link_opens_anew_and_the_back_button_works,
     the_keyboard_is_enough,
+    enter_waits_for_the_results_of_a_search,
     markup_stays_text,
     an_exported_plan_needs_no_server,
     problems_are_named_and_the_rest_still_shows,

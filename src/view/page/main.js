@@ -25,6 +25,10 @@ let overview;
 /** Counts the drawings, so that a slow one does not replace a newer one. */
 let drawings = 0;
 
+/** Resolves once the newest drawing is on the page. */
+let newestDrawing = Promise.resolve();
+
+
 /** @param {unknown} error */
 function message(error) {
   return error instanceof Error ? error.message : String(error);
@@ -48,8 +52,17 @@ async function details(view) {
   return txn ? transactionDetails(view, txn) : [];
 }
 
-/** Draws the whole page. A part that fails shows its error, and the others are still drawn. */
-async function redraw() {
+/** Draws the whole page. Resolves once this drawing is shown, or a newer drawing in its place. */
+function redraw() {
+  newestDrawing = draw();
+  return newestDrawing;
+}
+
+/**
+ * Asks for all parts of the page and shows them. A part that fails shows its error.
+ * @returns {Promise<void>}
+ */
+async function draw() {
   if (!overview) return;
   const drawing = ++drawings;
   const view = { overview, route: currentRoute(), redraw };
@@ -59,7 +72,7 @@ async function redraw() {
     details(view).catch(failed),
     pictureParts(view).catch((error) => ({ caption: [], canvas: failed(error), legend: [], key: "" })),
   ]);
-  if (drawing !== drawings) return;
+  if (drawing !== drawings) return newestDrawing;
   show(byId("title"), title(view.overview));
   show(byId("counts"), counts(view.overview));
   show(byId("notices"), notices(view.overview));
