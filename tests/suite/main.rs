@@ -9,6 +9,7 @@
 mod agent;
 mod bad_input;
 mod browser;
+mod completions;
 mod crash;
 mod ephemerals;
 mod estate;

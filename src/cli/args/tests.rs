@@ -273,6 +273,23 @@ fn shells_and_man_get_every_command_and_flag() {
 }
 
 #[test]
+fn completions_have_each_flag_with_one_dash_too() {
+    use clap_complete::Shell;
+
+    for (shell, one_dash, two_dashes) in [
+        (Shell::Zsh, "'*-var-file=[", "'*--var-file=["),
+        (Shell::Fish, " -o var-file ", " -l var-file "),
+        (Shell::Elvish, " -var-file '", " --var-file '"),
+        (Shell::PowerShell, "('-var-file',", "('--var-file',"),
+    ] {
+        let script = crate::command::shell::completions(shell);
+        let count = |text| script.matches(text).count();
+        assert!(count(one_dash) > 0, "{shell}");
+        assert_eq!(count(one_dash), count(two_dashes), "{shell}");
+    }
+}
+
+#[test]
 fn help_and_version_have_every_spelling() {
     for line in [
         "",

@@ -5,11 +5,61 @@ use crate::exit::Failure;
 use clap_complete::Shell;
 use std::path::Path;
 
+/// Lets bash complete a flag with one dash as it completes the flag with two.
+const ONE_DASH_IN_BASH: &str = r#"
+_pravo_with_one_dash() {
+    local word=$2 previous=$3
+    if [[ $previous == -[!-]?* ]]; then
+        previous=-$previous
+    fi
+
+    _pravo "$1" "$word" "$previous"
+    if [[ $word == -[!-]* ]]; then
+        local letters=("${COMPREPLY[@]}")
+        COMP_WORDS[COMP_CWORD]=-$word
+        _pravo "$1" "-$word" "$previous"
+        COMPREPLY=("${letters[@]}" "${COMPREPLY[@]#-}")
+    fi
+}
+"#;
+
 /// Returns the script that completes commands and flags in a shell.
+///
+/// clap knows only flags with two dashes. The script also gets Terraform's spelling, with one.
 pub(crate) fn completions(shell: Shell) -> String {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut args::whole_grammar(), "pravo", &mut script);
-    String::from_utf8_lossy(&script).into_owned()
+    let script = String::from_utf8_lossy(&script);
+
+    if shell == Shell::Bash {
+        let script = script.replace("complete -F _pravo ", "complete -F _pravo_with_one_dash ");
+        return script + ONE_DASH_IN_BASH;
+    }
+
+    let mut lines = Vec::new();
+    for line in script.lines() {
+        lines.push(line.to_owned());
+        lines.extend(with_one_dash(shell, line));
+    }
+    lines.join("\n") + "\n"
+}
+
+/// If a line of a script declares a flag with two dashes, returns the line for that flag with one.
+fn with_one_dash(shell: Shell, line: &str) -> Option<String> {
+    let replace_first = |old, new| line.contains(old).then(|| line.replacen(old, new, 1));
+    match shell {
+        Shell::Zsh => {
+            // The flag stands last before its help: `'(--json)*--format=[Print …`.
+            let (head, _) = line.split_once('[').filter(|_| line.starts_with('\''))?;
+            let flag = head.rfind(['\'', ')', '*'])? + 1;
+            let rest = line[flag..].strip_prefix("--")?;
+            Some(format!("{}-{rest}", &line[..flag]))
+        }
+        Shell::Fish => replace_first(" -l ", " -o ").filter(|_| line.starts_with("complete ")),
+        Shell::Elvish => replace_first(" cand --", " cand -"),
+        Shell::PowerShell => replace_first("::new('--", "::new('-"),
+        _ => None,
+    }
 }
 
 /// Writes a page for each command into a directory.
