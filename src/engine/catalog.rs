@@ -1,15 +1,17 @@
 //! Looks up types in the schemas that `pravo init` has saved, and the modules that it has
 //! installed.
 
+mod cue;
 mod modules;
 mod render;
+mod terraform;
 
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
 use pravo_spec::modules::Source;
-use pravo_state::{Attribute, AttributeKind, Block, Type};
+use pravo_state::{Attribute, AttributeKind, Block, Syntax, Type};
 use serde::Serialize;
 
 pub use pravo_spec::generate::Category;
@@ -63,7 +65,10 @@ enum Found {
 
 /// The types that a search has found, or the schema of one type.
 #[derive(Debug)]
-pub struct SchemaLookup(Found);
+pub struct SchemaLookup {
+    found: Found,
+    syntax: Syntax,
+}
 
 impl Project {
     /// Looks up `TYPE` or `TYPE.BLOCK…`, as `pravo schema` does. If no type has exactly that name,
@@ -73,37 +78,42 @@ impl Project {
     /// # Errors
     /// Fails if nothing matches, or if the schemas are missing or damaged.
     pub fn schema(&self, text: &str, category: Option<Category>) -> Result<SchemaLookup, Error> {
-        look_up(self, text, category).map(SchemaLookup)
+        let context = &Context::begin(self);
+        Ok(SchemaLookup {
+            found: look_up(context, text, category)?,
+            syntax: context.kind.syntax(),
+        })
     }
 }
 
 impl SchemaLookup {
     /// Returns the types that were found.
     pub fn entries(&self) -> &[SchemaEntry] {
-        match &self.0 {
+        match &self.found {
             Found::Matches(entries) => entries,
             Found::Exact { entry, .. } => std::slice::from_ref(entry),
         }
     }
 
-    /// Renders the list of types, or the attributes of one with a skeleton in CUE.
+    /// Renders the list of types, or the attributes of one with a skeleton in the language of the
+    /// root.
     pub fn to_text(&self) -> String {
-        render::text(&self.0)
+        render::text(&self.found, self.syntax)
     }
 
     /// Returns the document of `pravo schema --json`.
     pub fn to_json(&self) -> serde_json::Value {
-        render::document(&self.0)
+        render::document(&self.found)
     }
 }
 
-fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<Found, Error> {
-    let context = &Context::begin(project);
+fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<Found, Error> {
     let providers = read_schemas(context)?;
     let modules = pravo_spec::modules::sources(&context.load_options())?;
     if providers.is_empty() && modules.is_empty() {
         return Err(Error::failed(format!(
-            "this root has no provider schemas; import a provider and run {}",
+            "this root has no provider schemas; {} a provider and run {}",
+            context.kind.syntax().verb_for_providers(),
             context.command("init")
         )));
     }
@@ -147,9 +157,11 @@ fn look_up(project: &Project, text: &str, category: Option<Category>) -> Result<
             let verb = if path.is_empty() { "contains" } else { "is" };
             return Err(Error::failed(format!(
                 "no type has a name that {verb} {name:?}; {} lists the providers that were \
-                 searched, and {} adds those that the specification imports",
+                 searched, and {} adds those that the {} {}s",
                 context.command("schema"),
-                context.command("init")
+                context.command("init"),
+                context.kind.syntax().noun(),
+                context.kind.syntax().verb_for_providers()
             )));
         }
         return Ok(Found::Matches(matches.into_iter().map(|it| it.0).collect()));

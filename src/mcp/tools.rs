@@ -68,7 +68,7 @@ pub(crate) fn all() -> Vec<Tool> {
         tool("locks", "List the locks and reservations.", state::locks),
         tool(
             "validate",
-            "Check the .cue files, without the state.",
+            "Check the .tf or .cue files, without the state.",
             specification::validate,
         ),
         tool(

@@ -103,6 +103,14 @@ impl Syntax {
         }
     }
 
+    /// Returns the verb for naming a provider in the text of a root: import, or require.
+    pub fn verb_for_providers(self) -> &'static str {
+        match self {
+            Self::Cue => "import",
+            Self::Terraform => "require",
+        }
+    }
+
     /// Returns an example of how a resource is declared at an address.
     pub fn declaration(self, address: &Address) -> String {
         match self {

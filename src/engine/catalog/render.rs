@@ -1,29 +1,44 @@
-//! Renders the result of looking up a type: its attributes, and a skeleton in CUE.
+//! Renders the result of looking up a type: its attributes, and a skeleton.
 
-use super::{Category, Found, SchemaEntry, inner_block};
-use pravo_render::text::label;
-use pravo_spec::generate::package_name;
+use super::{Category, Found, SchemaEntry, cue, terraform};
 use pravo_state::diagnostic::with_version;
 use pravo_state::text::one_line;
-use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
+use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Syntax, Type};
 use serde_json::{Value, json};
 
-const REQUIRED: &str = "required";
+pub(super) const REQUIRED: &str = "required";
 const OPTIONAL: &str = "optional";
 const READ_ONLY: &str = "read-only";
 
 /// An attribute or a nested block.
-struct Field<'a> {
-    name: &'a str,
-    usage: &'static str,
-    /// Its type in CUE, with `{…}` for an object.
-    kind: String,
+pub(super) struct Field<'a> {
+    pub(super) name: &'a str,
+    pub(super) usage: &'static str,
+    pub(super) shape: Shape<'a>,
     flags: Vec<&'static str>,
     description: &'a str,
 }
 
-/// Returns the text for people.
-pub(super) fn text(found: &Found) -> String {
+/// The type of a field.
+#[derive(Clone, Copy)]
+pub(super) enum Shape<'a> {
+    Value(&'a Type),
+    /// An attribute with nested attributes.
+    Objects(Nesting),
+    Blocks(Nesting),
+}
+
+impl Field<'_> {
+    fn line(&self, syntax: Syntax) -> String {
+        match syntax {
+            Syntax::Cue => cue::line(self.name, self.shape),
+            Syntax::Terraform => terraform::line(self.name, self.shape),
+        }
+    }
+}
+
+/// Returns the text for people, in the language of the root.
+pub(super) fn text(found: &Found, syntax: Syntax) -> String {
     let (entry, namesakes, path, block) = match found {
         Found::Matches(entries) => return list(entries),
         Found::Exact {
@@ -41,7 +56,13 @@ pub(super) fn text(found: &Found) -> String {
     );
     out.extend(block.deprecated.then_some("It is deprecated.\n"));
     out.extend(block.description.lines().map(|line| format!("{line}\n")));
-    out.push_str(&format!("\n{}\n", skeleton(entry, path, block)));
+
+    let skeleton = match syntax {
+        Syntax::Cue => cue::skeleton(entry, path, block),
+        Syntax::Terraform => terraform::skeleton(entry, path, block),
+    };
+    out.push_str(&format!("\n{skeleton}\n"));
+
     let fields = fields(block);
     for (usage, heading) in [
         (REQUIRED, "Required"),
@@ -54,7 +75,7 @@ pub(super) fn text(found: &Found) -> String {
             .peekable();
         out.extend(fields.peek().map(|_| format!("\n{heading}:\n")));
         for field in fields {
-            out.push_str(&format!("  {}: {}", label(field.name), field.kind));
+            out.push_str(&format!("  {}", field.line(syntax)));
             out.extend(
                 (!field.flags.is_empty()).then(|| format!("  ({})", field.flags.join(", "))),
             );
@@ -66,7 +87,11 @@ pub(super) fn text(found: &Found) -> String {
             out.push('\n');
         }
     }
-    if let Some(field) = fields.iter().find(|field| field.kind.contains("{…}")) {
+
+    if let Some(field) = fields
+        .iter()
+        .find(|field| field.line(syntax).contains("{…}"))
+    {
         let example = format!("{name}.{}", field.name);
         out.push_str(&format!(
             "\nTo see the fields of a {{…}}, look up its path, such as {example}.\n"
@@ -82,7 +107,7 @@ pub(super) fn text(found: &Found) -> String {
     out
 }
 
-/// Returns the same as a document.
+/// Returns the same as a document. Its types and its skeleton are in CUE for every root.
 pub(super) fn document(found: &Found) -> Value {
     match found {
         Found::Matches(entries) => json!({ "matches": entries }),
@@ -95,7 +120,7 @@ pub(super) fn document(found: &Found) -> Value {
             let fields = fields(block).into_iter().map(|field| {
                 json!({
                     "name": field.name,
-                    "type": field.kind,
+                    "type": cue::shape_text(field.shape),
                     "usage": field.usage,
                     "flags": field.flags,
                     "description": field.description,
@@ -107,7 +132,7 @@ pub(super) fn document(found: &Found) -> Value {
                 "description": block.description,
                 "deprecated": block.deprecated,
                 "attributes": Vec::from_iter(fields),
-                "skeleton": skeleton(entry, path, block),
+                "skeleton": cue::skeleton(entry, path, block),
                 "namesakes": namesakes,
             })
         }
@@ -145,7 +170,7 @@ fn origin(entry: &SchemaEntry) -> String {
     )
 }
 
-fn fields(block: &Block) -> Vec<Field<'_>> {
+pub(super) fn fields(block: &Block) -> Vec<Field<'_>> {
     let attributes = block.attributes.iter().map(attribute_field);
     let mut fields = Vec::from_iter(attributes.chain(block.blocks.iter().map(block_field)));
     fields.sort_by_key(|field| field.name);
@@ -169,9 +194,9 @@ fn attribute_field(attribute: &Attribute) -> Field<'_> {
             (_, true) => OPTIONAL,
             _ => READ_ONLY,
         },
-        kind: match &attribute.kind {
-            AttributeKind::Value(kind) => type_text(kind),
-            AttributeKind::Nested(nesting, _) => nested_text(*nesting),
+        shape: match &attribute.kind {
+            AttributeKind::Value(kind) => Shape::Value(kind),
+            AttributeKind::Nested(nesting, _) => Shape::Objects(*nesting),
         },
         flags: flags.into_iter().filter(|it| it.1).map(|it| it.0).collect(),
         description: &attribute.description,
@@ -191,77 +216,8 @@ fn block_field(nested: &NestedBlock) -> Field<'_> {
         } else {
             OPTIONAL
         },
-        kind: nested_text(nested.nesting),
+        shape: Shape::Blocks(nested.nesting),
         flags: flags.into_iter().filter(|it| it.1).map(|it| it.0).collect(),
         description: &nested.block.description,
-    }
-}
-
-fn nested_text(nesting: Nesting) -> String {
-    let text = match nesting {
-        Nesting::Single | Nesting::Group => "{…}",
-        Nesting::List | Nesting::Set => "[...{…}]",
-        Nesting::Map => "{[string]: {…}}",
-    };
-    text.to_owned()
-}
-
-fn type_text(kind: &Type) -> String {
-    match kind {
-        Type::Bool => "bool".to_owned(),
-        Type::Number => "number".to_owned(),
-        Type::String => "string".to_owned(),
-        Type::Dynamic => "_".to_owned(),
-        Type::List(inner) | Type::Set(inner) => format!("[...{}]", type_text(inner)),
-        Type::Map(inner) => format!("{{[string]: {}}}", type_text(inner)),
-        Type::Object(..) => "{…}".to_owned(),
-        Type::Tuple(kinds) => format!(
-            "[{}]",
-            Vec::from_iter(kinds.iter().map(type_text)).join(", ")
-        ),
-    }
-}
-
-/// Returns a declaration with the required fields, each set to its type.
-fn skeleton(entry: &SchemaEntry, path: &[String], block: &Block) -> String {
-    let package = package_name(entry.provider.rsplit('/').next().unwrap_or_default());
-    let instance = format!("${}", package.trim_end_matches('_'));
-    let declare = |definition: &str| {
-        format!(
-            "example: {instance}.#{definition}.{} & ",
-            label(&entry.name)
-        )
-    };
-    let head = match entry.category {
-        _ if !path.is_empty() => String::new(),
-        Category::Provider => format!("{instance}: {package}.#Provider & "),
-        Category::Resource => declare("Resource"),
-        Category::Data => declare("Data"),
-        Category::Ephemeral => declare("Ephemeral"),
-        Category::Function => declare("Function"),
-        Category::Module => format!(
-            "example: {}.#Module\nexample: inputs: ",
-            package_name(&entry.name)
-        ),
-    };
-    head + &required(block)
-}
-
-fn required(block: &Block) -> String {
-    let mut body = String::new();
-    for field in fields(block).iter().filter(|field| field.usage == REQUIRED) {
-        let inner = inner_block(block, field.name).map(|inner| required(&inner));
-        let kind = field.kind.replace("[...{…}]", "[{…}]");
-        let kind = kind.replace("{…}", inner.as_deref().unwrap_or("{}"));
-        body.push_str(&format!(
-            "\n\t{}: {}",
-            label(field.name),
-            kind.replace('\n', "\n\t")
-        ));
-    }
-    if body.is_empty() {
-        "{}".to_owned()
-    } else {
-        format!("{{{body}\n}}")
     }
 }
