@@ -212,6 +212,11 @@ impl<'a> Folder<'a> {
         Arc::new(self.context.clone())
     }
 
+    /// Reads the text of the root, without its modules.
+    fn read_root(&self) -> Result<Configuration, Error> {
+        Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification)
+    }
+
     fn options(&self, variables: Variables) -> Result<Options, Error> {
         self.options_with(&Initialised::read(self)?, variables)
     }

@@ -154,10 +154,8 @@ impl StateServer for Workspace {
 
         // The address of a download is a secret, so no error names it.
         let failed = |how: String| format!("the download of the state of {} {how}", self.name);
-        match api
-            .client
-            .exchange(&api.call(Method::GET, url, &Value::Null))
-        {
+        let download = api.call(Method::GET, url, &Value::Null);
+        match api.client.exchange(&download) {
             Ok(Reply { status: 200, body }) if !body.is_empty() => Ok(Some(body)),
             Ok(Reply {
                 status: 401 | 403 | 404,
@@ -225,11 +223,9 @@ impl Api {
         }
 
         let client = Client::new(options, tokens)?;
-        let start = Url::parse(&format!("https://{host}"));
-        client
-            .refuse_if_offline(&start.map_err(|_| {
-                ServerError::Failed("hostname: want the name of a host".to_owned())
-            })?)?;
+        let no_host = |_| ServerError::Failed("hostname: want the name of a host".to_owned());
+        let start = Url::parse(&format!("https://{host}")).map_err(no_host)?;
+        client.refuse_if_offline(&start)?;
 
         Ok(Self {
             base: discover(&client.web, &host, SERVICE, &config.services)?,

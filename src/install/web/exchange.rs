@@ -84,9 +84,8 @@ impl Web<'_> {
         let response = request
             .send()
             .map_err(|error| Fault::broken(&call.url, &error.without_url()))?;
-        tracing::debug!(host = host(url), method = %call.method, status = %response.status(),
-                    "asked a server"
-        );
+        let status = response.status();
+        tracing::debug!(host = host(url), method = %call.method, %status, "asked a server");
         Ok(response)
     }
 }

@@ -53,12 +53,11 @@ pub(crate) struct JsonCall {
 impl JsonCall {
     /// Reads an item from Terraform's table of locks.
     pub(crate) fn get_item(table: &str, id: &str) -> Self {
+        let key = json!({"LockID": {"S": id}});
         Self {
             service: &DYNAMODB,
             action: "GetItem",
-            question: json!({"TableName": table, "Key": {"LockID": {"S": id}}, 
-                "ConsistentRead"
-: true}),
+            question: json!({"TableName": table, "Key": key, "ConsistentRead": true}),
         }
     }
 

@@ -1,5 +1,6 @@
 //! Reads Terraform's state file and its lock, and compares the file with pravo's state.
 
+use super::stored_file::{has_file_beside, read_tfstate};
 use super::{Folder, server};
 use crate::context::Context;
 use crate::error::Error;
@@ -9,7 +10,7 @@ use pravo_state::hash::sha256_hex;
 use pravo_state::meta::TakeOver;
 use pravo_state::terraform::Stamp;
 use pravo_state::{Commands, Diagnostic, Mode};
-use pravo_store::{ObjectStore, Records};
+use pravo_store::Records;
 use pravo_terraform::Encrypted;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,25 +18,9 @@ use std::path::Path;
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
 
-/// Reads a file from the directory or the bucket of a state file. A server has only the state file.
-pub(super) fn read_beside(
-    context: &Context,
-    place: &Tfstate,
-    path: &str,
-) -> Result<Option<Vec<u8>>, Error> {
-    if let Some(host) = &place.server {
-        return server::read(context, place, host).map_err(|error| server::failure(place, error));
-    }
-    let Some(bucket) = &place.bucket else {
-        return Ok(context.read_optional(path)?);
-    };
-    let bucket = context.new_bucket(bucket, None)?;
-    Ok(context.wait(bucket.get(path))?.map(|object| object.bytes))
-}
-
 /// Returns the text of the state file, unless it is absent or has no bytes.
 pub(crate) fn read_text(context: &Context, place: &Tfstate) -> Result<Option<String>, Error> {
-    let mut bytes = read_beside(context, place, &place.path)?;
+    let mut bytes = read_tfstate(context, place)?;
     if bytes.take_if(|it| it.is_empty()).is_some() {
         context.warn_once(format!(
             "{place} has no bytes, so it counts as an empty state; if it held resources, put its \
@@ -123,7 +108,7 @@ pub(super) fn read_named(
     Folder::of(context).decide_dialect(&mut file);
     if let Some(place) = &backend.place.tfstate
         && place.server.is_none()
-        && let Some(bytes) = read_beside(context, place, &place.path)?
+        && let Some(bytes) = read_tfstate(context, place)?
     {
         file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes());
     }
@@ -141,7 +126,7 @@ pub(crate) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Re
     }
 
     let way_out = if let Some(path) = place.lock_path() {
-        read_beside(context, place, &path)?.map(|_| format!("delete {path}"))
+        has_file_beside(context, place, &path)?.then(|| format!("delete {path}"))
     } else if let Some(bucket) = &place.bucket {
         let bucket = context.new_bucket(bucket, None)?;
         let is_leased = context.wait(bucket.is_leased(&place.path))?;

@@ -69,6 +69,12 @@ impl Folder<'_> {
         self.folder_facts.settings.get_or_init(read).as_ref()
     }
 
+    /// Returns true if the settings have `publish_tfstate`.
+    pub(crate) fn asks_to_publish(&self) -> bool {
+        let settings = self.written_settings();
+        settings.is_some_and(|it| it.publish_tfstate == Some(true))
+    }
+
     /// Notes in a state file that is about to be imported which tool has written it.
     pub(crate) fn decide_dialect(&self, file: &mut Whole) {
         file.dialect = self.locked().dialect_of(file.providers.iter());

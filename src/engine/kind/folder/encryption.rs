@@ -10,7 +10,7 @@ use pravo_spec::terraform::{Backend, Tfstate, kms_login};
 use pravo_state::hash::sha256_hex;
 use pravo_state::{Data, Diagnostic};
 use pravo_store::State;
-use pravo_terraform::{Configuration, Encrypted, StateKey};
+use pravo_terraform::{Encrypted, StateKey};
 use std::sync::PoisonError;
 
 impl Folder<'_> {
@@ -38,7 +38,7 @@ impl Folder<'_> {
         }
 
         let keys = self
-            .root_for_keys()?
+            .read_root()?
             .state_keys(files)
             .map_err(Error::Specification)?;
         let mut reasons = Vec::new();
@@ -75,7 +75,7 @@ impl Folder<'_> {
     ) -> Result<(), Error> {
         if !self.has_encryption(backend)
             || self
-                .root_for_keys()?
+                .read_root()?
                 .allows_clear_state()
                 .map_err(Error::Specification)?
         {
@@ -112,10 +112,6 @@ impl Folder<'_> {
         Err(Error::Failed(vec![
             error.at(backend.encryption.as_ref()).with_help(help),
         ]))
-    }
-
-    fn root_for_keys(&self) -> Result<Configuration, Error> {
-        Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification)
     }
 
     fn key_of(&self, envelope: &Envelope, key: &StateKey) -> Result<Vec<u8>, String> {

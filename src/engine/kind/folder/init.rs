@@ -28,7 +28,6 @@ use std::fs::{self, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// The needs of some modules, by the source of each provider.
 type Requirements = BTreeMap<String, Requirement>;
@@ -53,7 +52,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         ));
     }
     warn_of_missing_configuration(context);
-    let root = read_root(context)?;
+    let root = Folder::of(context).read_root()?;
     context.ignore_generated_files()?;
     super::switch::initialise(context, &root, arguments)?;
 
@@ -149,11 +148,6 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     })
 }
 
-fn read_root(context: &Context) -> Result<Configuration, Error> {
-    Configuration::read_root(Arc::new(context.clone()), Folder::of(context).inputs()?)
-        .map_err(Error::Specification)
-}
-
 /// Returns the providers that the modules of the tests need. A wrong test is only a warning here,
 /// so that it stops no plan.
 fn test_requirements(
@@ -197,7 +191,8 @@ fn with_new_modules(
     installer: &Installer<'_>,
 ) -> Result<(Configuration, Requirements), Error> {
     let mut modules = Modules::read(&context.root, &context.data_directory())?;
-    let configuration = read_root(context)?
+    let configuration = Folder::of(context)
+        .read_root()?
         .with_modules(&mut |it| modules.install(installer, wanted(it)))
         .map_err(Error::Specification)?;
     let of_tests = test_requirements(context, arguments, &mut |it| {
@@ -210,7 +205,8 @@ fn with_new_modules(
 /// Reads a folder with the modules that are installed already.
 pub(super) fn with_installed_modules(context: &Context) -> Result<Configuration, Error> {
     let installed = Installed::new(context);
-    read_root(context)?
+    Folder::of(context)
+        .read_root()?
         .with_modules(&mut |it| installed.module_directory(it))
         .map_err(Error::Specification)
 }

@@ -6,8 +6,8 @@
 //! Read next: `switch.rs`, which lets `init` change the place.
 
 use super::Folder;
-use super::compare::read_beside;
 use super::init::write;
+use super::stored_file::read_tfstate;
 use super::take_over::link;
 use crate::context::Context;
 use crate::error::Error;
@@ -182,7 +182,7 @@ impl Initialised {
         }
         match &now.tfstate {
             _ if has_own_records => Ok(true),
-            Some(new) => Ok(read_beside(context, new, &new.path)?.is_none()),
+            Some(new) => Ok(read_tfstate(context, new)?.is_none()),
             None => Ok(false),
         }
     }
@@ -341,7 +341,7 @@ fn file_has_resources(context: &Context, place: &Place) -> Result<bool, Error> {
     let Some(tfstate) = &place.tfstate else {
         return Ok(false);
     };
-    let bytes = read_beside(context, tfstate, &tfstate.path)?.unwrap_or_default();
+    let bytes = read_tfstate(context, tfstate)?.unwrap_or_default();
     let text = pravo_spec::decode(bytes).text;
 
     Ok(match Whole::parse(&text) {

@@ -12,7 +12,7 @@ use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
 use pravo_state::meta::TakeOver;
 use pravo_state::{Diagnostic, TransactionId};
-use pravo_terraform::Configuration;
+
 use std::time::{Duration, Instant};
 
 /// The time to wait for a lock that another job may hold while it publishes.
@@ -169,12 +169,10 @@ impl Folder<'_> {
         backend: &Backend,
         link: &TakeOver,
     ) -> Result<(), Error> {
-        let root =
-            || Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification);
         let Some((place, workspace)) = self.checked_workspace(backend, link)? else {
             return Ok(());
         };
-        let root = root()?;
+        let root = self.read_root()?;
         let mut missing = root.unassigned_variables();
         if missing.is_empty() {
             return Ok(());

@@ -1,8 +1,7 @@
-//! Replaces Terraform's state file, on the condition that it is still the version that was read.
+//! Reads Terraform's state file, and replaces it if it is still the version that was read.
 //!
 //! This is the only code that writes that file. `state/exchange/publish.rs` decides what it gets.
 
-use super::compare::read_beside;
 use super::server;
 use crate::context::Context;
 use crate::error::Error;
@@ -27,15 +26,27 @@ pub(crate) struct StoredFile {
 impl StoredFile {
     /// Reads the state file of a place.
     pub(crate) fn read(context: &Context, place: &Tfstate) -> Result<Self, Error> {
+        let Some(host) = &place.server else {
+            return Self::read_at(context, place, &place.path);
+        };
+        let bytes = server::read(context, place, host);
+        Ok(Self {
+            bytes: bytes.map_err(|error| server::failure(place, error))?,
+            version: None,
+        })
+    }
+
+    /// Reads a file from the directory or the bucket of a place.
+    fn read_at(context: &Context, place: &Tfstate, path: &str) -> Result<Self, Error> {
         let Some(bucket) = &place.bucket else {
             return Ok(Self {
-                bytes: read_beside(context, place, &place.path)?,
+                bytes: context.read_optional(path)?,
                 version: None,
             });
         };
 
         let bucket = context.new_bucket(bucket, None)?;
-        let object = context.wait(bucket.get(&place.path))?;
+        let object = context.wait(bucket.get(path))?;
         Ok(object.map_or_else(Self::default, |it| Self {
             bytes: Some(it.bytes),
             version: Some(it.version),
@@ -90,6 +101,20 @@ impl StoredFile {
         })?;
         Ok(written != Written::Refused)
     }
+}
+
+/// Returns the bytes of the state file, unless it is absent.
+pub(super) fn read_tfstate(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, Error> {
+    Ok(StoredFile::read(context, place)?.bytes)
+}
+
+/// Returns true if the directory or the bucket of the state file has a file with this path.
+pub(super) fn has_file_beside(
+    context: &Context,
+    place: &Tfstate,
+    path: &str,
+) -> Result<bool, Error> {
+    Ok(StoredFile::read_at(context, place, path)?.bytes.is_some())
 }
 
 /// Writes the MD5 of the state file into the backend's table of DynamoDB, if it has one. Terraform

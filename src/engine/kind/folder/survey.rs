@@ -9,8 +9,7 @@ use crate::error::Error;
 use crate::kind::Variables;
 use pravo_spec::RemoteRead;
 use pravo_state::StateLocation;
-use pravo_terraform::{Configuration, Installation, RemoteBlocks};
-use std::sync::Arc;
+use pravo_terraform::{Installation, RemoteBlocks};
 
 /// Goes by the constants of the folder, and evaluates all of it only where they leave doubts.
 pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>) {
@@ -31,8 +30,9 @@ pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>
 
 fn constant_blocks(context: &Context) -> Result<RemoteBlocks, Error> {
     let installed = Installed::new(context);
-    Configuration::read_root(Arc::new(context.clone()), Folder::of(context).inputs()?)
-        .and_then(|root| root.remote_blocks(&mut |it| installed.module_directory(it)))
+    Folder::of(context)
+        .read_root()?
+        .remote_blocks(&mut |it| installed.module_directory(it))
         .map_err(Error::Specification)
 }
 

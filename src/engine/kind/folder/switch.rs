@@ -4,11 +4,12 @@
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
-use super::compare::{read_beside, read_if_changed, refuse_if_locked};
+use super::compare::{read_if_changed, refuse_if_locked};
 use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };
+use super::stored_file::read_tfstate;
 use super::take_over::link;
 use super::workspace::in_backend;
 use crate::context::Context;
@@ -248,7 +249,7 @@ impl Switch<'_> {
             && let (Some(from), Some(to)) = (&old.tfstate, &backend.place.tfstate)
             && from.has_valid_workspace()
             && to.has_valid_workspace()
-            && read_beside(context, to, &to.path)?.is_none()
+            && read_tfstate(context, to)?.is_none()
         {
             source = read_if_changed(context, from, &TakeOver::default())?
                 .map(|file| Source::File(file.into()));

@@ -390,9 +390,7 @@ impl Folder<'_> {
         }
         Ok(())
     }
-}
 
-impl Folder<'_> {
     /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
     /// number of records.
     pub(crate) fn take_over_by_hand(

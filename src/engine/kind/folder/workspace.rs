@@ -2,8 +2,8 @@
 //! shared with Terraform.
 
 use super::Folder;
-use super::compare::read_beside;
 use super::init::write;
+use super::stored_file::read_tfstate;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::kind::Access;
@@ -74,12 +74,8 @@ impl Workspaces {
 
         match tfstate(&settings) {
             // A server fails for a workspace that it does not have.
-            Some(place) if place.server.is_some() => {
-                read_beside(context, place, &place.path).map(|_| true)
-            }
-            Some(place) if place.bucket.is_some() => {
-                Ok(read_beside(context, place, &place.path)?.is_some())
-            }
+            Some(place) if place.server.is_some() => read_tfstate(context, place).map(|_| true),
+            Some(place) if place.bucket.is_some() => Ok(read_tfstate(context, place)?.is_some()),
             Some(place) => Ok(in_backend(context, place)?.contains(name)),
             None => Ok(false),
         }
@@ -154,7 +150,7 @@ impl Workspaces {
         let context = &begin_in(&self.project, name);
         let settings = context.settings()?;
         if let Some(place) = tfstate(&settings)
-            && read_beside(context, place, &place.path)?.is_some()
+            && read_tfstate(context, place)?.is_some()
         {
             return refuse(&format!("pravo never deletes {place}, so do that first"));
         }

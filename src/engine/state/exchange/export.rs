@@ -171,35 +171,31 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
 }
 
 /// Returns the newest version of the state file that a folder's state has imported or published.
-pub(super) fn last_version(state: &State) -> Option<Stamp> {
-    let link = link(state)?;
-    let Some(published) = &link.published else {
-        return link.tfstate.clone();
-    };
-
-    let mut stamp = link.tfstate.clone().unwrap_or_else(|| Stamp {
+/// Without any, it has the lineage of the state and the serial number 0.
+pub(super) fn last_version(state: &State) -> Stamp {
+    let imported = link(state).and_then(|it| it.tfstate.clone());
+    let mut stamp = imported.unwrap_or_else(|| Stamp {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         ..Stamp::default()
     });
-    stamp.serial = stamp.serial.max(published.serial);
-    Some(stamp)
+
+    if let Some(published) = link(state).and_then(|it| it.published.as_ref()) {
+        stamp.serial = stamp.serial.max(published.serial);
+    }
+    stamp
 }
 
 /// Returns the version that the export gets. That of a folder follows the file that it has taken
 /// over, and is noted before any record is read, so that an apply in the meantime withdraws the
 /// note.
 fn next_stamp(context: &Context, state: &State) -> Stamp {
-    let first = Stamp {
-        lineage: state.lineage().unwrap_or_default().to_owned(),
-        serial: 1,
-        ..Stamp::default()
-    };
+    let mut stamp = last_version(state);
+    stamp.serial = stamp.serial.max(1);
     let Some(before) = link(state) else {
-        return first;
+        return stamp;
     };
 
     let exports = before.exports.saturating_add(1);
-    let mut stamp = last_version(state).unwrap_or(first);
     stamp.serial = stamp
         .serial
         .saturating_add(SERIAL_GAP.saturating_mul(exports));

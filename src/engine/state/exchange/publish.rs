@@ -40,11 +40,7 @@ const MOST_ATTEMPTS: usize = 100;
 impl Context {
     /// Publishes the state after an edit, whether that has succeeded or not.
     pub(crate) fn publish_after<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
-        match (result, self.publish(Duration::ZERO)) {
-            (result, Ok(())) => result,
-            (Ok(_), Err(failure)) => Err(failure),
-            (Err(error), Err(failure)) => Err(self.warn_beside(error, &failure)),
-        }
+        self.publish_beside(result, Duration::ZERO, |_, failure| failure)
     }
 
     /// Publishes the state after an apply. `patience` is the time to wait for Terraform's lock.
@@ -53,20 +49,29 @@ impl Context {
         result: Result<Applied, Error>,
         patience: Duration,
     ) -> Result<Applied, Error> {
-        match (result, self.publish(patience)) {
-            (result, Ok(())) => result,
-            (Ok(applied), Err(failure)) => Err(applied.incomplete(failure)),
-            (Err(error), Err(failure)) => Err(self.warn_beside(error, &failure)),
+        self.publish_beside(result, patience, Applied::incomplete)
+    }
+
+    /// Publishes the state at the end of a command. If that fails, `spoil` makes an error of the
+    /// command's success. The command's own error is kept, and the failure becomes a warning.
+    fn publish_beside<T>(
+        &self,
+        result: Result<T, Error>,
+        patience: Duration,
+        spoil: impl FnOnce(T, Error) -> Error,
+    ) -> Result<T, Error> {
+        let Err(failure) = self.publish(patience) else {
+            return result;
+        };
+        if result.is_err() {
+            self.warn_of_errors("the state was not published", failure.diagnostics());
         }
+        Err(spoil(result?, failure))
     }
 
     /// Writes the state file, if the root asks for that and the file is out of date.
     pub(crate) fn publish(&self, patience: Duration) -> Result<(), Error> {
-        let is_asked = |folder: &Folder<'_>| {
-            let settings = folder.written_settings();
-            settings.is_some_and(|it| it.publish_tfstate == Some(true))
-        };
-        let Some(folder) = self.folder().filter(is_asked) else {
+        let Some(folder) = self.folder().filter(Folder::asks_to_publish) else {
             return Ok(());
         };
 
@@ -80,12 +85,6 @@ impl Context {
             );
             Error::Failed(vec![error.with_causes(cause.diagnostics()).with_help(help)])
         })
-    }
-
-    /// Reports a failure to publish as a warning, and returns the command's own error.
-    fn warn_beside(&self, own: Error, failure: &Error) -> Error {
-        self.warn_of_errors("the state was not published", failure.diagnostics());
-        own
     }
 }
 
@@ -256,10 +255,7 @@ impl Publisher<'_> {
     /// made from an earlier version is never taken for a successor of this version.
     fn reserve_version(&self, state: &State) -> Result<Option<Stamp>, Error> {
         let imported = link(state).and_then(|it| it.tfstate.as_ref());
-        let mut next = last_version(state).unwrap_or_else(|| Stamp {
-            lineage: state.lineage().unwrap_or_default().to_owned(),
-            ..Stamp::default()
-        });
+        let mut next = last_version(state);
         let last = next.serial;
         let gap = self
             .place

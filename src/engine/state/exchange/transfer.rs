@@ -144,10 +144,7 @@ fn parse(text: &str) -> Result<Whole, Error> {
 
 /// Returns the lineage and the serial that a pull has now.
 pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
-    let mut stamp = last_version(state).unwrap_or_else(|| Stamp {
-        lineage: state.lineage().unwrap_or_default().to_owned(),
-        ..Stamp::default()
-    });
+    let mut stamp = last_version(state);
 
     let is_ahead = |link: &TakeOver| match &link.published {
         Some(published) => published.is_outdated,
