@@ -92,6 +92,14 @@ impl Project {
             .unwrap_or_else(|| pravo_spec::terraform::is_folder(&self.root))
     }
 
+    /// Returns true if the root is a Terraform folder that keeps Terraform's state file current.
+    #[doc(hidden)]
+    pub fn publishes_tfstate(&self) -> bool {
+        Context::begin(self)
+            .folder()
+            .is_some_and(|it| it.asks_to_publish())
+    }
+
     /// Returns true if the root has a `.cue` file that is part of a specification. A directory
     /// without any configuration is neither this nor a Terraform folder.
     pub fn is_cue(&self) -> bool {

@@ -113,20 +113,24 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
     plan_and_apply(context, &applying, options)
 }
 
-/// Fails if Terragrunt reads the outputs of other units from their state files. pravo does not
-/// write those, so Terragrunt would pass on its mock outputs in silence.
+/// Fails if Terragrunt reads the outputs of other units from their state files, and pravo
+/// does not write those. Terragrunt would pass on its mock outputs in silence.
 fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
     let is_on = |name: &&str| {
         let value = system::variable(name).unwrap_or_default().to_lowercase();
         matches!(value.as_str(), "true" | "t" | "1") || value.contains(FETCH_EXPERIMENT)
     };
-    match FETCH_VARIABLES.into_iter().find(is_on) {
-        Some(name) if context.global.voice == Voice::OpenTofu => Err(Failure::new(format!(
-            "{name} makes Terragrunt read state files, which pravo does not write, so mock or old \
-             outputs would be applied; turn that off"
-        ))),
-        _ => Ok(()),
+    let Some(name) = FETCH_VARIABLES.into_iter().find(is_on) else {
+        return Ok(());
+    };
+    if context.global.voice != Voice::OpenTofu || context.project.publishes_tfstate() {
+        return Ok(());
     }
+
+    Err(Failure::new(format!(
+        "{name} makes Terragrunt read state files, so mock or old outputs would be applied; turn \
+         that off, or let pravo write them with $settings: publish_tfstate: true in every unit"
+    )))
 }
 
 /// Completes the options of a plan that is to be applied. Fails if nobody can approve it.
