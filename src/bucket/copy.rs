@@ -3,7 +3,12 @@
 //!
 //! Records hold secrets, so both are encrypted. The keys are made from the nonce of `meta.json`,
 //! which only the bucket holds: nobody can read or forge a copy who can't read the state.
+//!
+//! A folder that publishes its state rewrites `meta.json` in every apply. Such a write changes only
+//! the link to Terraform's file, so it passes the secret on, as the start of its own nonce.
 
+use crate::service::{Found, Tag};
+use pravo_state::Meta;
 use pravo_store::cache::{Key, write_file};
 use pravo_store::{Listed, Object, PLANS, RECORDS, Version};
 use std::collections::{BTreeMap, HashSet};
@@ -14,7 +19,17 @@ use std::path::PathBuf;
 /// The version and the text of each object, by key.
 pub(crate) type Entries = BTreeMap<String, (String, String)>;
 
-/// The nonce of `meta.json`, as far as this command has seen it.
+/// The character between a secret that was passed on, and the rest of a nonce.
+const END_OF_SECRET: char = '.';
+
+/// A version of `meta.json` of a state that is not sealed.
+struct ClearHead {
+    tag: Tag,
+    meta: Meta,
+    secret: String,
+}
+
+/// The secret in the nonce of `meta.json`, as far as this command has seen it.
 #[derive(Default, PartialEq, Eq)]
 enum Nonce {
     #[default]
@@ -31,6 +46,8 @@ enum Nonce {
 pub(crate) struct LocalCopy {
     file: Option<PathBuf>,
     nonce: Nonce,
+    /// The version that this command has read last.
+    head: Option<ClearHead>,
     /// `None` until a directory is listed.
     entries: Option<Entries>,
     is_changed: bool,
@@ -50,6 +67,14 @@ pub(crate) fn find(entries: &Entries, listed: &Listed) -> Option<Object> {
     })
 }
 
+fn secret_in(nonce: &str) -> String {
+    nonce
+        .split(END_OF_SECRET)
+        .next()
+        .unwrap_or(nonce)
+        .to_owned()
+}
+
 impl LocalCopy {
     pub(crate) fn new(file: Option<PathBuf>) -> Self {
         Self {
@@ -58,17 +83,49 @@ impl LocalCopy {
         }
     }
 
-    /// Takes the nonce of metadata that this command wrote. The first one needs no caution.
-    pub(crate) fn set_own_nonce(&mut self, nonce: &str) {
+    /// Takes the nonce of metadata that this command wrote. The first one needs no caution. Returns
+    /// true if it has replaced another secret.
+    pub(crate) fn set_own_nonce(&mut self, nonce: &str) -> bool {
+        let new = Nonce::Known(secret_in(nonce));
         if self.lacks_nonce() {
-            self.nonce = Nonce::Known(nonce.to_owned());
+            self.nonce = new;
+            return false;
         }
+
+        let is_replaced = self.nonce != Nonce::NotRead && self.nonce != new;
         self.set_nonce(Some(nonce));
+        is_replaced
     }
 
-    /// Takes the nonce of metadata that was read.
-    pub(crate) fn set_nonce(&mut self, nonce: Option<&str>) {
-        let new = nonce.map_or(Nonce::Missing, |nonce| Nonce::Known(nonce.to_owned()));
+    /// Takes the metadata that was read, and its nonce.
+    pub(crate) fn set_head(&mut self, found: &Found, nonce: Option<&str>) {
+        let meta = Meta::parse(&found.bytes).ok().filter(|it| !it.sealed);
+        self.head = meta.zip(nonce).map(|(meta, nonce)| ClearHead {
+            tag: found.tag.clone(),
+            meta,
+            secret: secret_in(nonce),
+        });
+        self.set_nonce(nonce);
+    }
+
+    /// Returns a nonce that keeps the secret, if writing `bytes` over the metadata with this tag
+    /// changes only the link. `fresh` makes it differ from the nonces of other writes.
+    pub(crate) fn nonce_with_old_secret(
+        &self,
+        over: &Tag,
+        bytes: &[u8],
+        fresh: &str,
+    ) -> Option<String> {
+        let head = self.head.as_ref().filter(|it| it.tag == *over)?;
+        let with_old_link = Meta {
+            terraform: head.meta.terraform.clone(),
+            ..Meta::parse(bytes).ok()?
+        };
+        (with_old_link == head.meta).then(|| format!("{}{END_OF_SECRET}{fresh}", head.secret))
+    }
+
+    fn set_nonce(&mut self, nonce: Option<&str>) {
+        let new = nonce.map_or(Nonce::Missing, |nonce| Nonce::Known(secret_in(nonce)));
         let has_entries = self.entries.as_ref().is_some_and(|it| !it.is_empty());
         let is_usable = self.nonce == new || !has_entries && self.nonce != Nonce::Changed;
         self.nonce = if is_usable { new } else { Nonce::Changed };

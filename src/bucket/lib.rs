@@ -296,12 +296,9 @@ impl Bucket {
     fn write(&self, key: &str, bytes: Vec<u8>, over: Option<Tag>) -> Answer<'_, Written> {
         let key = key.to_owned();
         self.run(async move |store| {
-            let written = store.write(&key, &bytes, over.clone()).await?;
+            let written = store.write(&key, &bytes, over).await?;
             if let Written::Done(version) = written.clone() {
                 store.note_object(&key, &Object { bytes, version });
-                if over.is_some() {
-                    store.note_replaced(&key);
-                }
             }
             Ok(written)
         })
@@ -417,7 +414,7 @@ impl Store {
         };
         if key == META {
             let nonce = self.requests.nonce(META, &found).await?;
-            lock(&self.copy).set_nonce(nonce.as_deref());
+            lock(&self.copy).set_head(&found, nonce.as_deref());
         }
         Ok(Some(Object {
             bytes: found.bytes,

@@ -115,12 +115,14 @@ impl Store {
         }
     }
 
-    pub(crate) fn note_replaced(&self, key: &str) {
-        lock(&self.usage).is_void |= key == META;
+    /// Takes the nonce of metadata that this command has written.
+    pub(crate) fn note_own_head(&self, nonce: &str) {
+        let is_key_lost = lock(&self.copy).set_own_nonce(nonce);
+        lock(&self.usage).is_void |= is_key_lost;
     }
 
     pub(crate) fn note_deleted(&self, key: &str) {
-        self.note_replaced(key);
+        lock(&self.usage).is_void |= key == META;
         if is_copied(key) {
             lock(&self.copy).remove(key);
             let mut usage = lock(&self.usage);

@@ -57,9 +57,7 @@ impl Store {
         over: Option<Tag>,
         quoted: bool,
     ) -> Result<Option<Tag>, Error> {
-        // The nonce of the metadata is the key of the local copy, so it needs more bits than one
-        // UUID has.
-        let nonce = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
+        let nonce = self.nonce_for(key, bytes, over.as_ref());
         let mut condition = match &over {
             Some(tag) => Some(tag.clone()),
             None => self.freed_lock(key).await?,
@@ -83,11 +81,20 @@ impl Store {
                 },
             };
             if key == META {
-                lock(&self.copy).set_own_nonce(&nonce);
+                self.note_own_head(&nonce);
             }
             return Ok(Some(tag));
         }
         Ok(None)
+    }
+
+    /// Returns the nonce for a write. That of the metadata holds the key of the local copy, so it
+    /// needs more bits than one UUID has.
+    fn nonce_for(&self, key: &str, bytes: &[u8], over: Option<&Tag>) -> String {
+        let fresh = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
+        over.filter(|_| key == META)
+            .and_then(|tag| lock(&self.copy).nonce_with_old_secret(tag, bytes, &fresh))
+            .unwrap_or(fresh)
     }
 
     /// Returns true if an object is the result of the write with these bytes and this nonce.

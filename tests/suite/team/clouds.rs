@@ -193,15 +193,9 @@ fn another_root_reads_the_outputs() {
 /// Runs a command with the variables that send each backend to the server of a site.
 #[track_caller]
 pub(super) fn run_at(site: &Site, estate: &Estate, code: i32, line: &str) -> String {
-    let endpoint = site.location.endpoint.as_ref().unwrap();
-    let variables = [
-        "AZURE_STORAGE_SERVICE_ENDPOINT",
-        "STORAGE_EMULATOR_HOST",
-        "AWS_ENDPOINT_URL",
-    ];
     let output = estate
         .command(&Vec::from_iter(line.split(' ')))
-        .envs(variables.map(|name| (name, endpoint)))
+        .envs(site.variables())
         .output()
         .unwrap();
 

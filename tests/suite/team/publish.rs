@@ -1,11 +1,13 @@
 //! A folder with `publish_tfstate`, whose state file pravo keeps up to date.
 
+use super::clouds::run_at;
 use super::terraform::{KEY, folder, with_tfstate_in};
-use super::{APPLY, assert_unlocked, shell, together};
+use super::{APPLY, Site, assert_unlocked, count, ended, requests, shell, together};
 use crate::estate::Estate;
 use crate::world::has;
 use pravo_test_bucket::{Fault, Request, Server};
 use serde_json::{Value, json};
+use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -139,6 +141,60 @@ fn sixteen_jobs_at_once_leave_the_newest_file() {
     let theirs = after_terraform(in_bucket(&server));
     server.store().plant(KEY, theirs.to_string().into_bytes());
     has(&estate.ends(0, "plan -var note=second"), "1 to add");
+}
+
+#[test]
+fn on_any_store_jobs_at_once_leave_the_newest_file() {
+    let site = Site::any(&[]);
+    let estate = folder();
+    estate
+        .world
+        .write("backend.tf.json", site.backend().to_string());
+    estate.world.write("_pravo.cue", SETTING);
+    estate.world.write("terraform.tfvars", "size = 4");
+    run_at(&site, &estate, 0, "init -reconfigure");
+    run_at(&site, &estate, 0, APPLY);
+
+    let start = |n| {
+        let line = format!("{APPLY} -var note=second -target=test_thing.part[{n}]");
+        let mut job = estate.command(&Vec::from_iter(line.split(' ')));
+        job.envs(site.variables())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        job.spawn().unwrap()
+    };
+    for job in [0, 1, 2, 3].map(start) {
+        let (code, printed) = ended(job);
+        assert_eq!(code, 0, "{printed}");
+    }
+
+    // The import replaces all records by those of the file.
+    let pull = || run_at(&site, &estate, 0, "state pull");
+    let before = pull();
+    run_at(&site, &estate, 0, "state import-tfstate -prefer=tfstate");
+    assert_eq!(before.matches(r#""note": "second""#).count(), 4);
+    assert_eq!(pull(), before);
+}
+
+#[test]
+fn publishing_does_not_make_other_machines_read_every_record() {
+    let server = Server::start(&[]);
+    let estate = published_in(&server);
+    estate.ends(0, "apply -auto-approve -var note=published -var size=60");
+    estate.ends(0, "apply -auto-approve -var note=published -var size=61");
+
+    let plan = "plan -var note=published -var size=61";
+    let reads = || {
+        count(
+            &requests(&estate, &server, plan),
+            &format!("GET {KEY}.pravo/resources/"),
+        )
+    };
+    assert_eq!(reads(), 0);
+
+    // A fresh machine finds all but the new record in the pack.
+    shell(&estate, "rm -r .cache/pravo/buckets");
+    assert_eq!(reads(), 1);
 }
 
 /// Lets a server take some writes and refuse all later ones, as if the command had been killed.

@@ -73,6 +73,35 @@ impl Site {
         state
     }
 
+    /// Returns the configuration of a Terraform folder with its state here. Its commands need
+    /// [`Self::variables`].
+    pub(super) fn backend(&self) -> Value {
+        let prefix = &self.location.prefix;
+        let key = format!("{prefix}default.tfstate");
+
+        let backend = match self.location.cloud {
+            Cloud::Aws => json!({"s3": {"bucket": BUCKET, "key": key, "use_path_style": true}}),
+            Cloud::Azure => {
+                let settings =
+                    json!({"storage_account_name": ACCOUNT, "container_name": BUCKET, "key": key});
+                json!({"azurerm": settings})
+            }
+            Cloud::Google => json!({"gcs": {"bucket": BUCKET, "prefix": prefix}}),
+        };
+        json!({"terraform": {"backend": backend}})
+    }
+
+    /// Returns the variables that send each backend to the server of this site.
+    pub(super) fn variables(&self) -> [(&str, &str); 3] {
+        let endpoint = self.location.endpoint.as_deref().unwrap();
+        let names = [
+            "AZURE_STORAGE_SERVICE_ENDPOINT",
+            "STORAGE_EMULATOR_HOST",
+            "AWS_ENDPOINT_URL",
+        ];
+        names.map(|name| (name, endpoint))
+    }
+
     /// Makes this site the place of the state of an estate.
     pub(super) fn keep(&self, estate: &Estate) {
         set_state(estate, &self.state());
