@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 mod azure;
+mod dynamodb;
 mod google;
 mod http;
 mod s3;
@@ -77,7 +78,8 @@ pub enum Fault {
 pub struct Object {
     /// Its body.
     pub bytes: Vec<u8>,
-    tag: String,
+    /// Its entity tag, which is its MD5 unless the store encrypts.
+    pub tag: String,
     generation: usize,
     /// Its metadata, by the names of its headers or of its fields for Google.
     pub metadata: Vec<(String, String)>,
@@ -91,6 +93,8 @@ pub type Faults = Box<dyn FnMut(&Request) -> Option<Fault> + Send>;
 pub struct Store {
     /// The objects by key.
     pub objects: BTreeMap<String, Object>,
+    /// The items of a table of DynamoDB, by their `LockID`.
+    pub items: BTreeMap<String, serde_json::Value>,
     /// Its quirks.
     pub quirks: Vec<Quirk>,
     /// Its faults.
@@ -278,18 +282,21 @@ fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) 
     if let Some(fault) = fault {
         *store.injected.entry(fault).or_default() += 1;
     }
-    let refusal = match fault {
+    let early = match fault {
         Some(Fault::Refuse(status, code)) => Some(error(request.api, status, code)),
         Some(Fault::Reset) => Some(Response::new(500)),
         Some(Fault::StaleListing) => store.listings.get(&request.key).cloned(),
-        _ => store.page(request).or_else(|| store.refusal(request)),
+        _ => store
+            .page(request)
+            .or_else(|| store.table_answer(request))
+            .or_else(|| store.refusal(request)),
     };
     if store.quirks.contains(&Quirk::Racy) && request.is_conditional() {
         drop(store);
         sleep(Duration::from_millis(50));
         store = shared.lock().unwrap();
     }
-    let mut response = refusal.unwrap_or_else(|| store.carry_out(request));
+    let mut response = early.unwrap_or_else(|| store.carry_out(request));
     if fault == Some(Fault::FailAfter) {
         response = Response::error(500, "InternalError");
     }

@@ -12,6 +12,7 @@ mod copies;
 mod cost;
 mod crowd;
 mod doors;
+mod dynamodb;
 mod earlier;
 mod encrypted;
 mod faults;
