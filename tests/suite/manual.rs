@@ -159,6 +159,14 @@ fn the_guides_on_testing_and_editors_can_be_followed() {
 }
 
 #[test]
+fn the_guides_on_providers_types_formats_and_agents_can_be_followed() {
+    check("docs/guides/providers.md");
+    check("docs/guides/schema.md");
+    check("docs/guides/formats.md");
+    check("docs/guides/agents.md");
+}
+
+#[test]
 fn the_guide_on_many_roots_can_be_followed() {
     check("docs/guides/roots.md");
 }
