@@ -277,7 +277,7 @@ fn completions_have_each_flag_with_one_dash_too() {
     use clap_complete::Shell;
 
     for (shell, one_dash, two_dashes) in [
-        (Shell::Zsh, "'*-var-file=[", "'*--var-file=["),
+        (Shell::Zsh, "'*'{-,--}'var-file=[", "var-file=["),
         (Shell::Fish, " -o var-file ", " -l var-file "),
         (Shell::Elvish, " -var-file '", " --var-file '"),
         (Shell::PowerShell, "('-var-file',", "('--var-file',"),

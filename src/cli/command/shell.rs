@@ -36,28 +36,33 @@ pub(crate) fn completions(shell: Shell) -> String {
         return script + ONE_DASH_IN_BASH;
     }
 
-    let mut lines = Vec::new();
-    for line in script.lines() {
-        lines.push(line.to_owned());
-        lines.extend(with_one_dash(shell, line));
-    }
-    lines.join("\n") + "\n"
+    let with_both = |line: &str| with_both_spellings(shell, line).unwrap_or(line.to_owned()) + "\n";
+    script.lines().map(with_both).collect()
 }
 
-/// If a line of a script declares a flag with two dashes, returns the line for that flag with one.
-fn with_one_dash(shell: Shell, line: &str) -> Option<String> {
-    let replace_first = |old, new| line.contains(old).then(|| line.replacen(old, new, 1));
+/// If a line of a script declares a flag with two dashes, returns a text that also declares it with
+/// one. In zsh and fish a declaration may go on in further lines, so it can't just be repeated.
+fn with_both_spellings(shell: Shell, line: &str) -> Option<String> {
+    let twice = |old, new| {
+        line.contains(old)
+            .then(|| format!("{line}\n{}", line.replacen(old, new, 1)))
+    };
+
     match shell {
         Shell::Zsh => {
             // The flag stands last before its help: `'(--json)*--format=[Print …`.
             let (head, _) = line.split_once('[').filter(|_| line.starts_with('\''))?;
-            let flag = head.rfind(['\'', ')', '*'])? + 1;
-            let rest = line[flag..].strip_prefix("--")?;
-            Some(format!("{}-{rest}", &line[..flag]))
+            let (before, flag) = line.split_at(head.rfind(['\'', ')', '*'])? + 1);
+            let rest = flag.strip_prefix("--")?;
+            Some(format!("{before}'{{-,--}}'{rest}"))
         }
-        Shell::Fish => replace_first(" -l ", " -o ").filter(|_| line.starts_with("complete ")),
-        Shell::Elvish => replace_first(" cand --", " cand -"),
-        Shell::PowerShell => replace_first("::new('--", "::new('-"),
+        Shell::Fish => {
+            let (before, rest) = line.strip_prefix("complete ")?.split_once(" -l ")?;
+            let name = rest.split(' ').next()?;
+            Some(format!("complete {before} -o {name} -l {rest}"))
+        }
+        Shell::Elvish => twice(" cand --", " cand -"),
+        Shell::PowerShell => twice("::new('--", "::new('-"),
         _ => None,
     }
 }
