@@ -36,6 +36,7 @@ mod stored;
 mod terraform;
 mod text;
 mod trunk;
+mod turns;
 mod unused;
 mod viewer;
 

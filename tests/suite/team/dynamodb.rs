@@ -4,19 +4,19 @@ use super::APPLY;
 use super::publish::SETTING;
 use super::terraform::{KEY, with_tfstate_in};
 use crate::estate::Estate;
-use crate::plans::wait_until;
-use crate::world::{World, has, text};
-use pravo_test_bucket::{BUCKET, Fault, Server};
-use serde_json::{Value, json};
-use std::process::Stdio;
 
-fn backend(server: &Server) -> String {
+use crate::world::has;
+use pravo_test_bucket::{BUCKET, Fault, Server};
+use serde_json::json;
+
+/// Returns a backend on the server that OpenTofu and Terraform can use too.
+pub(super) fn backend(server: &Server, table: Option<&str>) -> String {
     let url = server.endpoint();
     let settings = json!({
         "bucket": BUCKET,
         "key": KEY,
         "region": "us-east-1",
-        "dynamodb_table": "locks",
+        "dynamodb_table": table,
         "endpoints": {"s3": url, "dynamodb": url, "iam": url, "sts": url},
         "use_path_style": true,
         "skip_credentials_validation": true,
@@ -28,7 +28,9 @@ fn backend(server: &Server) -> String {
 
 fn with_table(server: &Server) -> Estate {
     let (estate, _) = with_tfstate_in(server);
-    estate.world.write("backend.tf.json", backend(server));
+    estate
+        .world
+        .write("backend.tf.json", backend(server, Some("locks")));
     estate.world.write("_pravo.cue", SETTING);
     estate.ends(0, "init -reconfigure");
     estate
@@ -80,84 +82,4 @@ fn the_digest_follows_the_file_also_after_a_denied_write() {
         "No changes",
     );
     assert!(has_digest(&server));
-}
-
-/// A resource whose create waits while the file `hold` exists.
-const SLOW: &str = r#"
-variable "name" {}
-resource "terraform_data" "net" {
-  triggers_replace = var.name
-  provisioner "local-exec" { command = "touch began; while [ -e hold ]; do sleep 0.1; done" }
-}
-output "names" { value = toset([terraform_data.net.triggers_replace]) }
-"#;
-
-/// Lets pravo and another tool take turns. pravo has to wait while the other applies.
-fn take_turns_with(tool: &str) {
-    let server = Server::start(&[]);
-    let world = World::new("table");
-    world.write("backend.tf.json", backend(&server));
-    world.write("main.tf", SLOW);
-    world.write("_pravo.cue", SETTING);
-
-    let command = |program: &str, line: &str| {
-        let mut command = world.command(program);
-        command
-            .args(line.split(' '))
-            .envs([("CHECKPOINT_DISABLE", "1"), ("PRAVO_ALLOW_LOCAL_EXEC", "1")]);
-        command
-    };
-    let ends = |code: i32, program: &str, line: &str| {
-        let output = command(program, line).output().unwrap();
-        let printed = text(&output.stdout) + &text(&output.stderr);
-        assert_eq!(
-            output.status.code(),
-            Some(code),
-            "{program} {line}: {printed}"
-        );
-        text(&output.stdout)
-    };
-
-    ends(0, tool, "init");
-    ends(0, "pravo", "init");
-    for (turn, program) in [tool, "pravo", tool, "pravo"].into_iter().enumerate() {
-        ends(0, program, &format!("{APPLY} -var name=turn{turn}"));
-        for program in [tool, "pravo"] {
-            ends(
-                0,
-                program,
-                &format!("plan -detailed-exitcode -var name=turn{turn}"),
-            );
-        }
-
-        let names = ends(0, tool, "output -json names");
-        assert_eq!(
-            names.parse::<Value>().unwrap(),
-            json!([format!("turn{turn}")])
-        );
-    }
-
-    std::fs::remove_file(world.dir.join("began")).unwrap();
-    world.write("hold", "");
-    let mut slow = command(tool, &format!("{APPLY} -var name=slow"));
-    let mut slow = slow.stdout(Stdio::null()).spawn().unwrap();
-    wait_until(|| world.dir.join("began").exists());
-
-    let refused = command("pravo", &format!("{APPLY} -var name=quick")).output();
-    std::fs::remove_file(world.dir.join("hold")).unwrap();
-    assert!(slow.wait().unwrap().success());
-    assert_eq!(refused.unwrap().status.code(), Some(4));
-    ends(0, "pravo", "plan -detailed-exitcode -var name=slow");
-}
-
-#[test]
-#[ignore = "needs tofu"]
-fn takes_turns_with_opentofu() {
-    take_turns_with("tofu");
-}
-
-#[test]
-#[ignore = "needs terraform"]
-fn takes_turns_with_terraform() {
-    take_turns_with("terraform");
 }

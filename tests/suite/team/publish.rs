@@ -199,7 +199,7 @@ fn publishing_does_not_make_other_machines_read_every_record() {
 
 /// Lets a server take some writes and refuse all later ones, as if the command had been killed.
 /// Returns the counter of the writes.
-fn stop_after(server: &Server, allowed: usize) -> Arc<AtomicUsize> {
+pub(super) fn stop_after(server: &Server, allowed: usize) -> Arc<AtomicUsize> {
     let writes = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&writes);
     server.fail(move |request: &Request| {
