@@ -2,6 +2,7 @@
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
+use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use crate::schemas::Schemas;
 use pravo_seal::protect::{self, Outcome};
@@ -80,6 +81,13 @@ impl Keys {
             context.access(&location)?,
             context.open_as_stored(&location)?,
         );
+        if work == Work::Init && link(&stored).is_some_and(|it| it.published.is_some()) {
+            context.warn(
+                "pravo has published this state to Terraform's file, which keeps those secrets in \
+                 the clear; take publish_tfstate out, and delete that file with its old versions",
+            );
+        }
+
         let description = match work {
             Work::Off => "in the clear".to_owned(),
             _ => format!(

@@ -92,6 +92,13 @@ impl TakeOver {
         self.tfstate.as_ref().is_some_and(|it| it.sha256 == digest) || self.has_published(digest)
     }
 
+    /// Returns true if a version of the file was imported, up to its last record.
+    pub fn has_finished_import(&self) -> bool {
+        self.tfstate
+            .as_ref()
+            .is_some_and(|it| !it.sha256.is_empty())
+    }
+
     /// Returns true if pravo has written the version of the file with this digest.
     pub fn has_published(&self, digest: &str) -> bool {
         let mut digests = self.published.iter().flat_map(|it| &it.digests);

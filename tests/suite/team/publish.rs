@@ -2,7 +2,7 @@
 
 use super::clouds::run_at;
 use super::terraform::{KEY, folder, with_tfstate_in};
-use super::{APPLY, Site, assert_unlocked, count, ended, requests, shell, together};
+use super::{APPLY, SEAL, Site, assert_unlocked, count, ended, readers, requests, shell, together};
 use crate::estate::Estate;
 use crate::world::has;
 use pravo_test_bucket::{Fault, Request, Server};
@@ -257,6 +257,58 @@ fn nothing_is_written_while_terraform_holds_its_lock() {
     has(&estate.ends(0, APPLY), "No changes");
     assert_eq!(on_disk(&estate), pulled(&estate));
     assert_ne!(on_disk(&estate), before);
+}
+
+#[test]
+fn the_apply_after_a_migration_writes_the_file_at_the_new_place() {
+    for is_taken_over in [false, true] {
+        let estate = folder();
+        estate.apply();
+        if !is_taken_over {
+            estate.ends(0, "state export-tfstate terraform.tfstate");
+            shell(&estate, "rm -r pravo.state");
+        }
+
+        estate.world.write("_pravo.cue", SETTING);
+        estate.world.write(
+            "backend.tf",
+            "terraform {\nbackend \"local\" { path = \"new.tfstate\" }\n}",
+        );
+        let printed = estate.ends(0, "init -migrate-state");
+        has(
+            &printed,
+            "new.tfstate is written by the next \"pravo apply\"",
+        );
+
+        has(&estate.ends(0, APPLY), "No changes");
+        let file: Value = estate.world.read("new.tfstate").parse().unwrap();
+        assert_eq!(file, pulled(&estate));
+    }
+}
+
+#[test]
+fn a_missing_file_is_written_although_pravo_has_changed_nothing() {
+    let estate = folder();
+    estate.apply();
+    estate.ends(0, "state export-tfstate copy.json");
+    shell(&estate, "rm -r pravo.state");
+
+    estate.world.write("_pravo.cue", SETTING);
+    estate.ends(0, "state import-tfstate copy.json");
+    assert_eq!(on_disk(&estate), pulled(&estate));
+}
+
+#[test]
+fn sealing_names_the_file_that_stays_in_the_clear() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+
+    readers(&estate, "ada:admin");
+    has(
+        &estate.ends(0, SEAL),
+        "which keeps those secrets in the clear",
+    );
 }
 
 #[test]

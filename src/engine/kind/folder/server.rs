@@ -97,11 +97,8 @@ pub(super) fn refuse_if_locked(
 /// Returns true if a state was taken over from a pulled copy of a server's file. pravo then does
 /// not insist on reaching the server.
 pub(super) fn is_of_copy(place: &Tfstate, link: &TakeOver) -> bool {
-    place.server.is_some()
-        && link
-            .tfstate
-            .as_ref()
-            .is_some_and(|it| !it.is_from_server && !it.sha256.is_empty())
+    let is_from_server = link.tfstate.as_ref().is_some_and(|it| it.is_from_server);
+    place.server.is_some() && link.has_finished_import() && !is_from_server
 }
 
 /// Turns the error of a server into that of a command.

@@ -45,7 +45,7 @@ struct Migration {
 
 enum Source {
     State(StateLocation),
-    /// pravo has no state yet, and never writes Terraform's file. So it takes over the old one.
+    /// pravo has no state yet, so it takes over the file at the old place.
     File(Box<Whole>),
 }
 
@@ -300,6 +300,20 @@ impl Switch<'_> {
                     "pravo has taken over {old} into {target}; the file stays as it is"
                 ));
             }
+        }
+
+        if let Some(file) = backend
+            .place
+            .tfstate
+            .as_ref()
+            .filter(|_| backend.is_published)
+        {
+            context.warn(&format!(
+                "{file} is written by the next {} in the workspace {}; run that before Terraform \
+                 or a reader uses the new place",
+                context.command("apply"),
+                old.workspace
+            ));
         }
 
         folder.shelter_state(&backend);

@@ -154,7 +154,7 @@ impl Folder<'_> {
         }
 
         let Some(place) = &backend.place.tfstate else {
-            if link.tfstate.is_some_and(|it| !it.sha256.is_empty()) {
+            if link.has_finished_import() {
                 return Ok(None);
             }
             return Err(Error::failed(format!(

@@ -152,11 +152,15 @@ impl Publisher<'_> {
         let stored = StoredFile::read(context, self.place)?;
         let state = context.open(self.location)?;
         self.folder.refuse_to_publish(self.backend, &state)?;
-        let Some(opened) = link(&state).filter(|it| it.has_changes) else {
+
+        // Without changes, only a file that is missing needs a write, as after a migration.
+        let old_text = stored.text();
+        let is_due =
+            |link: &&TakeOver| link.has_changes || old_text.is_none() && link.has_finished_import();
+        let Some(opened) = link(&state).filter(is_due) else {
             return Ok(Outcome::NotNeeded);
         };
 
-        let old_text = stored.text();
         let old = old_text.as_deref().map(version_of);
         if let Some((text, old)) = old_text.as_ref().zip(old.as_ref()) {
             if !is_known(self.place, text, opened) && supersedes(old, opened) {
