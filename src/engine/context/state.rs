@@ -217,12 +217,12 @@ impl Context {
         Ok(found.map(|it| it.value))
     }
 
-    /// Fails if an apply holds a lock.
-    pub(crate) fn refuse_during_apply(&self, state: &State) -> Result<(), Error> {
+    /// Fails if an apply holds a lock. `after_kill` is the command that helps if it was cut off.
+    pub(crate) fn refuse_during_apply(&self, state: &State, after_kill: &str) -> Result<(), Error> {
         if let Some(lock) = self.running_apply(state)? {
             let advice = format!(
                 "wait for that apply, or run {} if it was cut off",
-                self.command("apply")
+                self.command(after_kill)
             );
             return Err(Error::locked(format!(
                 "{}; {advice}",

@@ -235,6 +235,29 @@ fn one_more_apply_mends_a_stop_at_any_write() {
 }
 
 #[test]
+fn the_advice_leads_out_of_a_conflict_after_a_kill() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+
+    let kill = r#"resource "terraform_data" "kill" {
+  provisioner "local-exec" { command = "kill -9 $PPID" }
+}"#;
+    estate.world.write("kill.tf", kill);
+    estate.run(&["apply", "-auto-approve", "-allow-local-exec"]);
+    shell(&estate, "rm kill.tf");
+    let theirs = after_terraform(on_disk(&estate));
+    estate.world.write("terraform.tfstate", theirs.to_string());
+
+    let import = "state import-tfstate -prefer=tfstate";
+    has(&estate.ends(1, APPLY), import);
+    has(&estate.ends(4, import), "pravo state unlock -stale");
+    estate.ends(0, "state unlock -stale");
+    estate.ends(0, import);
+    has(&estate.ends(0, APPLY), "1 added");
+}
+
+#[test]
 fn nothing_is_written_while_terraform_holds_its_lock() {
     let estate = folder();
     estate.world.write("_pravo.cue", SETTING);

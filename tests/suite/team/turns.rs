@@ -88,6 +88,7 @@ impl Shared {
     fn apply_after_conflict(&self, line: &str) {
         let output = self.command("pravo", line).output().unwrap();
         if text(&output.stderr).contains("would replace what pravo has recorded") {
+            self.ends(0, "pravo", "state unlock -stale");
             self.ends(0, "pravo", "state import-tfstate -prefer=tfstate");
             self.ends(0, "pravo", line);
         } else {

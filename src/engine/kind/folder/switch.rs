@@ -276,7 +276,7 @@ impl Switch<'_> {
         match source {
             Source::State(location) if location.full_name() == target.full_name() => {}
             Source::State(location) => {
-                context.refuse_during_apply(&context.open(&location)?)?;
+                context.refuse_during_apply(&context.open(&location)?, "apply")?;
                 let objects = context.objects(&target)?;
                 let stored = context.open_as_stored(&location)?;
                 context.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;

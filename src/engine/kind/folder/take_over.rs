@@ -432,7 +432,8 @@ impl Folder<'_> {
                 true
             }))?;
         } else {
-            self.refuse_during_apply(locker.state())?;
+            // While there is a conflict, no apply can finish the work of a killed one.
+            self.refuse_during_apply(locker.state(), "state unlock -stale")?;
             file.link(&edges(
                 self.load_any(Variables::MayBeUnknown)
                     .ok()

@@ -52,7 +52,7 @@ impl StateEditor {
             outputs,
             restored,
         } = Contents::read(context, &state, next_stamp(context, &state))?;
-        context.refuse_during_apply(&state)?;
+        context.refuse_during_apply(&state, "apply")?;
 
         let records = Vec::from_iter(&records);
         let tfstate::Export {
