@@ -209,11 +209,12 @@ impl KeptState {
             .into_iter()
             .flatten()
             .map(|(name, it)| {
-                let attributes = json!({"name": name, "sensitive": false, "value": it["value"],
-                                "detailed-type"
-                : it[
-                                "type"
-                ]});
+                let attributes = json!({
+                    "name": name,
+                    "sensitive": false,
+                    "value": it["value"],
+                    "detailed-type": it["type"],
+                });
                 resource("state-version-outputs", name, attributes)
             });
         outputs.collect()

@@ -244,8 +244,7 @@ impl<'a> Scope<'a> {
     /// Returns one resource as a row of a list.
     pub(super) fn row(&self, address: &Address) -> serde_json::Value {
         let (kind, marks) = (self.kind(address), self.marks([address]));
-        serde_json::json!({"address": address, "name": self.name(address), "type": kind, 
-            "marks"
-: marks})
+        let name = self.name(address);
+        serde_json::json!({"address": address, "name": name, "type": kind, "marks": marks})
     }
 }
