@@ -4,7 +4,6 @@ use super::APPLY;
 use super::publish::SETTING;
 use super::terraform::{KEY, with_tfstate_in};
 use crate::estate::Estate;
-
 use crate::world::has;
 use pravo_test_bucket::{BUCKET, Fault, Server};
 use serde_json::json;

@@ -12,7 +12,6 @@ use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
 use pravo_state::meta::TakeOver;
 use pravo_state::{Diagnostic, TransactionId};
-
 use std::time::{Duration, Instant};
 
 /// The time to wait for a lock that another job may hold while it publishes.
