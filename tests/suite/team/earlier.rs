@@ -18,7 +18,12 @@ const ARCHIVES: [&str; 5] = [
 ];
 
 /// The archives of Terraform folders. Their plans each replace a resource by giving a variable.
-const FOLDERS: [&str; 3] = ["3e36180-folder", "3e36180-named", "6c8348e-folder"];
+const FOLDERS: [&str; 4] = [
+    "3e36180-folder",
+    "3e36180-named",
+    "6c8348e-folder",
+    "c853448-published",
+];
 
 /// The files of one archive, with those below `bucket/` on a server.
 struct Earlier {
@@ -202,11 +207,28 @@ fn plans_that_read_another_root_apply_only_while_its_outputs_hold() {
 
 #[test]
 fn an_earlier_mark_orders_jobs() {
-    let earlier = Earlier::unpack("6c8348e-folder");
     let job = |number: u32| format!("apply -auto-approve -var release=2 -sequence {number}");
-    has(&earlier.ok(&job(6)), "superseded by job 7 of commit");
-    has(&earlier.ok(&job(8)), "1 added, 0 changed, 1 destroyed");
-    has(&earlier.ok(&job(7)), "superseded by job 8");
+    for name in ["6c8348e-folder", "c853448-published"] {
+        let earlier = Earlier::unpack(name);
+        has(&earlier.ok(&job(6)), "superseded by job 7 of commit");
+        has(&earlier.ok(&job(8)), "1 added, 0 changed, 1 destroyed");
+        has(&earlier.ok(&job(7)), "superseded by job 8");
+    }
+}
+
+#[test]
+fn an_earlier_published_file_is_kept_current_with_its_types() {
+    let earlier = Earlier::unpack("c853448-published");
+    let file = || serde_json::from_str::<Value>(&earlier.world.read("terraform.tfstate")).unwrap();
+
+    let before = file();
+    earlier.ok("apply -auto-approve -var release=2");
+    let after = file();
+
+    assert_eq!(after["lineage"], before["lineage"]);
+    assert_eq!(after["outputs"], before["outputs"]);
+    assert_ne!(after["resources"], before["resources"]);
+    assert!(after["serial"].as_u64() > before["serial"].as_u64());
 }
 
 #[test]
