@@ -4,6 +4,8 @@
 //! stay references, conjunctions and disjunctions become combinations of schemas ([`build`]),
 //! bounds and validators become keywords ([`keyword`]). With expanded references the schemas are
 //! structural: what all alternatives share is collected first ([`structural`]).
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod build;
 mod document;

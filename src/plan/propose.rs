@@ -1,5 +1,10 @@
 //! Builds the proposed new state that a provider plans from, by merging the configuration with the
 //! prior state. The rules are those of Terraform's own client.
+//!
+//! Ported to Rust from OpenTofu (MPL-2.0), with changes. See `NOTICE`.
+//! This Source Code Form is subject to the terms of the Mozilla Public License, v. 2.0. If a copy
+//! of the MPL was not distributed with this file, You can obtain one at
+//! https://mozilla.org/MPL/2.0/.
 
 use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
 use pravo_state::{Data, Entries};

@@ -544,3 +544,23 @@ fn the_manual_lists_exactly_the_codes_of_diagnostics() {
         all_in(r#"&str = "(.+)";"#, &sources)
     );
 }
+
+#[test]
+fn the_notice_names_every_ported_file_and_no_missing_one() {
+    let notice = text(&root().join("NOTICE"));
+    let is_path = |word: &&str| word.starts_with("src/") || word.starts_with("proto/");
+    let words = notice.split_whitespace().filter(is_path);
+    let credited = Vec::from_iter(words.map(|word| root().join(word)));
+
+    let mut faults = Vec::new();
+    for path in credited.iter().filter(|path| !path.exists()) {
+        faults.push(format!("NOTICE: {} does not exist", path.display()));
+    }
+    for path in files("rs") {
+        let is_ported = !is_test(&path) && text(&path).contains("See `NOTICE`");
+        if is_ported && !credited.iter().any(|it| path.starts_with(it)) {
+            faults.push(format!("NOTICE lacks {}", path.display()));
+        }
+    }
+    none(faults);
+}

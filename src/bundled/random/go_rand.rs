@@ -1,5 +1,7 @@
 //! The generator behind seeded values: the additive lagged Fibonacci source of Go's `math/rand`,
 //! seeded with the CRC-64 of a text. The same seed gives the same values as the released plugin.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// The words that the register is mixed with, one signed 64-bit integer a line. They are the
 /// register of the same generator after 7.8e12 steps from the seed 1; a test derives them.

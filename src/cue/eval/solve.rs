@@ -4,6 +4,8 @@
 //! CUE is lazy, so the stages call each other: a reference in an expression starts the unification
 //! of another vertex. They do so only through the methods that a stage makes visible. Start reading
 //! in `unify`.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod closedness;
 mod comprehension;

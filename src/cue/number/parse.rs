@@ -1,4 +1,6 @@
 //! Number literals: separators, prefixes, multipliers, exponents; and plain decimal text.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::fmt;
 

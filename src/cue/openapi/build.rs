@@ -1,4 +1,6 @@
 //! Converts references, conjunctions and disjunctions to schemas.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::collections::HashSet;
 

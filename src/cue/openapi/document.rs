@@ -1,4 +1,6 @@
 //! The document around the schemas.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::schema::Map;
 use super::view::{self, Step};

@@ -1,4 +1,6 @@
 //! Formats of numbers and strings that stand for well-known types.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 

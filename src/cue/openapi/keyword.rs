@@ -1,4 +1,6 @@
 //! Converts structs, lists, numbers and strings to keywords.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::schema::Map;
 use super::split::{Made, split};

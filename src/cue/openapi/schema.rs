@@ -1,4 +1,6 @@
 //! A schema while it is being built.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 

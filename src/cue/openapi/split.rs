@@ -1,4 +1,6 @@
 //! Splits values into the expressions that they were built from.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::subsume::simplifies;
 use super::view::{allowed, alone, default, is_bare, is_concrete, kind, remake};

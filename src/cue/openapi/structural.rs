@@ -1,4 +1,6 @@
 //! Builds structural schemas, in which what all alternatives share is written once, above them.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::schema::Map;
 use super::split::{Made, split};

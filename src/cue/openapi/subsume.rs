@@ -1,4 +1,6 @@
 //! Decides whether one value subsumes another.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::eval::Evaluator;
 use crate::eval::kind::{ArcType, Kind};

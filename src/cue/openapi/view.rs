@@ -1,4 +1,6 @@
 //! Inspects values: their conjuncts, fields and references.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::{Done, Stop};
 use crate::data::Data as Plain;

@@ -2,6 +2,8 @@
 //!
 //! The contributing literals form a graph of labels that must follow each other. It is sorted
 //! topologically, and ties are broken by name.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod evident;
 mod graph;

@@ -2,6 +2,8 @@
 //!
 //! The tree is printed as tokens with requests for white space. Each request is resolved against
 //! the white space that the token had in its source. The lines are then aligned in columns.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod comments;
 mod decl;

@@ -1,4 +1,6 @@
 //! Parses tokens into trees, with the same recovery and messages as the reference implementation.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod clause;
 mod comments;

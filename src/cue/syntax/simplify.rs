@@ -1,6 +1,8 @@
 //! Removes needless quotes from labels.
 //!
 //! The quotes are kept if a name in scope would then refer to the field.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::literal::is_identifier;
 use super::names::{Name, Names};

@@ -1,4 +1,9 @@
 //! Checks a planned object against its configuration.
+//!
+//! Ported to Rust from OpenTofu (MPL-2.0), with changes. See `NOTICE`.
+//! This Source Code Form is subject to the terms of the Mozilla Public License, v. 2.0. If a copy
+//! of the MPL was not distributed with this file, You can obtain one at
+//! https://mozilla.org/MPL/2.0/.
 
 use super::equal::{at, at_index, at_key, element, is_null, items, keys, part};
 use super::{Report, Typed, Violation};

@@ -1,4 +1,6 @@
 //! Two texts as a unified diff, anchored at lines that occur once in each.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,6 @@
 //! `encoding/openapi`: its configuration, and the document of a value.
+//!
+//! The schemas are those of CUE (Apache-2.0). See `NOTICE`.
 
 pub(super) static PACKAGE: Package = Package {
     path: "encoding/openapi",

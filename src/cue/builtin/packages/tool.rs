@@ -1,4 +1,6 @@
 //! `tool/…`: the schemas of workflow tasks. To the evaluator they are plain values.
+//!
+//! The schemas are those of CUE (Apache-2.0). See `NOTICE`.
 
 use crate::builtin::registry::Package;
 

@@ -1,4 +1,6 @@
 //! `uuid`.
+//!
+//! The schemas are those of CUE (Apache-2.0). See `NOTICE`.
 
 pub(super) static PACKAGE: Package = Package {
     path: "uuid",

@@ -1,4 +1,6 @@
 //! Lines of a document: headers, and keys with values.
+//!
+//! Ported to Rust from go-toml (MIT), with changes. See `NOTICE`.
 
 use super::{Bad, bad, shown};
 

@@ -1,4 +1,6 @@
 //! Builds the struct from the lines: places tables, and rejects duplicate keys.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashSet;
 

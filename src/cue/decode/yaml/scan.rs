@@ -1,5 +1,7 @@
 //! Splits YAML into tokens. It finds the start of each key, collection and document from its
 //! column.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 mod collections;
 mod comments;

@@ -1,4 +1,6 @@
 //! Errors as data. The text of a message is only built when it is printed.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::kind::{Code, Kind};
 use super::label::Label;

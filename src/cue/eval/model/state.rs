@@ -1,4 +1,6 @@
 //! The working state of a vertex that is being evaluated, and its tasks.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;

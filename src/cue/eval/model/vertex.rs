@@ -1,4 +1,6 @@
 //! The value tree: vertices, their conjuncts, and the frames in which names are looked up.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 pub(crate) mod index;
 

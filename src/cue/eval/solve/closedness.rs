@@ -4,6 +4,8 @@
 //! *requirement*: every field must have a conjunct from inside it. The groups of a field's
 //! conjuncts are its *evidence*. `typos` reports the fields that lack evidence for some
 //! requirement.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod typos;
 

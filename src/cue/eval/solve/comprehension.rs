@@ -1,4 +1,6 @@
 //! Evaluates the clauses of a comprehension, and yields a frame for each copy of its body.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::eval::Evaluator;
 use crate::eval::library::R;

@@ -1,4 +1,6 @@
 //! Inserts a conjunct into a vertex: at once if it is a literal, or else by scheduling a task.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod arcs;
 mod bounds;

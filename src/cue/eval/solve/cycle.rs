@@ -3,6 +3,8 @@
 //! Each conjunct remembers the references through which it came. One that passes the same reference
 //! twice is cyclic, and is held back until the vertex gets a conjunct that is not. If none comes,
 //! the vertex is a structural cycle.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::eval::Evaluator;
 use crate::eval::library::R;

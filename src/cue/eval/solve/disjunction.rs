@@ -2,6 +2,8 @@
 //!
 //! After all other tasks of a vertex, each alternative is unified with a copy of it. Copies that
 //! fail are dropped, equal ones are merged, and the rest become the value, defaults first.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod copy;
 mod errors;

@@ -1,4 +1,6 @@
 //! Evaluates expressions to values.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod binary;
 pub mod call;

@@ -1,4 +1,6 @@
 //! Creates errors, adds positions to them, and combines them.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashSet;
 

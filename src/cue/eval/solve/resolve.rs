@@ -1,4 +1,6 @@
 //! Resolves references, selectors and indices to vertices.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod lookup;
 

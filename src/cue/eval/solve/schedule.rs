@@ -3,6 +3,8 @@
 //! A task that needs a condition of another vertex is suspended until the condition is met. If
 //! tasks wait for each other, the scheduler freezes the conditions as they are, and runs the tasks
 //! again.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod tasks;
 

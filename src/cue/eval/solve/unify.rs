@@ -1,4 +1,6 @@
 //! Evaluates a vertex until the requested conditions are met.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod release;
 mod share;

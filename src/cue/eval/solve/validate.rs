@@ -1,4 +1,6 @@
 //! Searches a finished value for fatal errors, incomplete values and missing fields.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashSet;
 

@@ -1,4 +1,6 @@
 //! Formats messages, and values in the compact form that messages use.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod syntax;
 

@@ -1,4 +1,6 @@
 //! Sorts a graph of labels topologically. The labels of a cycle stay together, sorted by name.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Sorted;
 use super::short::Short;

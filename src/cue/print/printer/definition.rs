@@ -1,5 +1,7 @@
 //! Prints a value as an equivalent source file, with its package clause and comments, as `cue def`
 //! does.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Printer;
 use crate::eval::kind::Kind;

@@ -1,5 +1,7 @@
 //! Merges the struct literals of a vertex into one, for definition mode. Everything else is printed
 //! as written.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 

@@ -1,4 +1,6 @@
 //! Sorts the parts of a conjunction for printing: by kind of expression, then by position.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 

@@ -1,5 +1,7 @@
 //! Makes a printed value self-contained. What it refers to outside itself is inlined, or added as a
 //! `let`.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 

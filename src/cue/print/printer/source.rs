@@ -1,4 +1,6 @@
 //! Converts unevaluated expressions to syntax.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod interpolation;
 

@@ -1,4 +1,6 @@
 //! Converts evaluated values to syntax. An incomplete value is printed as its source.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,6 @@
 //! Prints the comments between tokens.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::space::{blank, declcomma, formfeed, newline, newsection, nooverride, vtab};
 use super::{Formatter, Frame, space};

@@ -1,4 +1,6 @@
 //! Prints declarations as tokens.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Formatter;
 use super::place::{starts_line, unpositioned_or_starts_line};

@@ -1,4 +1,6 @@
 //! Decides the spaces around operators.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Formatter;
 use super::place::starts_line;

@@ -1,4 +1,6 @@
 //! Finds where nodes begin and end in their source.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Formatter;
 use crate::syntax::source::{Pos, Rel};

@@ -1,4 +1,6 @@
 //! Collects requests for white space, and resolves them at the next token.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 #![allow(non_upper_case_globals, reason = "wishes read like words")]
 

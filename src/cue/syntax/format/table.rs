@@ -1,4 +1,6 @@
 //! Aligns columns, by giving the cells of consecutive lines one width.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// A cell, whose text is in the table's buffer.
 #[derive(Clone, Copy)]

@@ -1,4 +1,6 @@
 //! Parses comprehensions.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::num::NonZeroU32;
 

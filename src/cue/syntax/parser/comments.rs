@@ -3,6 +3,8 @@
 //! Every production opens a state, and closes it with its node. Comments in between are attached to
 //! that node, with the number of tokens before them. In a list, comments between children go to the
 //! previous child.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Parser;
 use crate::syntax::source::Rel;

@@ -1,4 +1,6 @@
 //! Parses declarations: fields, `let` clauses, embeddings and attributes.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Parser;
 use crate::syntax::source::Pos;

@@ -1,4 +1,6 @@
 //! Parses expressions.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::{MAX_DEPTH, Parser};
 use crate::syntax::lexer::Token;

@@ -1,4 +1,6 @@
 //! Parses the head of a file: its attributes, package clause and imports.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Parser;
 use crate::syntax::literal::{Content, unquote};

@@ -1,5 +1,7 @@
 //! Bessel functions, with the same approximations as the reference implementation, so that the last
 //! digits agree.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::bessel_tables::{FAR_0, FAR_1, J0, J0_BY, J1, J1_BY, Y0, Y0_BY, Y1, Y1_BY};
 use super::elementary::{cos, poly, sin};

@@ -1,5 +1,7 @@
 //! Elementary functions, with the same approximations as the reference implementation, so that the
 //! last digits agree.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::f64::consts::{FRAC_PI_2, FRAC_PI_4, LN_2, PI};
 

@@ -1,4 +1,6 @@
 //! Addresses and networks, with the error strings of Go's `netip`.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};

@@ -1,4 +1,6 @@
 //! Host and port of an address text, and the escapes of URLs.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::text::quote::quote_go;
 

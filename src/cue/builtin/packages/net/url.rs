@@ -1,4 +1,6 @@
 //! Validates URLs, with the same messages as the reference implementation.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::host::{escape_at, wrong_escape};
 use crate::text::quote::quote_go;

@@ -1,4 +1,6 @@
 //! Parses tokens into templates.
+//!
+//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::functions::is_function;
 use super::lexer::{Tok, Token, line_of, tokens};

@@ -1,4 +1,6 @@
 //! Attaches comments to nodes. A *head* comment precedes a node, and a *foot* comment follows it.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 use super::DocumentReader;
 use crate::decode::yaml::node::{Bad, Comments, NodeId};

@@ -1,4 +1,6 @@
 //! Blocks, flows, keys and documents.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 use super::{MAX_DEPTH, Mark, Scanner, SimpleKey, Tok, Token, fault};
 use crate::decode::yaml::node::Bad;

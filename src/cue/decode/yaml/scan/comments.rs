@@ -1,5 +1,7 @@
 //! Assigns comments to tokens, as a head before, a foot after or a comment on the same line. The
 //! rules are those of the reference implementation, including its corner cases.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 use super::{Mark, Scanner, Tok, is_blank, is_break, is_break_or_end};
 

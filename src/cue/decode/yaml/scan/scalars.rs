@@ -1,4 +1,6 @@
 //! Scalars in their five forms.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 use super::{Mark, Scanner, Tok, fault, is_blank, is_blank_or_end, is_break, is_break_or_end};
 use crate::decode::yaml::node::Bad;

@@ -1,4 +1,6 @@
 //! Directives, anchors, aliases and tags.
+//!
+//! Ported to Rust from go-yaml (MIT), with changes. See `NOTICE`.
 
 use super::{
     Mark, Scanner, Tok, fault, is_blank, is_blank_or_end, is_break, is_break_or_end, is_word,

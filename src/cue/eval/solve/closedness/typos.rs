@@ -1,4 +1,6 @@
 //! Finds the fields that a closed struct does not allow.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use smallvec::SmallVec;
 

@@ -1,4 +1,6 @@
 //! Creates the fields of a vertex, adds conjuncts to them, and applies pattern constraints.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Inserter;
 use crate::eval::Evaluator;

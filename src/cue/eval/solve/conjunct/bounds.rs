@@ -1,4 +1,6 @@
 //! Simplifies bounds, and checks values against them.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,6 @@
 //! Inserts evaluated values into a vertex: scalars, types, bounds and validators.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Inserter;
 use crate::eval::library::R;

@@ -1,4 +1,6 @@
 //! Copies a subtree that is being evaluated. Each alternative is tried in its own copy.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::{SmallVec, smallvec};

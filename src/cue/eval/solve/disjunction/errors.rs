@@ -1,4 +1,6 @@
 //! Builds the error of a disjunction whose alternatives all failed.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashSet;
 

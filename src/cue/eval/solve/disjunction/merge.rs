@@ -1,4 +1,6 @@
 //! Merges the alternatives of a disjunction that have the same value.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Disjunctions;
 use crate::eval::Evaluator;

@@ -1,4 +1,6 @@
 //! Evaluates binary operators, including comparisons with `_|_`.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Expressions;
 use crate::eval::Evaluator;

@@ -1,4 +1,6 @@
 //! Calls functions, and applies them as validators.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Expressions;
 use crate::eval::Evaluator;

@@ -1,4 +1,6 @@
 //! Converts values to strings, numbers and labels. A value of another kind records an error.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::borrow::Cow;
 

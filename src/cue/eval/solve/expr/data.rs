@@ -1,4 +1,6 @@
 //! Copies values as plain data, to check them against schemas.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 

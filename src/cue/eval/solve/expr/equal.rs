@@ -1,4 +1,6 @@
 //! Compares values: by meaning for `==`, and by structure for merging disjuncts.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Expressions;
 use crate::eval::Evaluator;

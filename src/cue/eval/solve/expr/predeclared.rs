@@ -1,4 +1,6 @@
 //! The predeclared names: types, ranges, functions.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::eval::solve::validate::Config;
 use std::ops::ControlFlow;

@@ -1,4 +1,6 @@
 //! Evaluates slices of lists and bytes.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Expressions;
 use crate::eval::library::R;

@@ -1,4 +1,6 @@
 //! Looks up a field of a vertex that may still be being evaluated.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Resolver;
 use crate::eval::library::R;

@@ -1,4 +1,6 @@
 //! Runs each kind of task.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Scheduler;
 use crate::eval::library::R;

@@ -1,4 +1,6 @@
 //! Frees the working state of vertices that are finished.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use smallvec::{SmallVec, smallvec};
 

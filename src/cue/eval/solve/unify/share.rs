@@ -1,4 +1,6 @@
 //! Shares structure: a vertex whose only conjunct is a reference points to its target.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Unifier;
 use crate::eval::library::R;

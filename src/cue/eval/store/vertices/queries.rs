@@ -1,4 +1,6 @@
 //! Reads and links vertices without evaluating them.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 

@@ -1,4 +1,6 @@
 //! Formats expressions in the compact form that messages use.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::CompactPrinter;
 use crate::eval::model::label::Label;

@@ -1,4 +1,6 @@
 //! Converts interpolations to syntax.
+//!
+//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::eval::program::{Expr, Run, XId};
 use crate::eval::vertex::EnvId;
