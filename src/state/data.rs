@@ -77,6 +77,22 @@ impl Data {
         }
     }
 
+    /// Returns the value without the type that a dynamic attribute gives it.
+    pub fn untyped(&self) -> &Data {
+        match self {
+            Self::Dynamic(_, value) => value.untyped(),
+            value => value,
+        }
+    }
+
+    /// Returns the elements of a list, set or tuple. Any other value has none.
+    pub fn elements(&self) -> &[Data] {
+        match self.untyped() {
+            Self::List(items) => items,
+            _ => &[],
+        }
+    }
+
     /// Returns the text, if the value is a string.
     pub fn as_str(&self) -> Option<&str> {
         match self {

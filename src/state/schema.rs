@@ -1,11 +1,13 @@
 //! Provider schemas: types, attributes, blocks and functions.
 
 mod locate;
+mod members;
 mod sensitive;
 
 pub use sensitive::sensitive;
 
 pub use locate::Misplaced;
+pub use members::Members;
 
 use crate::Mode;
 use serde::{Deserialize, Serialize};

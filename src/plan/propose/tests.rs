@@ -1,9 +1,9 @@
 //! Tests for each merge rule, at each kind of nesting.
 
-use super::{Element, derived_attributes, empty_value, merge_object, merge_set, proposed_new};
+use super::{PriorSet, empty_value, inherit_each, proposed_new};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
 use pravo_state::Data;
-use pravo_state::schema::{AttributeKind, Block, Nesting};
+use pravo_state::schema::{AttributeKind, Block, Members, Nesting, Type};
 use std::cell::Cell;
 
 fn kinds() -> Vec<pravo_state::schema::Attribute> {
@@ -161,20 +161,21 @@ fn the_elements_of_a_large_set_are_found_and_not_searched() {
         }
         priors.push(prior);
     }
+
+    let members = Members::of(&attributes);
     let compared = Cell::new(0);
-    let kind = Element {
-        attributes: &attributes,
-        merge: &|p, c| merge_object(&attributes, p, c),
-        derived: &|p, c| {
+    let mut set = PriorSet::new(members, &priors);
+    for element in &configured {
+        set.take_first(element, |_| {
             compared.set(compared.get() + 1);
-            derived_attributes(&attributes, p, c)
-        },
-    };
+            false
+        });
+    }
+
+    let mut proposed = list(&configured);
+    inherit_each(Nesting::Set, members, &list(&priors), &mut proposed);
     expected.sort();
-    assert_eq!(
-        merge_set(&list(&priors), &configured, &kind),
-        Data::List(expected)
-    );
+    assert_eq!(proposed, Data::List(expected));
     assert!(compared.get() <= 300, "{}", compared.get());
 }
 
@@ -281,4 +282,16 @@ fn the_empty_value_has_every_name() {
         ("single", Data::Null),
     ]);
     assert_eq!(empty_value(&schema), expected);
+}
+
+#[test]
+fn blocks_that_carry_their_type_inherit_too() {
+    let schema = block(vec![], vec![nested("n", Nesting::List, kinds())]);
+    let typed = |inner: Data| {
+        let of = Type::Tuple(vec![schema.blocks[0].block.implied_type()]);
+        object(&[("n", Data::Dynamic(of.into(), list(&[inner]).into()))])
+    };
+
+    let proposed = proposed_new(&schema, &typed(prior()), &typed(config()));
+    assert_eq!(proposed, object(&[("n", list(&[merged()]))]));
 }

@@ -16,10 +16,7 @@ pub(super) fn own_type(value: &Data) -> (Cow<'_, Type>, &Data) {
 
 /// Returns true if a value is null, of whatever type.
 pub(super) fn is_null(value: &Data) -> bool {
-    match value {
-        Data::Dynamic(_, inner) => inner.is_null(),
-        value => value.is_null(),
-    }
+    value.untyped().is_null()
 }
 
 /// Returns the attribute of an object; null where the object is null.
@@ -29,16 +26,7 @@ pub(super) fn part<'a>(object: &'a Data, name: &str) -> &'a Data {
 
 /// Returns the element of a list; null where there is none.
 pub(super) fn element(list: &Data, index: usize) -> &Data {
-    items(list).get(index).unwrap_or(&NULL)
-}
-
-/// Returns the elements of a list; none where it is null.
-pub(super) fn items(list: &Data) -> &[Data] {
-    match list {
-        Data::List(items) => items,
-        Data::Dynamic(_, inner) => items(inner),
-        _ => &[],
-    }
+    list.elements().get(index).unwrap_or(&NULL)
 }
 
 /// Returns the keys of a map; none where it is null.

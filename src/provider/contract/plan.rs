@@ -1,33 +1,33 @@
-//! Checks a planned object against its configuration.
+//! Checks that a provider has planned what the user has configured.
 //!
-//! Ported to Rust from OpenTofu (MPL-2.0), with changes. See `NOTICE`.
-//! This Source Code Form is subject to the terms of the Mozilla Public License, v. 2.0. If a copy
-//! of the MPL was not distributed with this file, You can obtain one at
-//! https://mozilla.org/MPL/2.0/.
+//! A provider may fill in computed attributes that were left null, and may keep a prior value that
+//! it takes to be equivalent. It may not add or drop an object.
 
-use super::equal::{at, at_index, at_key, element, is_null, items, keys, part};
+use super::equal::{at, at_index, at_key, element, is_null, keys, part};
+use super::values::report_write_only;
 use super::{Report, Typed, Violation};
 use pravo_proto::value::canonical;
-use pravo_state::{Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting};
+use pravo_state::schema::Members;
+use pravo_state::{Attribute, AttributeKind, AttributePath, Data, NestedBlock, Nesting};
 
-/// Returns the violations of a plan. It may set what the configuration leaves to the provider, and
-/// keep a prior value that is equivalent to the configured one. Everything else must be as
-/// configured. Neither argument may be null, so this is not for deletes.
+/// Returns the paths at which a planned object departs from its configuration.
 pub fn check_plan(typed: Typed<'_>, prior: &Data, config: &Data, planned: &Data) -> Vec<Violation> {
     let (block, of) = typed;
     let mut report = Report::default();
-    let root = AttributePath::default();
-    let all = [prior, config, planned].map(|value| canonical(value, of));
-    match all {
+
+    match [prior, config, planned].map(|value| canonical(value, of)) {
         [Ok(prior), Ok(config), Ok(planned)] => {
-            report.block(&root, block, [&prior, &config, &planned]);
-            super::values::report_write_only(&mut report, block, &planned);
+            let root = Place {
+                path: AttributePath::default(),
+                prior: &prior,
+                config: &config,
+                planned: &planned,
+            };
+            root.check_object(block.members(), &mut report);
+            report_write_only(&mut report, block, &planned);
         }
-        [prior, config, planned] => {
-            for error in [prior.err(), config.err(), planned.err()]
-                .into_iter()
-                .flatten()
-            {
+        results => {
+            for error in results.into_iter().filter_map(Result::err) {
                 report.add(&error.path(), error.problem);
             }
         }
@@ -35,179 +35,160 @@ pub fn check_plan(typed: Typed<'_>, prior: &Data, config: &Data, planned: &Data)
     report.0
 }
 
-/// The prior, configured and planned value at one path.
-type Three<'a> = [&'a Data; 3];
-
-fn parts<'a>(three: Three<'a>, name: &str) -> Three<'a> {
-    three.map(|value| part(value, name))
+/// One path of a resource, with the three values that it has there.
+struct Place<'a> {
+    path: AttributePath,
+    prior: &'a Data,
+    config: &'a Data,
+    planned: &'a Data,
 }
 
-fn elements(three: Three<'_>, index: usize) -> Three<'_> {
-    three.map(|value| element(value, index))
-}
+impl<'a> Place<'a> {
+    fn check_object(&self, members: Members<'_>, report: &mut Report) {
+        if self.planned.means(self.config) {
+            return;
+        }
+        if let Some(problem) = self.wrong_presence() {
+            return report.add(&self.path, problem);
+        }
 
-impl Report {
-    fn block(&mut self, path: &AttributePath, block: &Block, three: Three<'_>) {
-        let [_, config, planned] = three;
-        match (is_null(config), is_null(planned)) {
-            (true, true) => return,
-            (false, true) => return self.add(path, "planned to be absent, but it is configured"),
-            (true, false) => return self.add(path, "planned to exist, but it is not configured"),
-            (false, false) => {}
+        for attribute in members.attributes {
+            self.member(&attribute.name)
+                .check_attribute(attribute, report);
         }
-        for attribute in &block.attributes {
-            self.attribute(path, attribute, three);
-        }
-        for nested in &block.blocks {
-            let name = &nested.name;
-            self.nested_block(&at(path, name), nested, parts(three, name));
+        for nested in members.blocks {
+            self.member(&nested.name).check_blocks(nested, report);
         }
     }
 
-    /// Checks one attribute of the object at a path.
-    fn attribute(&mut self, path: &AttributePath, attribute: &Attribute, object: Three<'_>) {
-        let three = parts(object, &attribute.name);
-        let [prior, config, planned] = three;
-        let kept = planned.means(prior) && !is_null(prior) && !is_null(config);
-        let free = attribute.computed && (!attribute.optional || is_null(config));
-        if planned.means(config) || kept || free {
+    fn check_attribute(&self, attribute: &Attribute, report: &mut Report) {
+        if attribute.write_only || self.is_allowed_as_a_whole(attribute) {
             return;
         }
-        let path = &at(path, &attribute.name);
-        if is_null(config) {
-            return self.add(
-                path,
-                "planned a value for an attribute that is not configured and not computed",
-            );
-        }
-        if is_null(planned) && attribute.write_only {
-            return;
-        }
-        match &attribute.kind {
-            AttributeKind::Nested(nesting, attributes) => {
-                self.nested_attribute(path, *nesting, attributes, three);
-            }
-            AttributeKind::Value(_) => {
-                self.add(path, "planned a value that differs from the configured one");
-            }
-        }
-    }
 
-    fn nested_attribute(
-        &mut self,
-        path: &AttributePath,
-        nesting: Nesting,
-        attributes: &[Attribute],
-        three: Three<'_>,
-    ) {
-        let [_, config, planned] = three;
-        if is_null(config) != is_null(planned) {
-            let problem = if is_null(planned) {
-                "planned to be absent, but it is configured"
-            } else {
-                "planned to exist, but it is not configured"
-            };
-            return self.add(path, problem);
-        }
-        if *planned == Data::Unknown {
-            return self.add(path, "planned as unknown, but it is configured");
-        }
-        let object = |report: &mut Self, path: &AttributePath, three: Three<'_>| {
-            for attribute in attributes {
-                report.attribute(path, attribute, three);
+        let problem = match &attribute.kind {
+            _ if is_null(self.config) => {
+                "planned a value for an attribute that is not configured and not computed"
             }
-        };
-        match nesting {
-            Nesting::Single | Nesting::Group => object(self, path, three),
-            Nesting::List => self.list(path, three, object),
-            Nesting::Map => self.map(path, three, object),
-            Nesting::Set => self.set_length(path, config, planned),
-        }
-    }
-
-    fn nested_block(&mut self, path: &AttributePath, nested: &NestedBlock, three: Three<'_>) {
-        let [_, config, planned] = three;
-        if planned.means(config) {
-            return;
-        }
-        if *config == Data::Unknown || *planned == Data::Unknown {
-            return self.add(path, "planned blocks that differ from the configured ones");
-        }
-        let many = !matches!(nested.nesting, Nesting::Single | Nesting::Group);
-        if many && is_null(planned) {
-            return self.add(path, "planned no value for blocks");
-        }
-        let block = |report: &mut Self, path: &AttributePath, three: Three<'_>| match three[2] {
-            Data::Unknown => report.add(path, "planned a block that is unknown as a whole"),
-            _ => report.block(path, &nested.block, three),
-        };
-        match nested.nesting {
-            Nesting::Single | Nesting::Group => block(self, path, three),
-            Nesting::List => self.list(path, three, block),
-            Nesting::Map => self.map(path, three, block),
-            Nesting::Set => {
-                if items(planned).contains(&Data::Unknown) {
-                    self.add(path, "planned a block that is unknown as a whole");
+            AttributeKind::Nested(nesting, inner) if !is_unknown(self.config) => {
+                match self.wrong_presence() {
+                    Some(problem) => problem,
+                    None => return self.check_nested(*nesting, Members::of(inner), report),
                 }
             }
+            _ => "planned a value that differs from the configured one",
+        };
+        report.add(&self.path, problem);
+    }
+
+    fn is_allowed_as_a_whole(&self, attribute: &Attribute) -> bool {
+        if is_null(self.config) {
+            return attribute.computed || is_null(self.planned);
+        }
+
+        let keeps_prior = !is_null(self.prior) && self.planned.means(self.prior);
+        keeps_prior || self.planned.means(self.config)
+    }
+
+    /// Checks the objects of an attribute with a nested type.
+    fn check_nested(&self, nesting: Nesting, members: Members<'_>, report: &mut Report) {
+        if let Some(problem) = self.wrong_shape(nesting) {
+            return report.add(&self.path, problem);
+        }
+        for object in self.objects(nesting) {
+            object.check_object(members, report);
         }
     }
 
-    fn list(
-        &mut self,
-        path: &AttributePath,
-        three: Three<'_>,
-        one: impl Fn(&mut Self, &AttributePath, Three<'_>),
-    ) {
-        let [_, config, planned] = three;
-        if *config == Data::Unknown {
+    fn check_blocks(&self, nested: &NestedBlock, report: &mut Report) {
+        const UNKNOWN_BLOCK: &str = "planned a block that is unknown as a whole";
+
+        if self.planned.means(self.config) {
             return;
         }
-        let (wanted, found) = (items(config).len(), items(planned).len());
-        if wanted != found {
-            return self.add(
-                path,
-                format!("planned {found} elements, configured are {wanted}"),
-            );
+
+        let is_repeated = !matches!(nested.nesting, Nesting::Single | Nesting::Group);
+        let is_dropped = is_repeated && is_null(self.planned);
+        if is_dropped || is_unknown(self.planned) || is_unknown(self.config) {
+            let problem = "planned blocks that differ from the configured ones";
+            return report.add(&self.path, problem);
         }
-        for index in 0..found {
-            one(self, &at_index(path, index), elements(three, index));
+
+        if nested.nesting == Nesting::Set {
+            let has_unknown = |set: &Data| set.elements().iter().any(is_unknown);
+            if has_unknown(self.planned) && !has_unknown(self.config) {
+                report.add(&self.path, UNKNOWN_BLOCK);
+            }
+            return;
+        }
+
+        if let Some(problem) = self.wrong_shape(nested.nesting) {
+            return report.add(&self.path, problem);
+        }
+        for object in self.objects(nested.nesting) {
+            if is_unknown(object.planned) && !is_unknown(object.config) {
+                report.add(&object.path, UNKNOWN_BLOCK);
+            } else {
+                object.check_object(nested.block.members(), report);
+            }
         }
     }
 
-    fn map(
-        &mut self,
-        path: &AttributePath,
-        three: Three<'_>,
-        one: impl Fn(&mut Self, &AttributePath, Three<'_>),
-    ) {
-        let [_, config, planned] = three;
-        if *config == Data::Unknown {
-            return;
-        }
-        if keys(config) != keys(planned) {
-            return self.add(path, "planned other keys than the configured ones");
-        }
-        for key in keys(planned) {
-            one(self, &at_key(path, key), parts(three, key));
+    /// Says why the parts of two different values can't be compared, if one of them has no parts.
+    fn wrong_presence(&self) -> Option<&'static str> {
+        match (self.config.untyped(), self.planned.untyped()) {
+            (Data::Null, _) => Some("planned to exist, but it is not configured"),
+            (_, Data::Null) => Some("planned to be absent, but it is configured"),
+            (_, Data::Unknown) => Some("planned as unknown, but it is configured"),
+            _ => None,
         }
     }
 
-    /// The elements of a set have no names to compare them by, so only their number counts. Equal
-    /// elements fall together, and unknown ones may turn out to be equal.
-    fn set_length(&mut self, path: &AttributePath, config: &Data, planned: &Data) {
-        if *config == Data::Unknown {
-            return;
+    /// Says how the keys or the length of a planned collection differ from the configured ones.
+    fn wrong_shape(&self, nesting: Nesting) -> Option<String> {
+        if nesting == Nesting::Map && keys(self.planned) != keys(self.config) {
+            return Some("planned other keys than the configured ones".to_owned());
         }
-        let most = items(config).len();
-        let found = items(planned).len();
-        let certain = items(config).iter().all(Data::is_wholly_known)
-            && items(planned).iter().all(Data::is_wholly_known);
-        if found > most || certain && found != most || found == 0 && most > 0 {
-            self.add(
-                path,
-                format!("planned {found} elements, configured are {most}"),
-            );
+
+        let planned = self.planned.elements().len();
+        let configured = self.config.elements().len();
+
+        // The elements of a set may turn out to be equal once they are known.
+        let may_shrink = nesting == Nesting::Set && !self.config.is_wholly_known();
+        let fits = planned == configured || may_shrink && (1..configured).contains(&planned);
+        (!fits).then(|| format!("planned {planned} elements, configured are {configured}"))
+    }
+
+    /// Returns the places of the configured objects. Those of a set can't be told apart.
+    fn objects(&self, nesting: Nesting) -> Vec<Self> {
+        let by_index = |index| self.below(at_index(&self.path, index), |it| element(it, index));
+        let by_key = |key| self.below(at_key(&self.path, key), |it| part(it, key));
+
+        match nesting {
+            Nesting::Single | Nesting::Group => vec![self.below(self.path.clone(), |it| it)],
+            Nesting::List => (0..self.config.elements().len()).map(by_index).collect(),
+            Nesting::Map => keys(self.config).into_iter().map(by_key).collect(),
+            Nesting::Set => Vec::new(),
         }
     }
+
+    fn member(&self, name: &str) -> Self {
+        self.below(at(&self.path, name), |object| match object {
+            Data::Unknown => object,
+            _ => part(object, name),
+        })
+    }
+
+    fn below(&self, path: AttributePath, select: impl Fn(&'a Data) -> &'a Data) -> Self {
+        Self {
+            path,
+            prior: select(self.prior),
+            config: select(self.config),
+            planned: select(self.planned),
+        }
+    }
+}
+
+fn is_unknown(value: &Data) -> bool {
+    *value.untyped() == Data::Unknown
 }

@@ -1,6 +1,6 @@
 //! Checks that a later value is consistent with a planned one, and finds forbidden values.
 
-use super::equal::{at, at_index, at_key, element, is_null, items, keys, own_type, part};
+use super::equal::{at, at_index, at_key, element, is_null, keys, own_type, part};
 use super::sets::match_up;
 use super::{Report, Typed, Violation};
 use pravo_proto::value::canonical;
@@ -64,7 +64,7 @@ impl Report {
             _ if open(planned) || open(actual) => {}
             Nesting::List => {
                 if self.same_length(path, planned, actual) {
-                    for (index, item) in items(planned).iter().enumerate() {
+                    for (index, item) in planned.elements().iter().enumerate() {
                         let (path, actual) = (at_index(path, index), element(actual, index));
                         self.result_block(&path, block, item, actual);
                     }
@@ -156,7 +156,7 @@ impl Report {
         actual: &Data,
         of: impl Fn(usize) -> &'t Type,
     ) {
-        for (index, item) in items(planned).iter().enumerate() {
+        for (index, item) in planned.elements().iter().enumerate() {
             self.value(
                 &at_index(path, index),
                 of(index),
@@ -167,7 +167,7 @@ impl Report {
     }
 
     fn same_length(&mut self, path: &AttributePath, planned: &Data, actual: &Data) -> bool {
-        let (wanted, found) = (items(planned).len(), items(actual).len());
+        let (wanted, found) = (planned.elements().len(), actual.elements().len());
         if wanted != found {
             self.add(path, format!("has {found} elements, planned were {wanted}"));
         }
@@ -190,7 +190,7 @@ impl Report {
         actual: &Data,
         may_be: impl Fn(&Data, &Data) -> bool,
     ) {
-        let (planned, actual) = (items(planned), items(actual));
+        let (planned, actual) = (planned.elements(), actual.elements());
         if actual.len() > planned.len() || !match_up(planned, actual, may_be) {
             self.add(path, "has other elements than were planned");
         }

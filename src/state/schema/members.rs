@@ -1,0 +1,44 @@
+//! One view of blocks and of attributes with a nested type, for code that treats them alike.
+
+use super::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
+
+/// The schema of one object.
+#[derive(Clone, Copy, Debug)]
+pub struct Members<'a> {
+    /// Its attributes.
+    pub attributes: &'a [Attribute],
+    /// Its blocks. An object of a nested type has none.
+    pub blocks: &'a [NestedBlock],
+}
+
+impl Block {
+    /// Returns the attributes and the nested blocks.
+    pub fn members(&self) -> Members<'_> {
+        Members {
+            attributes: &self.attributes,
+            blocks: &self.blocks,
+        }
+    }
+}
+
+impl<'a> Members<'a> {
+    /// Returns the members of an object of a nested type.
+    pub fn of(attributes: &'a [Attribute]) -> Self {
+        Self {
+            attributes,
+            blocks: &[],
+        }
+    }
+
+    /// Returns the name, the nesting and the schema of each member that holds further objects.
+    pub fn nested(self) -> impl Iterator<Item = (&'a str, Nesting, Self)> {
+        let of_attribute = |it: &'a Attribute| match &it.kind {
+            AttributeKind::Nested(nesting, inner) => Some((&*it.name, *nesting, Self::of(inner))),
+            AttributeKind::Value(_) => None,
+        };
+        let of_block = |it: &'a NestedBlock| (&*it.name, it.nesting, it.block.members());
+
+        let attributes = self.attributes.iter().filter_map(of_attribute);
+        attributes.chain(self.blocks.iter().map(of_block))
+    }
+}
