@@ -2,6 +2,9 @@
 //!
 //! Some clients join standard output and standard error. So the warnings of a command that prints a
 //! document go into that document.
+//!
+//! The short lines of success and the question of an apply are OpenTofu's, because shell scripts,
+//! `expect` and assertions in Terratest wait for them.
 
 use super::validation::{self, in_source_order};
 use super::{Outcome, Reporter, TypedOutputs, applied, export};
@@ -70,7 +73,7 @@ impl Reporter for OpenTofu {
             }
             Event::PlanSaved { file, .. } => self.ui.say(&format!(
                 "\nSaved the plan to: {file}\n\n\
-                 To perform exactly these actions, run the following command to apply:\n    \
+                 Apply it with:\n    \
                  tofu apply {}\n",
                 shell_word(file)
             )),
@@ -125,7 +128,7 @@ impl Reporter for OpenTofu {
         } else {
             "Do you want to perform these actions?"
         };
-        format!("\n{question}\n  Only 'yes' will be accepted to approve.\n\n  Enter a value: ")
+        format!("\n{question}\n  Type 'yes' to go ahead.\n\n  Enter a value: ")
     }
 
     fn applied(&self, project: &Project, applied: &Applied) -> Result<(), Failure> {
@@ -184,8 +187,7 @@ impl Reporter for OpenTofu {
         let text = if validation.warnings.is_empty() {
             "Success! The configuration is valid.\n"
         } else {
-            "Success! The configuration is valid, but there were some validation warnings as shown \
-             above.\n"
+            "Success! The configuration is valid, apart from the warnings above.\n"
         };
         self.result(text, &validation::document(&self.take_kept()));
     }

@@ -1,4 +1,7 @@
 //! The text of a plan.
+//!
+//! Atlantis, Digger and tfcmt cut and label a plan by whole lines: its headings, the line above
+//! each resource, and the counts. Those lines are OpenTofu's, letter for letter.
 
 use super::blocks::{self, BlockDiff};
 use super::{Style, name_of};
@@ -16,23 +19,30 @@ use std::collections::HashSet;
 
 const NO_CHANGES: &str = "No changes. ";
 
+/// Commenters know a plan of outputs alone by the second line.
 const ONLY_OUTPUTS: &str = "
-You can apply this plan to save these new output values to the OpenTofu
-state, without changing any real infrastructure.
+Only outputs differ. An apply records their new values
+without changing any real infrastructure.
 ";
 
-/// Clients take the start of this sentence for the end of the drift.
+/// tfcmt takes the words before the comma for the end of the drift.
 const AFTER_DRIFT: &str = "
 Unless you have made equivalent changes to your configuration, the plan may
 undo these or respond to them.
+";
+
+/// Scripts that comment on pull requests drop all that comes before the first sentence.
+const BEFORE_LEGEND: &str = "
+OpenTofu used the selected providers to generate the following execution
+plan. Its symbols mean:
 ";
 
 /// The width of the line that ends OpenTofu's part of the text.
 const RULE_WIDTH: usize = 77;
 
 const ONLY_REFRESH: &str = "
-This is a refresh-only plan, so OpenTofu will not take any actions to undo
-these. An apply records them, and changes no object.
+This plan only refreshes. An apply records these changes, and leaves every
+object as it is.
 ";
 
 /// The glyphs of changes, with their meanings.
@@ -145,8 +155,7 @@ fn push_legend(out: &mut String, plan: &Plan, style: Style) {
         return;
     }
 
-    *out += "\nOpenTofu used the selected providers to generate the following execution\n\
-             plan. Resource actions are indicated with the following symbols:\n";
+    *out += BEFORE_LEGEND;
     for (glyph, meaning) in LEGEND.iter().filter(|(glyph, _)| used.contains(glyph)) {
         *out += &format!("{} {meaning}\n", style.paint.glyph(glyph));
     }
@@ -275,10 +284,10 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
             remarks.push(format!("because {cause}"));
         }
         Action::Read if change.awaited_changes().is_empty() => {
-            remarks.push("config refers to values not yet known".to_owned());
+            remarks.push("its arguments are not known yet".to_owned());
         }
         Action::Read => {
-            remarks.push("depends on a resource or a module with changes pending".to_owned());
+            remarks.push("it waits for the changes of its dependencies".to_owned());
         }
         Action::Replace if change.order == Order::LeaveOld => {
             remarks.push("the old object stays".to_owned());
