@@ -1,4 +1,4 @@
-# The image that the workflows of docs/guides/ci.md run in. Its context holds amd64/pravo and arm64/pravo.
+# The image that the workflows of docs/guides/ci.md run in. Its context holds the unpacked archives as amd64 and arm64.
 FROM debian:bookworm-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates curl gh git openssh-client \
@@ -6,4 +6,5 @@ RUN apt-get update \
     && git config --system --add safe.directory '*'
 ARG TARGETARCH
 COPY $TARGETARCH/pravo /usr/local/bin/pravo
+COPY $TARGETARCH/LICENSE $TARGETARCH/NOTICE $TARGETARCH/CRATES.txt /usr/local/share/doc/pravo/
 CMD ["pravo", "--help"]
