@@ -1,6 +1,6 @@
 //! Starts the jobs of many commits of a trunk at once, on one state in a bucket. Each commit
 //! replaces another resource of a Terraform folder, which takes a second. Each job has a clone of
-//! its own, and an empty cache. OpenTofu's jobs also run one after the other.
+//! its own, and an empty cache. OpenTofu's jobs also run through two kinds of queue.
 
 use crate::Result;
 use crate::chart::{Panel, Series};
@@ -21,8 +21,11 @@ const MOST_JOBS_OF_PEER: usize = 16;
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Start {
     AtOnce,
-    /// When the job of the commit before has ended, as in the CI of most teams.
-    InQueue,
+    /// When the job of the commit before has ended.
+    InFullQueue,
+    /// The same, but a newer job cancels a waiting job, as GitHub's `concurrency` does. So only the
+    /// first job and the last run.
+    InQueueOfNewest,
 }
 
 pub fn run(counts: &[usize]) -> Result<Panel> {
@@ -30,18 +33,18 @@ pub fn run(counts: &[usize]) -> Result<Panel> {
     if let Some(peer) = peer() {
         let mut counts = counts.to_vec();
         counts.retain(|count| *count <= MOST_JOBS_OF_PEER);
-        series.push(measure("OpenTofu", peer, Start::AtOnce, &counts)?);
-        series.push(measure(
-            "OpenTofu, in a queue",
-            peer,
-            Start::InQueue,
-            &counts,
-        )?);
+        for (name, start) in [
+            ("OpenTofu", Start::AtOnce),
+            ("… in a full queue", Start::InFullQueue),
+            ("… newest job only", Start::InQueueOfNewest),
+        ] {
+            series.push(measure(name, peer, start, &counts)?);
+        }
     }
     Ok(Panel {
         title: "Many jobs on one state",
         x: "commits whose jobs start at once",
-        y: "jobs a minute",
+        y: "commits a minute",
         series,
     })
 }
@@ -62,7 +65,7 @@ fn measure(name: &str, program: &str, start: Start, counts: &[usize]) -> Result<
     }
     Ok(Series {
         name: name.to_owned(),
-        colour: usize::from(start == Start::InQueue),
+        colour: start as usize,
         is_peer: program == PEER,
         points,
     })
@@ -99,6 +102,10 @@ fn run_trunk(program: &str, start: Start, count: usize) -> Result<(f64, bool)> {
     let started = Instant::now();
     let mut running = Vec::new();
     for (clone, number) in clones.iter().zip(1..) {
+        if start == Start::InQueueOfNewest && number != 1 && number != count {
+            continue;
+        }
+
         let mut command = clone.command("apply -auto-approve -lock-timeout=30m");
         if program != PEER {
             command.arg(format!("-sequence={number}"));
@@ -110,7 +117,7 @@ fn run_trunk(program: &str, start: Start, count: usize) -> Result<(f64, bool)> {
             .spawn()?;
         match start {
             Start::AtOnce => running.push(job),
-            Start::InQueue => succeeded(&job.wait_with_output()?)?,
+            Start::InFullQueue | Start::InQueueOfNewest => succeeded(&job.wait_with_output()?)?,
         }
     }
     for job in running {
