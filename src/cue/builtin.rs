@@ -11,8 +11,6 @@ mod host;
 mod library;
 mod packages;
 mod registry;
-#[cfg(test)]
-mod tests;
 
 pub use crate::data::json_reader::{JsonError, is_json, read_json, read_json_stream};
 pub use crate::data::json_writer::{JsonStyle, compact_json, indent_json, write_json};
@@ -24,6 +22,8 @@ pub use host::{
     Purpose, Scalar, StructShape,
 };
 pub use library::StandardLibrary;
+#[doc(hidden)]
+pub use packages::ALL as ALL_PACKAGES;
 
 /// Returns true if a shell pattern matches a whole name. It supports `*`, `?`, `[a-z]` and
 /// backslash escapes.

@@ -12,8 +12,6 @@ pub(crate) mod model;
 pub mod reference;
 pub(crate) mod solve;
 mod store;
-#[cfg(test)]
-mod tests;
 mod view;
 
 pub use edit::{altered, fill, units};
@@ -63,7 +61,8 @@ pub struct Evaluator {
     /// of references then costs linear time, but a conflict names fewer positions.
     pub copies_scalars: bool,
     /// If false, everything takes the general path. Only tests turn it off.
-    has_fast_paths: bool,
+    #[doc(hidden)]
+    pub has_fast_paths: bool,
 
     library: Arc<dyn Library>,
     functions: Functions,

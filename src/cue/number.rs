@@ -9,9 +9,6 @@ mod functions;
 mod integer;
 mod parse;
 
-#[cfg(test)]
-mod tests;
-
 pub use arith::{ArithmeticError, PRECISION};
 pub use coefficient::Coefficient;
 pub use decimal::{Decimal, Form};

@@ -13,9 +13,6 @@ mod toml;
 mod yaml;
 mod yaml_scalar;
 
-#[cfg(test)]
-mod tests;
-
 pub use crate::data::json_writer::{JsonStyle, write_json};
 pub use data::{DataError, DataStyle, NotData, to_data};
 pub use order::Around;

@@ -4,9 +4,6 @@ mod class;
 mod escape;
 mod parse;
 
-#[cfg(test)]
-mod tests;
-
 use regex_automata::meta::{Config, Regex};
 use regex_automata::util::captures::Captures;
 use regex_automata::util::syntax;

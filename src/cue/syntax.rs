@@ -16,6 +16,3 @@ pub mod simplify;
 pub mod source;
 mod token;
 pub mod tree;
-
-#[cfg(test)]
-mod tests;

@@ -564,3 +564,18 @@ fn the_notice_names_every_ported_file_and_no_missing_one() {
     }
     none(faults);
 }
+
+/// Cargo builds no unit tests of that crate, so such a test would never run.
+#[test]
+fn every_test_of_cue_is_in_its_suite() {
+    let cue = root().join("src/cue");
+    let suite = text(&cue.join("tests/suite/main.rs"));
+    let is_lost = |path: &PathBuf| {
+        let inner = path.strip_prefix(&cue).ok().and_then(Path::to_str);
+        inner.is_some_and(|it| !it.starts_with("tests/") && !suite.contains(it))
+            && text(path).contains("#[test]")
+    };
+
+    let lost = files("rs").into_iter().filter(is_lost);
+    none(lost.map(|path| path.display().to_string()).collect());
+}

@@ -28,7 +28,7 @@ mod yaml;
 pub(super) use path::unix_matches;
 
 /// All packages by import path.
-pub(super) static ALL: &[&Package] = &[
+pub static ALL: &[&Package] = &[
     &binary::BASE64,
     &binary::HEX,
     &bits::PACKAGE,

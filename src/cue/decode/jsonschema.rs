@@ -405,6 +405,3 @@ fn resolve(base: &str, text: &str) -> (String, String) {
     };
     (url, fragment.to_owned())
 }
-
-#[cfg(test)]
-mod tests;

@@ -410,9 +410,3 @@ fn count(text: &str) -> Option<(u64, &str)> {
     // What does not fit is beyond the limit anyway.
     Some((digits.parse().unwrap_or(u64::MAX), &text[end..]))
 }
-
-/// Returns the engine's text of an expression, for the messages of tests.
-#[cfg(test)]
-pub(super) fn pattern_of(source: &str) -> String {
-    translate(source).map_or_else(|e| e.to_string(), |t| t.pattern)
-}

@@ -77,39 +77,3 @@ pub fn arguments(body: &str) -> Vec<Argument<'_>> {
         start = token.end;
     }
 }
-
-#[cfg(test)]
-mod tests {
-    //! Tests splitting and reading arguments.
-
-    use super::arguments;
-
-    #[test]
-    fn arguments_are_parted_at_commas_outside_quotes() {
-        let cases: &[(&str, &[(&str, &str)])] = &[
-            ("", &[("", "")]),
-            ("a", &[("", "a")]),
-            ("\"a\"", &[("", "a")]),
-            ("'a'", &[("", "a")]),
-            ("#\"a\"#", &[("", "a")]),
-            ("\"a, b\", c", &[("", "a, b"), ("", "c")]),
-            ("e, short=a|b", &[("", "e"), ("short", "a|b")]),
-            ("file='d.yaml'", &[("file", "d.yaml")]),
-            (
-                "file = \"a=b.json\" , type=json",
-                &[("file", "a=b.json"), ("type", "json")],
-            ),
-            ("a=b=c", &[("a", "b=c")]),
-            ("f(1, 2), [3, 4]", &[("", "f(1, 2)"), ("", "[3, 4]")]),
-            ("a,\n\tb\n", &[("", "a"), ("", "b")]),
-            ("a,", &[("", "a"), ("", "")]),
-            ("it's", &[("", "it's")]),
-        ];
-        for (body, want) in cases {
-            let read = arguments(body);
-            let got: Vec<_> = read.iter().map(|a| (a.key, a.value())).collect();
-            let want: Vec<_> = want.iter().map(|(k, v)| (*k, (*v).to_owned())).collect();
-            assert_eq!(got, want, "{body}");
-        }
-    }
-}

@@ -1,5 +1,6 @@
 //! The program that the evaluator runs: expressions with resolved references, in flat tables.
 
+mod origins;
 mod queries;
 
 use super::kind::ArcType;
@@ -7,6 +8,7 @@ use super::label::Label;
 use super::value::Val;
 use crate::syntax::source::Pos;
 use crate::syntax::tree;
+use origins::Origins;
 
 pub use crate::syntax::tree::Op;
 
@@ -19,7 +21,8 @@ macro_rules! ids {
             #[allow(dead_code, reason = "all ids have the same two helpers")]
             pub(crate) const NONE: $name = $name(0);
             #[allow(dead_code, reason = "all ids have the same two helpers")]
-            pub(crate) fn is_some(self) -> bool { self.0 != 0 }
+            #[doc(hidden)]
+            pub fn is_some(self) -> bool { self.0 != 0 }
             #[allow(dead_code, reason = "all ids have the same two helpers")]
             pub(crate) fn i(self) -> usize { self.0 as usize }
         }
@@ -300,35 +303,6 @@ pub struct Comprehension {
 /// generated code.
 pub(crate) type Origin<T> = Option<(u32, T)>;
 
-/// The origins of the entries of one table. Consecutive entries usually come from the same tree.
-#[derive(Clone, Debug, Default)]
-struct Origins {
-    nodes: Vec<u32>,
-    /// The first entry of each run that comes from one tree, and that tree.
-    trees: Vec<(u32, u32)>,
-}
-
-/// The node number of generated code.
-const MADE_UP: u32 = u32::MAX;
-
-impl Origins {
-    fn push(&mut self, origin: Origin<u32>) {
-        if let Some((tree, _)) = origin
-            && self.trees.last().is_none_or(|last| last.1 != tree)
-        {
-            self.trees.push((self.nodes.len() as u32, tree));
-        }
-        self.nodes.push(origin.map_or(MADE_UP, |(_, node)| node));
-    }
-
-    fn get(&self, at: usize) -> Origin<u32> {
-        let node = self.nodes[at];
-        let behind = self.trees.partition_point(|t| t.0 as usize <= at);
-        let tree = self.trees.get(behind.checked_sub(1)?)?.1;
-        (node != MADE_UP).then_some((tree, node))
-    }
-}
-
 /// A parsed file the program keeps.
 #[derive(Clone, Debug)]
 pub struct Source {
@@ -555,27 +529,5 @@ impl Program {
         self.origin(x)
             .map(|(s, _)| s.tree.experiments)
             .unwrap_or_default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Origins;
-
-    #[test]
-    fn origins_are_told_tree_by_tree() {
-        let pushed = [
-            None,
-            Some((0, 5)),
-            Some((0, 3)),
-            None,
-            Some((2, 5)),
-            Some((0, 9)),
-            None,
-        ];
-        let mut origins = Origins::default();
-        pushed.into_iter().for_each(|origin| origins.push(origin));
-        let told: Vec<_> = (0..pushed.len()).map(|at| origins.get(at)).collect();
-        assert_eq!(told, pushed);
     }
 }

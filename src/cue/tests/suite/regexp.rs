@@ -1,12 +1,11 @@
 //! Expressions against recorded answers.
 
-use super::parse::pattern_of;
-use super::{Regexp, quote_meta};
+use pravo_cue::regexp::{Regexp, quote_meta};
 use proptest::prelude::*;
 
 #[test]
 fn faults_are_named_as_recorded() {
-    let cases = include_str!("../../../tests/cue/library/regexp.txt");
+    let cases = include_str!("../../../../tests/cue/library/regexp.txt");
     let mut count = 0;
     for line in cases
         .lines()
@@ -25,7 +24,7 @@ fn faults_are_named_as_recorded() {
                 all.collect::<Vec<_>>().join("|")
             }
         };
-        assert_eq!(got, want, "{pattern} on {text} ({})", pattern_of(pattern));
+        assert_eq!(got, want, "{pattern} on {text}");
         count += 1;
     }
     assert!(count > 80, "the cases are read");

@@ -1,17 +1,17 @@
 //! Every name of every package, as `tests/cue/library/names.txt` lists them: each is there, has
 //! its signature, can be called, and refuses arguments of other numbers and kinds with an error.
 
-use super::StandardLibrary;
-use super::packages;
-use super::registry::{Function, Member, Package};
-use crate::eval::Evaluator;
-use crate::eval::kind::Kind;
-use crate::eval::package::PackageSource;
-use crate::syntax::parser::{Options, parse_file};
+use pravo_cue::builtin::ALL_PACKAGES;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::builtin::{Function, Member, Package};
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::kind::Kind;
+use pravo_cue::eval::package::PackageSource;
+use pravo_cue::syntax::parser::{Options, parse_file};
 use std::fmt::Write;
 use std::sync::Arc;
 
-const NAMES: &str = include_str!("../../../tests/cue/library/names.txt");
+const NAMES: &str = include_str!("../../../../tests/cue/library/names.txt");
 
 /// Values of all kinds, some at the edges of what functions take.
 const VALUES: &[(Kind, &str)] = &[
@@ -46,7 +46,7 @@ fn signature(f: &Function) -> String {
 }
 
 fn members() -> impl Iterator<Item = (&'static Package, &'static Member)> {
-    packages::ALL
+    ALL_PACKAGES
         .iter()
         .flat_map(|p| p.members.iter().map(move |m| (*p, m)))
 }
@@ -129,7 +129,7 @@ fn names_are_those_listed() {
 
 #[test]
 fn names_resolve() {
-    for package in packages::ALL {
+    for package in ALL_PACKAGES {
         let of_package = |(name, _): (&'static str, _)| {
             let (path, name) = name.rsplit_once('.')?;
             (path == package.path).then(|| format!("p.{name}"))

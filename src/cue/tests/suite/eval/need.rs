@@ -8,10 +8,10 @@ use proptest::prelude::*;
 use super::counters::estate;
 use super::load;
 use super::properties::{canonical, program};
-use crate::eval::Evaluator;
-use crate::eval::lower::package::PackageId;
-use crate::syntax::parser::{Options, parse_expr};
-use crate::syntax::tree::Tree;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::package::PackageId;
+use pravo_cue::syntax::parser::{Options, parse_expr};
+use pravo_cue::syntax::tree::Tree;
 
 fn tree(e: &mut Evaluator, text: &str) -> Arc<Tree> {
     let file = e.sources.add("--expression", text).expect("short");

@@ -4,12 +4,12 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use super::{load, load_with};
-use crate::builtin::StandardLibrary;
-use crate::eval::Evaluator;
-use crate::eval::edit::units::{UnitFill, Units};
-use crate::eval::model::label::Label;
-use crate::eval::model::value::{Data, Val};
-use crate::eval::solve::validate::Config;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::label::Label;
+use pravo_cue::eval::units::{UnitFill, Units};
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
 
 /// Zones of ten: a network, three subnets that read it, six machines that read a subnet.
 pub(super) fn estate(zones: usize) -> String {

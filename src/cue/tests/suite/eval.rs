@@ -13,12 +13,12 @@ mod unsettled;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::library::{Library, Matcher, Package};
-use crate::eval::Evaluator;
-use crate::eval::lower::package::{PackageId, PackageSource};
-use crate::eval::model::value::{Data, Val};
-use crate::eval::solve::validate::Config;
-use crate::syntax::parser::{Options, parse_file};
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::library::{Library, Matcher, Package};
+use pravo_cue::eval::package::{PackageId, PackageSource};
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::syntax::parser::{Options, parse_file};
 
 /// No standard packages.
 struct Bare;
@@ -29,7 +29,7 @@ impl Library for Bare {
     }
 
     fn regexp(&self, pattern: &str) -> Result<Matcher, String> {
-        let re = crate::regexp::Regexp::new(pattern).map_err(|e| e.to_string())?;
+        let re = pravo_cue::regexp::Regexp::new(pattern).map_err(|e| e.to_string())?;
         Ok(Box::new(move |text| re.is_match(text)))
     }
 }

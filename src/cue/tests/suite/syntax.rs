@@ -2,13 +2,14 @@
 //!
 //! `PRAVO_UPDATE=1` rewrites the expectations in `tests/cue/syntax`.
 
-use super::format::{Node, Style, format};
-use super::literal::{Content, quote_bytes, quote_multi, quote_string, unquote};
-use super::names::Names;
-use super::parser::{Options, Parsed, parse_expr, parse_file};
-use super::source::Sources;
-use super::tree::Tree;
 use pravo_archive::Archive;
+use pravo_cue::syntax::attribute::arguments;
+use pravo_cue::syntax::format::{Node, Style, format};
+use pravo_cue::syntax::literal::{Content, quote_bytes, quote_multi, quote_string, unquote};
+use pravo_cue::syntax::names::{Name, Names};
+use pravo_cue::syntax::parser::{Options, Parsed, parse_expr, parse_file};
+use pravo_cue::syntax::source::Sources;
+pub(crate) use pravo_cue::syntax::tree::{self, Tree};
 use proptest::prelude::*;
 
 fn parse(text: &str) -> (Sources, Names, Parsed) {
@@ -140,7 +141,7 @@ fn positions_are_bytes_from_one() {
     assert_eq!((at.line, at.column), (2, 11));
 }
 
-fn root(tree: &Tree) -> super::tree::ExprId {
+fn root(tree: &Tree) -> tree::ExprId {
     tree.root.unwrap()
 }
 
@@ -245,7 +246,7 @@ proptest! {
     fn quoted_strings_read_back(text in any::<String>()) {
         let want = Ok(Content::String(text.clone()));
         prop_assert_eq!(unquote(&quote_string(&text)), want.clone());
-        let multi = quote_multi(text.as_bytes(), super::literal::Form::String, "\t");
+        let multi = quote_multi(text.as_bytes(), pravo_cue::syntax::literal::Form::String, "\t");
         prop_assert_eq!(unquote(&multi), want);
     }
 
@@ -253,4 +254,53 @@ proptest! {
     fn quoted_bytes_read_back(bytes in any::<Vec<u8>>()) {
         prop_assert_eq!(unquote(&quote_bytes(&bytes)), Ok(Content::Bytes(bytes)));
     }
+}
+
+#[test]
+fn arguments_are_parted_at_commas_outside_quotes() {
+    let cases: &[(&str, &[(&str, &str)])] = &[
+        ("", &[("", "")]),
+        ("a", &[("", "a")]),
+        ("\"a\"", &[("", "a")]),
+        ("'a'", &[("", "a")]),
+        ("#\"a\"#", &[("", "a")]),
+        ("\"a, b\", c", &[("", "a, b"), ("", "c")]),
+        ("e, short=a|b", &[("", "e"), ("short", "a|b")]),
+        ("file='d.yaml'", &[("file", "d.yaml")]),
+        (
+            "file = \"a=b.json\" , type=json",
+            &[("file", "a=b.json"), ("type", "json")],
+        ),
+        ("a=b=c", &[("a", "b=c")]),
+        ("f(1, 2), [3, 4]", &[("", "f(1, 2)"), ("", "[3, 4]")]),
+        ("a,\n\tb\n", &[("", "a"), ("", "b")]),
+        ("a,", &[("", "a"), ("", "")]),
+        ("it's", &[("", "it's")]),
+    ];
+    for (body, want) in cases {
+        let read = arguments(body);
+        let got: Vec<_> = read.iter().map(|a| (a.key, a.value())).collect();
+        let want: Vec<_> = want.iter().map(|(k, v)| (*k, (*v).to_owned())).collect();
+        assert_eq!(got, want, "{body}");
+    }
+}
+
+#[test]
+fn names_are_found_again_and_say_how_they_begin() {
+    let mut names = Names::new();
+    let texts = ["", "_", "__", "#a", "_#a", "é", "a"].map(str::to_owned);
+    let texts: Vec<String> = texts
+        .into_iter()
+        .chain((0..5000).map(|i| format!("name_{i}")))
+        .collect();
+    let made: Vec<Name> = texts.iter().map(|t| names.intern(t)).collect();
+    assert_eq!(names.len(), texts.len());
+    for (text, name) in texts.iter().zip(made) {
+        assert_eq!(names.lookup(text), Some(name));
+        assert_eq!(names.intern(text), name);
+        assert_eq!(names.get(name), text);
+        assert_eq!(names.first(name), text.bytes().next().unwrap_or(0));
+        assert_eq!(names.is_blank(name), text == "_");
+    }
+    assert_eq!(names.lookup("name_5000"), None);
 }

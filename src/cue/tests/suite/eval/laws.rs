@@ -8,9 +8,9 @@ use pravo_programs::program::{Program, program};
 
 use super::load_with;
 use super::properties::canonical_with;
-use crate::builtin::StandardLibrary;
-use crate::eval::solve::limit::Limits;
-use crate::eval::validate::Config;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::limit::Limits;
+use pravo_cue::eval::validate::Config;
 
 /// The number of programs that each law is checked on.
 const PROGRAMS: u64 = 150;

@@ -5,10 +5,10 @@ mod golden;
 
 use proptest::prelude::*;
 
-use super::{DataStyle, JsonStyle, to_data, write_json, write_yaml};
-use crate::data::Data;
-use crate::data::json_reader::read_json;
-use crate::eval::value::{Data as Of, Val};
+use pravo_cue::builtin::Data;
+use pravo_cue::builtin::read_json;
+use pravo_cue::eval::value::{Data as Of, Val};
+use pravo_cue::print::{DataStyle, JsonStyle, to_data, write_json, write_yaml};
 
 /// Cases are `=== JSON` lines, each followed by the text it is written as.
 fn cases(text: &str) -> Vec<(&str, String)> {
@@ -23,7 +23,7 @@ fn cases(text: &str) -> Vec<(&str, String)> {
 
 #[test]
 fn yaml_is_written_as_recorded() {
-    let all = cases(include_str!("../../../tests/cue/print/yaml.txt"));
+    let all = cases(include_str!("../../../../tests/cue/print/yaml.txt"));
     assert!(all.len() > 100, "the cases are read");
     let wrong: Vec<_> = all
         .iter()
@@ -38,7 +38,7 @@ fn yaml_is_written_as_recorded() {
 
 #[test]
 fn json_is_written_as_recorded() {
-    let all = cases(include_str!("../../../tests/cue/print/json.txt"));
+    let all = cases(include_str!("../../../../tests/cue/print/json.txt"));
     assert!(all.len() > 20, "the cases are read");
     for (input, want) in all {
         let data = read_json(input.as_bytes()).expect("inputs are JSON");

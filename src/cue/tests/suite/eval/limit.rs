@@ -6,14 +6,14 @@ use std::sync::Arc;
 use pravo_archive::Archive;
 
 use super::{load, load_with};
-use crate::builtin::StandardLibrary;
-use crate::eval::model::error::ErrId;
-use crate::eval::model::value::{Data, Val};
-use crate::eval::solve::limit::Limits;
-use crate::eval::solve::validate::Config;
-use crate::eval::view::counters::Counters;
-use crate::print::{Profile, print_value};
-use crate::syntax::format::Style;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::counters::Counters;
+use pravo_cue::eval::error::ErrId;
+use pravo_cue::eval::limit::Limits;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::print::{Profile, print_value};
+use pravo_cue::syntax::format::Style;
 
 /// Returns the error of a text that exceeds the limits.
 fn refused(text: &str, limits: Limits) -> String {

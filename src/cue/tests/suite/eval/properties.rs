@@ -3,11 +3,11 @@
 use proptest::prelude::*;
 
 use super::load;
-use crate::eval::Evaluator;
-use crate::eval::edit::units::{UnitFill, Units};
-use crate::eval::model::kind::ArcType;
-use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::VId;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::kind::ArcType;
+use pravo_cue::eval::units::{UnitFill, Units};
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::eval::vertex::VId;
 
 /// Returns a value without order of fields, order of alternatives and texts of errors.
 pub(super) fn canonical(e: &mut Evaluator, v: VId) -> String {

@@ -1,14 +1,14 @@
 //! Documents and the files of CUE that they come to: `tests/cue/schemas.txtar`.
 
-use super::{kind_of, read};
-use crate::builtin::StandardLibrary;
-use crate::eval::context::Evaluator;
-use crate::eval::package::PackageSource;
-use crate::eval::value::{Data, Val};
-use crate::print::{Profile, print_value};
-use crate::syntax::format::Style;
-use crate::syntax::parser::{Options, parse_data};
 use pravo_archive::Archive;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::decode::jsonschema::{kind_of, read};
+use pravo_cue::eval::context::Evaluator;
+use pravo_cue::eval::package::PackageSource;
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::print::{Profile, print_value};
+use pravo_cue::syntax::format::Style;
+use pravo_cue::syntax::parser::{Options, parse_data};
 use std::sync::Arc;
 
 /// Returns what `cue def` prints for a document, or its errors.

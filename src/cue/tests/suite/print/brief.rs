@@ -1,11 +1,11 @@
 //! Each wrong value gets one block, at the position where it was written.
 
-use crate::builtin::StandardLibrary;
-use crate::eval::Evaluator;
-use crate::eval::package::PackageSource;
-use crate::eval::validate::Config;
-use crate::print::{ReportStyle, write_brief, write_reports};
-use crate::syntax::parser::{Options, parse_file};
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::package::PackageSource;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::print::{ReportStyle, write_brief, write_reports};
+use pravo_cue::syntax::parser::{Options, parse_file};
 use std::sync::Arc;
 
 const GENERATED: &str = "package p

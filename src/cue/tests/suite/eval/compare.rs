@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use super::load_with;
-use crate::builtin::StandardLibrary;
-use crate::eval::model::value::{Data, Val};
-use crate::eval::solve::validate::Config;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
 
 /// Returns the sorted list or its error, and how many vertices there are then.
 fn sorted(list: &str, by: &str) -> (String, usize) {

@@ -1,15 +1,15 @@
 //! Compares the output for whole sources with that in `tests/cue/library` and `tests/cue/print`.
 
-use crate::builtin::StandardLibrary;
-use crate::eval::Evaluator;
-use crate::eval::package::PackageSource;
-use crate::eval::validate::Config;
-use crate::eval::value::{Data, Val};
-use crate::eval::vertex::VId;
-use crate::print::{Profile, Report, ReportStyle, print_value, sort_reports, write_reports};
-use crate::syntax::format::Style;
-use crate::syntax::parser::{Options, parse_file};
 use pravo_archive::Archive;
+use pravo_cue::builtin::StandardLibrary;
+use pravo_cue::eval::Evaluator;
+use pravo_cue::eval::package::PackageSource;
+use pravo_cue::eval::validate::Config;
+use pravo_cue::eval::value::{Data, Val};
+use pravo_cue::eval::vertex::VId;
+use pravo_cue::print::{Profile, Report, ReportStyle, print_value, sort_reports, write_reports};
+use pravo_cue::syntax::format::Style;
+use pravo_cue::syntax::parser::{Options, parse_file};
 use std::path::Path;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Decimals against recorded answers, and their algebra.
 
-use super::parse::parse_decimal;
-use super::{ArithmeticError, Decimal, Number, parse_literal};
+use pravo_cue::number::parse_decimal;
+use pravo_cue::number::{ArithmeticError, Decimal, Number, parse_literal};
 use proptest::prelude::*;
 use std::cmp::Ordering;
 
@@ -14,7 +14,7 @@ fn number(text: &str) -> Number {
 
 #[test]
 fn literals_and_operations_answer_as_recorded() {
-    let cases = include_str!("../../../tests/cue/number/answers.txt");
+    let cases = include_str!("../../../../tests/cue/number/answers.txt");
     let mut count = 0;
     for line in cases
         .lines()
