@@ -188,7 +188,7 @@ fn seeded(cases: u32) -> ProptestConfig {
 }
 
 proptest! {
-    #![proptest_config(seeded(24))]
+    #![proptest_config(seeded(pravo_trials::rounds(5, 24)))]
 
     #[test]
     fn reach_finds_what_a_full_plan_finds(nodes in nodes(), order: u16, anew: Index) {

@@ -244,7 +244,7 @@ fn assert_no_fault(seed: u64, order: Order) {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 40,
+        cases: pravo_trials::rounds(8, 40),
         max_shrink_iters: 0,
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
@@ -276,5 +276,6 @@ fn few_histories_end_in_a_refusal() {
         history.run().unwrap();
         history.is_refused
     };
-    assert!((1..=40).filter(is_refused).count() <= 4);
+    let seeds = u64::from(pravo_trials::rounds(10, 40));
+    assert!((1..=seeds).filter(is_refused).count() as u64 <= seeds / 10);
 }

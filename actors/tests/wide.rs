@@ -35,7 +35,7 @@ fn sketch(layers: &[Vec<Node>], round: usize) -> Sketch {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 6,
+        cases: pravo_trials::rounds(1, 6),
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         ..ProptestConfig::default()
     })]

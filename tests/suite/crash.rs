@@ -1,7 +1,5 @@
 //! `kill -9` in the middle of an apply: nothing is half written, nothing is forgotten, nothing is
 //! left running, and the next apply finishes the work.
-//!
-//! `PRAVO_CRASH_RUNS` says how often (12 without it).
 
 use crate::world::{Dice, PRAVO, World, text};
 use std::collections::BTreeSet;
@@ -224,7 +222,7 @@ fn a_killed_apply_of_a_terraform_folder_leaves_nothing_half_done() {
 }
 
 fn kill_applies(file: &str, text: &str) {
-    let runs: usize = std::env::var("PRAVO_CRASH_RUNS").map_or(12, |n| n.parse().unwrap());
+    let runs = pravo_trials::rounds(4, 12) as usize;
     let until_first = measure(&fresh(file, text));
     let mut dice = Dice(runs as u64 ^ 0x9e37_79b9);
     let mut moments = Vec::new();

@@ -39,7 +39,7 @@ rev:   *"1" | string @tag(rev)
 break: *"no" | "yes" | "provider" | "text" @tag(break)
 
 svc: {
-	for n in list.Range(0, 10, 1) {
+	for n in list.Range(0, SERVICES, 1) {
 		"s\(n)": {
 			passwords: {for p in list.Range(0, 5, 1) {
 				"p\(p)": $random.#Resource.random_password & {length: 24, special: false}
@@ -98,6 +98,11 @@ const COMMANDS: &[(&str, bool)] = &[
     ("destroy -auto-approve", false),
 ];
 
+/// Returns the number of services, each of which has five passwords.
+fn services() -> usize {
+    pravo_trials::rounds(2, 10) as usize
+}
+
 /// The files below a directory.
 fn files(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
@@ -131,7 +136,10 @@ fn passwords(world: &World) -> Vec<String> {
 #[test]
 fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
     let world = World::new("leaks");
-    world.write("estate.cue", ESTATE);
+    world.write(
+        "estate.cue",
+        ESTATE.replace("SERVICES", &services().to_string()),
+    );
     let mut printed = Vec::new();
     let mut secrets = Vec::new();
     // Each version of a file that others can read, with the command that wrote it.
@@ -159,7 +167,7 @@ fn secrets_stand_in_no_text_no_log_and_no_readable_file() {
             }
         }
     }
-    assert_eq!(secrets.len(), 50);
+    assert_eq!(secrets.len(), 5 * services());
     secrets.push(PASS.to_owned());
     for (words, text) in &printed {
         assert_eq!(leak(text, &secrets), None, "printed by pravo {words}");
@@ -224,10 +232,13 @@ fn an_answer_is_searched_only_for_the_secrets_of_its_resource_and_provider() {
     assert_eq!(marked("d"), json!(null));
 }
 
-/// Returns a root with 50 passwords, a failed apply in its log, a stored plan and a plan file `p`.
+/// Returns a root with passwords, a failed apply in its log, a stored plan and a plan file `p`.
 fn with_plans(name: &str) -> (World, Vec<String>) {
     let world = World::new(name);
-    world.write("estate.cue", ESTATE);
+    world.write(
+        "estate.cue",
+        ESTATE.replace("SERVICES", &services().to_string()),
+    );
     for (words, code) in [
         ("init", 0),
         ("apply -auto-approve -t break=yes", 1),
@@ -240,7 +251,7 @@ fn with_plans(name: &str) -> (World, Vec<String>) {
         assert_eq!(output.status.code(), Some(code), "{}", text(&output.stderr));
     }
     let mut secrets = passwords(&world);
-    assert_eq!(secrets.len(), 50);
+    assert_eq!(secrets.len(), 5 * services());
     secrets.extend([PASS, "PRIVATE KEY"].map(str::to_owned));
     (world, secrets)
 }
@@ -269,7 +280,7 @@ fn the_viewer_neither_shows_nor_finds_a_secret() {
         &secrets,
     );
     assert_eq!(viewer.ask("list?q=files/7")["matches"], 1);
-    for secret in &secrets[..50] {
+    for secret in &secrets[..5 * services()] {
         assert_eq!(viewer.ask(&format!("list?q={secret}"))["matches"], 0);
     }
 }
@@ -291,7 +302,11 @@ fn no_export_and_no_answer_to_an_agent_has_a_secret() {
 
     // Terraform's JSON has them, each where its marks say so.
     let document = printed("show p -format terraform-json");
-    assert!(secrets[..50].iter().all(|secret| document.contains(secret)));
+    assert!(
+        secrets[..5 * services()]
+            .iter()
+            .all(|secret| document.contains(secret))
+    );
     let document: serde_json::Value = serde_json::from_str(&document).unwrap();
     let mut changes = document["resource_changes"].as_array().unwrap().iter();
     let used = changes

@@ -5,8 +5,6 @@ use crate::world::{Dice, PRAVO, World, text};
 use std::fmt::Write;
 use std::fs;
 
-const STEPS: usize = 24;
-
 /// What the specification says at one moment.
 struct Estate {
     seed: u64,
@@ -109,7 +107,7 @@ fn a_plan_with_memory_prints_what_a_plan_without_prints() {
             run(&world, "memory", &["apply", "-auto-approve"]).0,
             Some(0)
         );
-        for n in 0..STEPS {
+        for n in 0..pravo_trials::rounds(5, 24) {
             let color = format!("color={}", step(&world, &mut estate, &mut dice));
             world.write("main.cue", estate.text());
             let words = ["plan", "--json", "-t", &color];

@@ -1,7 +1,6 @@
 //! A state that several people and jobs share.
 //!
 //! Tests with `any_store` in their name use the store that `.ci/stores` names; see [`Site::any`].
-//! `PRAVO_TEST_TIMES` multiplies the rounds of races and faults.
 
 mod agent;
 mod approvals;
@@ -191,10 +190,6 @@ fn traffic(estate: &Estate, server: &Server, line: &str) -> Vec<(String, usize)>
 /// Counts the requests that start with a text.
 fn count(requests: &[String], start: &str) -> usize {
     requests.iter().filter(|it| it.starts_with(start)).count()
-}
-
-fn times() -> usize {
-    std::env::var("PRAVO_TEST_TIMES").map_or(1, |text| text.parse().unwrap())
 }
 
 /// Waits for a command. Returns its exit code, -1 after a kill, and all that it printed.

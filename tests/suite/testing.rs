@@ -138,7 +138,7 @@ fn a_kill_at_any_call_leaves_nothing_after_the_cleanup() {
     assert!(total > 20, "{total}");
 
     estate.rules = json!(calls.map(|call| json!({"call": call, "delay": 20})));
-    for call in 1..=total {
+    for call in (1..=total).step_by(pravo_trials::stride()) {
         estate.forget();
         let mut test = estate.start("test");
         wait_until(|| count(&estate) >= call);

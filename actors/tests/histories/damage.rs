@@ -28,7 +28,7 @@ fn things(nodes: &[Node]) -> impl Iterator<Item = usize> {
 }
 
 proptest! {
-    #![proptest_config(seeded(24))]
+    #![proptest_config(seeded(pravo_trials::rounds(5, 24)))]
 
     #[test]
     fn an_object_stays_while_a_user_fails_to_let_go(mut nodes in nodes(), failing: u64, order: u16) {

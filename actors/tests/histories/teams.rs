@@ -376,7 +376,7 @@ impl History {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 150,
+        cases: pravo_trials::rounds(20, 150),
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()

@@ -101,7 +101,7 @@ fn the_sample_reaches_the_last_stage() {
 
 proptest! {
     #![proptest_config(Config {
-        cases: 2000,
+        cases: pravo_trials::rounds(300, 2000),
         rng_seed: RngSeed::Fixed(62),
         failure_persistence: None,
         ..Config::default()

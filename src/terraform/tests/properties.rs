@@ -92,7 +92,7 @@ fn answer(arguments: &str, expression: &str) -> Result<String, Vec<Diagnostic>> 
 
 proptest! {
     #![proptest_config(Config {
-        cases: 3000,
+        cases: pravo_trials::rounds(500, 3000),
         rng_seed: RngSeed::Fixed(62),
         failure_persistence: None,
         ..Config::default()

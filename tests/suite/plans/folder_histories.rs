@@ -296,7 +296,7 @@ impl History {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 3,
+        cases: pravo_trials::rounds(1, 3),
         max_shrink_iters: 0,
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         ..ProptestConfig::default()

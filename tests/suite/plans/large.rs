@@ -277,7 +277,7 @@ fn without_a_whole_journal_every_create_is_in_doubt() {
 #[test]
 fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
     let mut dice = Dice(11);
-    for _ in 0..4 {
+    for _ in 0..pravo_trials::rounds(1, 4) {
         let estate = fresh(&things(400, 1));
         let (apply, calls) = (start(&estate), 100 + dice.index(300));
         wait_until(|| estate.count_asked("apply") >= calls);

@@ -116,7 +116,7 @@ fn run(estate: &Estate, commands: &str) {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 3,
+        cases: pravo_trials::rounds(1, 3),
         max_shrink_iters: 40,
         rng_seed: prop::test_runner::RngSeed::Fixed(1),
         ..ProptestConfig::default()

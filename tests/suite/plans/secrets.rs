@@ -83,7 +83,7 @@ fn resources(flows: &[(&str, String)]) -> String {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 6,
+        cases: pravo_trials::rounds(2, 6),
         rng_seed: RngSeed::Fixed(60),
         max_shrink_iters: 0,
         ..ProptestConfig::default()

@@ -39,10 +39,9 @@ fn after_a_kill_only_what_was_in_flight_is_in_doubt() {
     has(&estate.ends(0, "state locks"), "No locks");
 }
 
-/// `PRAVO_CASES` says how many rounds there are.
 #[test]
 fn signals_at_any_moment_leave_a_state_that_opens() {
-    let rounds = std::env::var("PRAVO_CASES").map_or(6, |text| text.parse().unwrap());
+    let rounds = pravo_trials::rounds(3, 6) as usize;
     let (estate, mut dice) = (fresh(""), Dice(7));
     let mut recorded = 0;
     for round in 0..rounds {

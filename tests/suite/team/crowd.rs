@@ -1,6 +1,6 @@
 //! Two to eight commands at once on one stored plan of a sealed state, with kills at any moment.
 
-use super::{Site, ended, seal, status, store, times};
+use super::{Site, ended, seal, status, store};
 use crate::estate::Estate;
 use crate::plans::{edit, fresh, things};
 use proptest::prelude::*;
@@ -113,7 +113,7 @@ fn check(estate: &Estate, crowd: &[Member], round: usize) {
 fn holds_for(estate: Estate) {
     let (estate, round) = (seal(estate), Cell::new(0));
     let config = Config {
-        cases: 8 * u32::try_from(times()).unwrap(),
+        cases: pravo_trials::rounds(2, 8),
         max_shrink_iters: 0,
         ..Config::default()
     };

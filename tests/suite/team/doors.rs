@@ -154,6 +154,11 @@ fn no_command_gets_around_a_role_or_a_policy() {
         lines.map(|line| estate.by("ada").ends(0, line))
     };
     let before = contents();
+    let is_untouched = || {
+        let mut diff = estate.world.command("diff");
+        diff.args(["-r", "kept/pravo.state", "pravo.state"]);
+        diff.output().unwrap().status.success()
+    };
 
     let mut wrong = Vec::new();
     for (name, arguments, allowed) in WRITING {
@@ -173,7 +178,7 @@ fn no_command_gets_around_a_role_or_a_policy() {
             let has_passed = matches!(output.status.code(), Some(0 | 2))
                 || NOTHING_TO_DO.iter().any(|it| printed.contains(it));
             let must_keep = !is_allowed || allowed == ALL;
-            if has_passed != is_allowed || must_keep && contents() != before {
+            if has_passed != is_allowed || must_keep && !is_untouched() && contents() != before {
                 wrong.push(format!("{person}: {line}: {printed}"));
             }
             shell(

@@ -1,6 +1,6 @@
 //! Applies on a bucket that fails.
 
-use super::{APPLY, MINIO, assert_unlocked, ended, served, times};
+use super::{APPLY, MINIO, assert_unlocked, ended, served};
 use crate::estate::Estate;
 use crate::plans::{edit, things, wait_until};
 use crate::world::{Dice, has, text};
@@ -61,7 +61,8 @@ fn survives_faults(quirks: &[Quirk]) {
     estate.apply();
     estate.forget();
     let (mut round, mut codes) = (0, BTreeMap::<i32, usize>::new());
-    while server.store().injected.values().sum::<usize>() < 500 * times() {
+    while server.store().injected.values().sum::<usize>() < pravo_trials::rounds(120, 500) as usize
+    {
         round += 1;
         edit(&estate, &short(round));
         let mut dice = Dice(round as u64);

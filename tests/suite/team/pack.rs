@@ -119,7 +119,7 @@ fn check_random_histories(is_sealed: bool) {
     ]);
     let history = prop::collection::vec((edits, command, any::<prop::sample::Index>()), 4);
     let mut runner = TestRunner::new(Config {
-        cases: u32::try_from(super::times()).unwrap(),
+        cases: pravo_trials::rounds(1, 1),
         rng_seed: RngSeed::Fixed(is_sealed.into()),
         max_shrink_iters: 0,
         failure_persistence: None,

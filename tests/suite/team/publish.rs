@@ -215,7 +215,7 @@ fn one_more_apply_mends_a_stop_at_any_write() {
     let server = Server::start(&[]);
     let estate = published_in(&server);
 
-    for allowed in 0.. {
+    for allowed in (0..).step_by(pravo_trials::stride()) {
         let line = format!("{APPLY} -var note=n{allowed} -target=test_thing.part[0]");
         let writes = stop_after(&server, allowed);
         let first = estate.run(&Vec::from_iter(line.split(' ')));

@@ -1,6 +1,6 @@
 //! Processes that race for one lock. Each racer is this test program, started once more.
 
-use super::{MINIO, Site, times};
+use super::{MINIO, Site};
 use crate::world::World;
 use pravo_state::meta::Cloud;
 use pravo_state::{Address, ClockAndRng, Lock, Time};
@@ -112,7 +112,7 @@ fn order(racers: &mut [Child], orders: &[(usize, &str)]) -> Vec<usize> {
     orders.iter().map(answer).collect()
 }
 
-fn race(place: &str, rounds: usize) {
+fn race(place: &str, rounds: u32) {
     let world = World::new("races");
     let mut command = world.command(std::env::current_exe().unwrap().to_str().unwrap());
     command
@@ -123,7 +123,7 @@ fn race(place: &str, rounds: usize) {
         .stdout(Stdio::null())
         .stderr(Stdio::piped());
     let mut racers: Vec<Child> = (0..64).map(|_| command.spawn().unwrap()).collect();
-    for round in 0..rounds * times() {
+    for round in 0..pravo_trials::rounds(rounds / 5, rounds) as usize {
         // Every third race is for a lock that a dead command left.
         if round % 3 == 0 {
             order(&mut racers, &[(0, "leave")]);
@@ -165,5 +165,8 @@ fn each_race_on_any_store_has_one_winner() {
         Cloud::Google => SIZES.len(),
         _ => 100,
     };
-    race(&serde_json::to_string(&site.location).unwrap(), rounds);
+    race(
+        &serde_json::to_string(&site.location).unwrap(),
+        rounds as u32,
+    );
 }

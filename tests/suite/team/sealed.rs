@@ -142,7 +142,7 @@ fn work_that_stops_at_any_write_goes_on() {
     ] {
         readers(&estate, people);
         let start = server.store().objects.clone();
-        for allowed in 0.. {
+        for allowed in (0..).step_by(pravo_trials::stride()) {
             server.store().objects = start.clone();
             shell(&estate, "rm -rf people/ada/seen");
             let mut writes = 0;

@@ -1,6 +1,6 @@
 //! Stored plans: their statuses, their applies and their collection.
 
-use super::{APPLY, Site, ended, part, status, store, times, together};
+use super::{APPLY, Site, ended, part, status, store, together};
 use crate::estate::Estate;
 use crate::plans::{edit, fresh, standing, wait_until};
 use crate::world::has;
@@ -226,7 +226,7 @@ fn a_plan_in_use_stays_and_a_killed_apply_leaves_its_marks() {
 #[test]
 fn of_two_applies_at_once_one_does_the_work_or_each_its_part() {
     let estate = fresh("");
-    for round in 0..10 * times() {
+    for round in 0..pravo_trials::rounds(3, 10) as usize {
         edit(
             &estate,
             &format!(

@@ -160,7 +160,7 @@ fn random_turns_with_opentofu_lose_nothing_that_it_has_recorded() {
         1 => Just(Turn::Pravo),
         3 => (0..16_usize).prop_map(Turn::Stopped),
     ];
-    let turns = prop::collection::vec(turn, 20 * super::times());
+    let turns = prop::collection::vec(turn, pravo_trials::rounds(8, 20) as usize);
     let turns = turns
         .new_tree(&mut TestRunner::deterministic())
         .unwrap()

@@ -280,8 +280,7 @@ fn check(root: &Root, seed: u64) -> Result<bool, String> {
     what_is_known_stays(root, &estate, seed)
 }
 
-/// `PRAVO_CASES` in the environment says how many specifications are looked at, `PRAVO_SEED` with
-/// which the first is made.
+/// `PRAVO_SEED` gives the first seed.
 #[test]
 fn random_specifications_lose_nothing() {
     #[expect(
@@ -291,7 +290,7 @@ fn random_specifications_lose_nothing() {
     let number = |name: &str| std::env::var(name).ok()?.parse::<u64>().ok();
     let (first, cases) = (
         number("PRAVO_SEED").unwrap_or(0),
-        number("PRAVO_CASES").unwrap_or(60),
+        u64::from(pravo_trials::rounds(12, 60)),
     );
     let root = unpack("laws", &[]);
     let mut wrong = Vec::new();

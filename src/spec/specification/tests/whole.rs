@@ -224,7 +224,7 @@ fn the_same_objects_exist_when_the_guess_is_switched_off() {
 /// `PROPTEST_RNG_SEED` in the environment asks for other cases.
 fn check_random_specifications(name: &str, guesses: bool) {
     let mut config = ProptestConfig {
-        cases: 128,
+        cases: pravo_trials::rounds(24, 128),
         failure_persistence: None,
         ..ProptestConfig::default()
     };

@@ -3,7 +3,6 @@
 
 use super::{LOCAL, empty, folder, package, remote_outputs, remote_state};
 use crate::estate::Estate;
-use crate::team::times;
 use crate::world::{Dice, text};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +50,7 @@ struct Design {
 #[test]
 fn a_cut_estate_ends_with_the_objects_of_the_uncut_one() {
     let mut deletes = 0;
-    for seed in 1..=4 * times() {
+    for seed in 1..=pravo_trials::rounds(2, 4) {
         let dice = &mut Dice(seed as u64);
         let mut design = Design::new(dice);
         let (cut, uncut) = (empty(), empty());

@@ -62,7 +62,7 @@ fn verdict(
 fn an_opinion_on_one_address_confirms_only_what_the_whole_one_does() {
     let root = unpack("focus", &[]);
     let config = ProptestConfig {
-        cases: 96,
+        cases: pravo_trials::rounds(16, 96),
         failure_persistence: None,
         rng_seed: RngSeed::Fixed(1),
         ..ProptestConfig::default()
