@@ -21,7 +21,7 @@ jobs:
         run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
       - run: .ci/release
       - name: Check that the tag is the version
-        run: test "v$(target/*/release/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
+        run: test "v$(target/*/dist/pravo version | cut -d ' ' -f 2)" = "$GITHUB_REF_NAME"
       - name: Apply a folder with the unpacked archive
         run: |
           tar -xzf target/pravo-*.tar.gz -C "$RUNNER_TEMP" --strip-components 1
@@ -31,7 +31,7 @@ jobs:
           ./pravo apply -auto-approve
       - name: Apply a folder in an empty root directory
         if: runner.os == 'Linux'
-        run: sudo .ci/alone target/*/release/pravo
+        run: sudo .ci/alone target/*/dist/pravo
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
