@@ -279,7 +279,7 @@ fn the_viewer_neither_shows_nor_finds_a_secret() {
         &viewer.everything(&Vec::from_iter(addresses.lines())),
         &secrets,
     );
-    assert_eq!(viewer.ask("list?q=files/7")["matches"], 1);
+    assert_eq!(viewer.ask("list?q=files/1")["matches"], 1);
     for secret in &secrets[..5 * services()] {
         assert_eq!(viewer.ask(&format!("list?q={secret}"))["matches"], 0);
     }
