@@ -19,7 +19,7 @@ mod types;
 mod undeclared;
 
 pub use applied::applied_records;
-pub use skipped::{Skipped, SkippedText};
+pub use skipped::{Content, Gap, Replay, Skipped, SkippedText};
 pub use types::Installed;
 pub(crate) use types::{Typed, Types};
 

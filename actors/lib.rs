@@ -42,7 +42,7 @@ mod writes;
 
 pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
-pub use graph::{Installed, Skipped, SkippedText, applied_records};
+pub use graph::{Content, Gap, Installed, Replay, Skipped, SkippedText, applied_records};
 pub use install::{Found, FoundPlugins, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;

@@ -58,23 +58,30 @@ pub struct Trunk {
     pub is_unattended: bool,
     /// True if this job counts as the newest, whatever has come before it.
     pub allows_older: bool,
+    /// True if a change needs no proof that a queue of the skipped commits would make it too.
+    pub allows_skipped: bool,
 }
 
 impl Trunk {
     /// Returns the last finished job, if a commit may lie between that and the job of `holder`.
+    /// It has neither a commit nor a number if no job has finished.
     pub fn skipped_since(&self, holder: &Holder, newest: &Newest) -> Option<Finished> {
-        let finished = newest.last_finished()?;
+        let finished = newest.last_finished().unwrap_or_default();
         let rank = Rank {
             trunk: self,
             holder,
         };
 
+        let parents = rank.header().parents;
+        let numbers = finished.number.zip(holder.sequence);
+        let has_next_number = numbers.map(|(last, own)| own <= last.saturating_add(1));
         let is_next = match (finished.commit.as_deref(), rank.commit()) {
-            (Some(last), Some(own)) => last == own || rank.parent().as_deref() == Some(last),
-            _ => match finished.number.zip(holder.sequence) {
-                Some((last, own)) => own <= last.saturating_add(1),
-                None => true,
-            },
+            (Some(last), Some(own)) if last == own || parents == [last] => true,
+            // Either parent of a merge may have been the trunk. Without git there are no parents.
+            (Some(last), Some(_)) => {
+                parents.first().is_none_or(|it| it == last) && has_next_number == Some(true)
+            }
+            _ => has_next_number.unwrap_or(parents.is_empty()),
         };
         (!is_next && !rank.is_older_than(&finished)).then_some(finished)
     }
@@ -114,10 +121,6 @@ impl<'a> Rank<'a> {
     fn header(self) -> CommitHeader {
         let header = self.commit().map(|own| self.trunk.ancestry.header(own));
         header.unwrap_or_default()
-    }
-
-    fn parent(self) -> Option<String> {
-        self.header().parents.into_iter().next()
     }
 
     pub(crate) fn relations(self, commits: BTreeSet<&str>) -> BTreeMap<&str, Relation> {
@@ -195,10 +198,10 @@ impl<'a> Rank<'a> {
             marked_at: Some(now),
         });
 
-        // The first job knows of no skipped commit, but may be skipped itself.
+        // Without this field, the mark would be taken for that of a finished job.
         let before_first = || Finished {
-            commit: self.parent(),
-            number: self.holder.sequence.map(|it| it.saturating_sub(1)),
+            first_commit_at: self.header().time,
+            ..Finished::default()
         };
         Newest {
             commit,
@@ -217,6 +220,7 @@ impl<'a> Rank<'a> {
         let finished = Finished {
             commit: self.commit().map(str::to_owned),
             number: self.holder.sequence.or(last.and_then(|it| it.number)),
+            first_commit_at: None,
         };
         Newest {
             finished: Some(finished),

@@ -2,6 +2,7 @@
 
 mod changed;
 mod commands;
+mod configured;
 mod constraints;
 mod describe;
 mod diff;
@@ -29,6 +30,7 @@ use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
 use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Term, Time};
 
+pub(crate) use configured::Configured;
 pub(crate) use describe::{Description, Match};
 use ephemerals::EphemeralStatus;
 pub(crate) use ephemerals::{EphemeralCall, Next};

@@ -33,7 +33,7 @@ pub(crate) struct Open {
 }
 
 /// The nodes that decide each container, by its path. The package has the empty path.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Deciders(FxHashMap<String, Vec<Address>>);
 
 impl Deciders {

@@ -75,7 +75,7 @@ pub(super) async fn apply_plan(
     let later = options.later.take();
     let is_saved = later.is_some();
     if is_saved {
-        for warning in context.graph.check_skipped(&plan)? {
+        for warning in context.graph.check_skipped(&plan, context.trunk.as_ref())? {
             context.progress.emit(Event::Diagnosed {
                 addr: None,
                 diagnostic: Diagnostic::warning(warning),

@@ -170,10 +170,9 @@ impl<'a> PlanRun<'a> {
         self.refuse_stranded_users(&plan)?;
         self.refuse_split_namesakes(&plan)?;
 
-        let warnings = self.context.graph.check_skipped(&plan)?;
-        plan.warnings.extend(warnings);
-
         plan.seen.is_whole = is_whole;
+        plan.seen.is_selected = !is_whole && self.options.branch.is_none();
+        self.check_skipped(&mut plan)?;
         if !drift {
             self.note_running_applies(&mut plan).await?;
             self.note_commits(&mut plan);

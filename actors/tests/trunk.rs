@@ -12,7 +12,7 @@ use crate::testing::cloud::Mishap;
 use crate::testing::estate::Sketch;
 use crate::writes::Writes;
 use commits::{Dice, Text};
-use job::{Ending, Job, Order};
+use job::{Ending, Job, Order, Setup};
 use pravo_plan::Refresh;
 use proptest::prelude::*;
 use queue::Queue;
@@ -45,10 +45,23 @@ enum Fault {
     NeverEnds,
 }
 
+/// A circumstance that makes a history harder.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Trouble {
+    None,
+    /// Some clones are shallow, and some commits can be evaluated only by their own jobs.
+    Gaps,
+    /// The same, and the jobs have `-allow-skipped`.
+    IgnoredGaps,
+    /// The names of objects pass from one address to another.
+    PassedNames,
+}
+
 struct History {
     world: Arc<World>,
     dice: Dice,
     order: Order,
+    trouble: Trouble,
     texts: Vec<Text>,
     commits: Vec<Sketch>,
     queue: Queue,
@@ -65,10 +78,13 @@ struct History {
 }
 
 impl History {
-    fn new(seed: u64, order: Order) -> Self {
+    fn new(seed: u64, order: Order, trouble: Trouble) -> Self {
         let mut dice = Dice::new(seed);
         let (texts, mut queue) = loop {
-            let texts = commits::random(&mut dice, COMMITS + 1);
+            let texts = match trouble {
+                Trouble::PassedNames => commits::passing_names(&mut dice, COMMITS + 1),
+                _ => commits::random(&mut dice, COMMITS + 1),
+            };
             if let Some(queue) = Queue::run(&texts) {
                 break (texts, queue);
             }
@@ -78,7 +94,7 @@ impl History {
         let commits = Vec::from_iter(texts.iter().map(Text::sketch));
 
         let world = Arc::new(World::new());
-        let first = Job::start(&world, &commits, 0, order, false, &[]);
+        let first = Job::start(&world, &commits, 0, Setup::new(order), &[]);
         first.run(u64::MAX);
         assert_eq!(first.ending(), Ending::Succeeded);
         queue.check_turn(&world, 0).unwrap();
@@ -88,6 +104,7 @@ impl History {
             world,
             dice,
             order,
+            trouble,
             texts,
             commits,
             queue,
@@ -134,17 +151,18 @@ impl History {
             self.newest = (commit, false);
         }
 
-        let may_wait = !self.dice.one_in(6);
-        self.lines
-            .push(format!("job {commit} starts; it may wait: {may_wait}"));
-        let job = Job::start(
-            &self.world,
-            &self.commits,
-            commit,
-            self.order,
-            may_wait,
-            &self.running,
-        );
+        let mut setup = Setup::new(self.order);
+        setup.may_wait = !self.dice.one_in(6);
+        setup.allows_skipped = self.trouble == Trouble::IgnoredGaps;
+        if matches!(self.trouble, Trouble::Gaps | Trouble::IgnoredGaps) {
+            let is_shallow = self.dice.one_in(2);
+            setup.unread = (0..commit)
+                .filter(|_| is_shallow || self.dice.one_in(3))
+                .collect();
+        }
+
+        self.lines.push(format!("job {commit} starts: {setup:?}"));
+        let job = Job::start(&self.world, &self.commits, commit, setup, &self.running);
         self.running.push(job);
     }
 
@@ -232,8 +250,8 @@ impl History {
     }
 }
 
-fn assert_no_fault(seed: u64, order: Order) {
-    let mut history = History::new(seed, order);
+fn assert_no_fault(seed: u64, order: Order, trouble: Trouble) {
+    let mut history = History::new(seed, order, trouble);
     if let Err(fault) = history.run() {
         panic!(
             "{fault:?} with the seed {seed}:\n{}",
@@ -253,26 +271,46 @@ proptest! {
 
     #[test]
     fn jobs_with_numbers_end_as_a_queue(seed: u64) {
-        assert_no_fault(seed, Order::Numbers);
+        assert_no_fault(seed, Order::Numbers, Trouble::None);
+    }
+
+    #[test]
+    fn jobs_that_lack_commits_stop_or_end_as_a_queue(seed: u64) {
+        assert_no_fault(seed, Order::Numbers, Trouble::Gaps);
+    }
+
+    #[test]
+    fn no_job_makes_an_object_whose_name_another_address_still_has(seed: u64) {
+        assert_no_fault(seed, Order::Numbers, Trouble::PassedNames);
     }
 
     #[test]
     fn jobs_with_all_commits_end_as_a_queue(seed: u64) {
-        assert_no_fault(seed, Order::Ancestry);
+        assert_no_fault(seed, Order::Ancestry, Trouble::None);
     }
 }
 
 #[test]
 fn jobs_that_know_no_order_lose_and_undo_commits() {
-    let mut faults = (1..=200).filter_map(|seed| History::new(seed, Order::Unknown).run().err());
+    let mut faults = (1..=200).filter_map(|seed| {
+        History::new(seed, Order::Unknown, Trouble::None)
+            .run()
+            .err()
+    });
     assert!(faults.any(|it| it == Fault::UndoneCommit));
     assert!(faults.any(|it| it == Fault::LostCommit));
 }
 
 #[test]
+fn jobs_that_need_no_proof_destroy_what_a_queue_keeps() {
+    let run = |seed| History::new(seed, Order::Numbers, Trouble::IgnoredGaps).run();
+    assert!((1..=200).any(|seed| matches!(run(seed), Err(Fault::Destroyed(_)))));
+}
+
+#[test]
 fn few_histories_end_in_a_refusal() {
     let is_refused = |seed: &u64| {
-        let mut history = History::new(*seed, Order::Numbers);
+        let mut history = History::new(*seed, Order::Numbers, Trouble::None);
         history.run().unwrap();
         history.is_refused
     };

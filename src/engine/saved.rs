@@ -245,6 +245,7 @@ fn start_unless_stale(
             ancestry: context.ancestry(),
             is_unattended: false,
             allows_older: request.options.allow_older,
+            allows_skipped: request.options.allow_skipped,
         }),
         ..Options::default()
     };

@@ -395,6 +395,14 @@ impl Change {
         self.reasons.iter().any(gains)
     }
 
+    /// Returns true if its present object is destroyed, replaced or forgotten.
+    pub fn gives_up_object(&self) -> bool {
+        matches!(
+            self.action,
+            Action::Delete | Action::Replace | Action::Forget
+        ) && !self.gone
+    }
+
     /// Returns true if it destroys the present object of its record.
     pub fn destroys_object(&self) -> bool {
         match self.action {

@@ -64,14 +64,7 @@ fn entries(plan: &Plan) -> impl Iterator<Item = &Change> {
 
 /// Returns true if a change gives up its present object, or a deposed one.
 fn loses_object(change: &Change) -> bool {
-    change.mode == Mode::Managed && (gives_up_present(change) || !change.extras.deposed.is_empty())
-}
-
-fn gives_up_present(change: &Change) -> bool {
-    matches!(
-        change.action,
-        Action::Delete | Action::Replace | Action::Forget
-    ) && !change.gone
+    change.mode == Mode::Managed && (change.gives_up_object() || !change.extras.deposed.is_empty())
 }
 
 fn covers_loss(shown: &Change, change: &Change) -> bool {
@@ -84,7 +77,7 @@ fn covers_loss(shown: &Change, change: &Change) -> bool {
     let covers_deposed = deposed.len() <= shown.extras.deposed.len()
         && deposed.iter().all(|id| shown.extras.deposed.contains(id));
 
-    covers_deposed && (covers_present || !gives_up_present(change))
+    covers_deposed && (covers_present || !change.gives_up_object())
 }
 
 fn covers_change(shown: &Change, change: &Change) -> bool {

@@ -30,8 +30,9 @@ pub struct Sequence {
     pub marked_at: Option<Time>,
 }
 
-/// A job that has applied all of its commit. The commits after it may have been skipped.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A job that has applied all of its commit. The commits after it may have been skipped. Until
+/// there is such a job, it has neither a commit nor a number.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finished {
     /// Its commit, if it ran in a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,6 +40,9 @@ pub struct Finished {
     /// The highest `-sequence` up to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<u64>,
+    /// The time of the first job's commit, while no job has finished.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_commit_at: Option<Time>,
 }
 
 impl Newest {
@@ -47,6 +51,7 @@ impl Newest {
         let marked = (*self != Self::default()).then(|| Finished {
             commit: self.commit.clone(),
             number: self.sequence.as_ref().map(|it| it.number),
+            first_commit_at: None,
         });
         self.finished.clone().or(marked)
     }

@@ -60,7 +60,7 @@ pub use host::{
 };
 pub use limits::MAX_BYTES;
 pub use module::files::{
-    configuration_files, has_only_settings, is_configuration_file, is_override,
+    configuration_files, has_only_settings, import_blocks, is_configuration_file, is_override,
 };
 pub use module::resource::Category;
 pub use moves::{Fate, Moves, parse_address};

@@ -1,25 +1,33 @@
-//! Compares a plan with what a queue would have done after the skipped commits.
+//! Proves that each change of a plan is what a queue would do after the skipped commits.
+//!
+//! An update needs no proof. A create needs that no commit imports its object. To give up an object
+//! needs that every commit was evaluated, and that none of them edits or keeps that object.
 
-use super::{Course, Skipped, Trace};
+use super::trace::{Course, Doubt, Trace};
+use super::{Gap, Skipped, Way};
 use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
-use crate::trunk::given_way;
+use crate::trunk::{Trunk, given_way};
 use pravo_plan::{Action, Change, Plan};
 use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Diagnostic, Mode, Severity};
-use std::collections::HashMap;
+use pravo_state::{Address, Diagnostic, Mode};
+use std::collections::BTreeMap;
 
-/// The maximum number of resources that a message names.
+/// The maximum number of resources that a refusal names.
 const MOST_NAMED: usize = 10;
 
 impl ResourceGraph {
-    /// Returns warnings about the deletes of a plan that could not be compared.
+    /// Returns warnings about the commits that were passed over, or that `-allow-skipped` ignores.
     ///
     /// # Errors
-    /// Fails if the plan would destroy or duplicate an object that a queue keeps.
-    pub(crate) fn check_skipped(&self, plan: &Plan) -> Result<Vec<String>, RunError> {
+    /// Fails if a change lacks its proof.
+    pub(crate) fn check_skipped(
+        &self,
+        plan: &Plan,
+        trunk: Option<&Trunk>,
+    ) -> Result<Vec<String>, RunError> {
         let Some(skipped) = &self.skipped else {
             return Ok(Vec::new());
         };
@@ -30,20 +38,48 @@ impl ResourceGraph {
             skipped,
             successors: Successors::of(&self.nodes),
             changes: by_home.collect(),
+            is_whole: plan.seen.is_whole,
         };
-
         check.refuse_new_records()?;
-        let records = skipped
-            .traces()
-            .filter_map(|(home, trace)| Some(refusal(trace, &check.objection(home, trace)?)));
-        let imports = skipped
-            .imports
-            .iter()
-            .filter_map(|trace| Some(refusal(trace, &check.objection_to_create(trace)?)));
-        match RunError::all(records.chain(imports).collect()) {
-            Some(error) => Err(error),
-            None => check.report_gaps(plan),
+
+        let mut objections = check.objections();
+        let mut warnings = check.warnings_of_broken_commits();
+        if trunk.is_some_and(|it| it.allows_skipped) {
+            let allowed =
+                |it: Diagnostic| format!("-allow-skipped: {}", it.summary.trim_end_matches(':'));
+            warnings.extend(objections.drain(..).map(allowed));
         }
+
+        let errors = objections
+            .into_iter()
+            .take(MOST_NAMED)
+            .map(Skipped::refusal);
+        RunError::all(errors.collect()).map_or(Ok(warnings), Err)
+    }
+}
+
+impl Skipped {
+    /// Returns an error that names a skipped commit, and says how to get past it.
+    pub fn objection(commit: &str, deed: &str) -> Diagnostic {
+        let summary = format!("the skipped commit {} {deed}", short_hash(commit));
+        Diagnostic::error(summary).with_help(advice(commit))
+    }
+
+    /// Like [`Skipped::objection`], for a commit that can't be evaluated.
+    pub fn unreadable(commit: &str, causes: &[Diagnostic]) -> Diagnostic {
+        let summary = format!(
+            "the skipped commit {} can't be evaluated here:",
+            short_hash(commit)
+        );
+        Diagnostic::error(summary)
+            .with_causes(causes)
+            .with_help(advice(commit))
+    }
+
+    /// Returns the error with which a job stops for want of a proof.
+    pub fn refusal(objection: Diagnostic) -> RunError {
+        let help = "if the skipped commits will never be applied, pass -allow-skipped";
+        given_way(objection.with_help(help), codes::SKIPPED_COMMIT)
     }
 }
 
@@ -52,19 +88,53 @@ struct Check<'a> {
     skipped: &'a Skipped,
     successors: Successors,
     /// The changes of resources, by the addresses at which applies have left their records.
-    changes: HashMap<&'a Address, &'a Change>,
+    changes: BTreeMap<&'a Address, &'a Change>,
+    is_whole: bool,
 }
 
 impl Check<'_> {
-    /// Fails if the plan destroys the object of a record that came after the replay.
+    fn objections(&self) -> Vec<Diagnostic> {
+        let skipped = self.skipped;
+        let mut found = Vec::new();
+        for (home, ways) in &skipped.ways {
+            let to_way = ways.iter().find_map(|it| self.objection_to_way(home, it));
+            found.extend(to_way.or_else(|| self.objection_to_loss(home)));
+        }
+
+        found.extend(
+            skipped
+                .imports
+                .iter()
+                .filter_map(|it| self.objection_to_create(it)),
+        );
+        for (commit, open) in &skipped.open_imports {
+            let mut inside = self
+                .created()
+                .filter(|it| open.around(it.as_str()).next().is_some());
+            found.extend(
+                inside
+                    .next()
+                    .map(|it| self.objection(commit, "may import", it)),
+            );
+        }
+
+        found.extend(
+            skipped
+                .gaps
+                .iter()
+                .rev()
+                .find_map(|it| self.objection_to_gap(it)),
+        );
+        found
+    }
+
+    /// Fails if the plan gives up the object of a record that came after the replay.
     fn refuse_new_records(&self) -> Result<(), RunError> {
-        let is_new = |(home, change): &(&&Address, &&Change)| {
-            change.destroys_object()
-                && change.extras.imported.is_none()
-                && !self.skipped.replayed.contains(**home)
+        let is_new = |home: &&Address| {
+            !self.changes[home].extras.is_planned_import && !self.skipped.ways.contains_key(*home)
         };
-        match self.changes.iter().find(is_new) {
-            Some((home, _)) => Err(RunError::stale(
+        match self.given_up().find(is_new) {
+            Some(home) => Err(RunError::stale(
                 false,
                 &[format!("{} is new", self.graph.spell(home))],
                 &self.graph.spelling.commands,
@@ -73,97 +143,131 @@ impl Check<'_> {
         }
     }
 
-    /// Says how the plan of a record differs from that of a queue, if that does harm.
-    fn objection(&self, home: &Address, trace: &Trace) -> Option<String> {
+    /// Objects if the plan leaves a record in another place than a queue does.
+    fn objection_to_way(&self, home: &Address, way: &Way) -> Option<Diagnostic> {
+        let Way { trace, end, .. } = way;
         let change = self.changes.get(home);
         let is_destroyed = change.is_some_and(|it| it.destroys_object());
-        let destroying = |verb| {
-            is_destroyed.then(|| {
-                format!(
-                    "{verb} {}, which this plan destroys",
-                    self.graph.spell(home)
-                )
-            })
-        };
+        let is_in_use = change.map_or(self.is_whole, |it| !it.removed);
+        let is_misused = is_destroyed || way.is_certain && is_in_use;
 
-        match trace.course {
-            Course::Destroyed => None,
-            Course::Forgotten => destroying("forgets"),
-            Course::Undecided => destroying("may move"),
-            Course::Recorded => {
-                let planned = change.map_or(home, |it| &it.address);
-                let fate = trace.fate(&self.graph.undeclared);
-                match self.destination(&fate.address) {
-                    Some(to) if to != planned => {
-                        let moved = &trace.address;
-                        Some(format!(
-                            "moves {} to {}, which this plan can't do",
-                            self.graph.spell(home),
-                            self.graph.spell(moved)
-                        ))
-                    }
-                    None if fate.lifecycle.is_some_and(|it| it.forget) => destroying("keeps"),
-                    _ => None,
-                }
+        let verb = match trace.course {
+            Course::Forgotten if is_misused => "forgets",
+            Course::Undecided if is_destroyed => "may move",
+            _ if end.course == Course::Supplanted && is_misused => {
+                "lets an import take the place of"
             }
-        }
+            Course::Recorded if is_destroyed && end.is_protected() && !trace.commit.is_empty() => {
+                "keeps"
+            }
+            Course::Recorded if trace.address != *home => {
+                let to = self.destination(trace)?;
+                let is_missed = to != change.map_or(home, |it| &it.address);
+                let deed = format!(
+                    "moves {} to {}, which this plan can't do",
+                    self.graph.spell(home),
+                    self.graph.spell(&trace.address)
+                );
+                let does_harm = is_missed && (is_misused || self.creates(to));
+                return does_harm.then(|| Skipped::objection(&trace.commit, &deed));
+            }
+            _ => return None,
+        };
+        Some(self.objection(&trace.commit, verb, home))
     }
 
-    /// Says so if the plan creates what a queue would have imported.
-    fn objection_to_create(&self, trace: &Trace) -> Option<String> {
-        let address = self.destination(&trace.fate(&self.graph.undeclared).address)?;
-        let change = self.changes.get(address)?;
-        let is_created = change.action == Action::Create && !change.gone;
-        (is_created && trace.course == Course::Recorded).then(|| {
-            format!(
-                "imports {}, which this plan creates",
-                self.graph.spell(address)
-            )
-        })
+    /// Objects if the plan gives up an object that a queue would have changed first.
+    fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
+        self.changes.get(home).filter(|it| it.gives_up_object())?;
+        let (commit, verb) = self.doubts(home).rev().find_map(|doubt| match doubt {
+            Doubt::Edit { commit, .. } => Some((commit, "edits")),
+            Doubt::Unknown { commit } => Some((commit, "may edit")),
+            Doubt::Unprotected { commit } => Some((commit, "lifts the protection of")),
+            Doubt::Unread(_) => None,
+        })?;
+        Some(self.objection(commit, verb, home))
     }
 
-    /// Returns the address of the resource that takes the record at an address.
-    fn destination(&self, address: &Address) -> Option<&Address> {
+    /// Objects if the plan creates what a queue would have imported.
+    fn objection_to_create(&self, import: &Trace) -> Option<Diagnostic> {
+        let address = self.destination(import)?;
+        (import.course == Course::Recorded && self.creates(address))
+            .then(|| self.objection(&import.commit, "imports", address))
+    }
+
+    fn objection_to_gap(&self, gap: &Gap) -> Option<Diagnostic> {
+        let is_gap = |doubt: &Doubt| matches!(doubt, Doubt::Unread(it) if **it == *gap);
+        let lost = Vec::from_iter(self.given_up().filter(|it| self.doubts(it).any(is_gap)));
+        let created = Vec::from_iter(self.created().filter(|_| gap.may_import));
+
+        let (verb, nodes) = [("keep", lost), ("import", created)]
+            .into_iter()
+            .find(|(_, nodes)| !nodes.is_empty())?;
+        let names = self.graph.spelling.few(nodes, MOST_NAMED);
+
+        let mut error = gap.error.clone();
+        error.add_subject(&format!("a queue may {verb} {names}"));
+        Some(error)
+    }
+
+    fn warnings_of_broken_commits(&self) -> Vec<String> {
+        let warning = |commit: &String| {
+            let commit = short_hash(commit);
+            format!("the skipped commit {commit} has errors, and is passed over")
+        };
+        let matters = self.given_up().next().is_some();
+        self.skipped
+            .broken
+            .iter()
+            .filter(|_| matters)
+            .map(warning)
+            .collect()
+    }
+
+    fn objection(&self, commit: &str, verb: &str, node: &Address) -> Diagnostic {
+        let planned = match self.changes.get(node).map(|it| it.action) {
+            Some(Action::Create) => "creates",
+            Some(Action::Delete) => "destroys",
+            Some(Action::Replace) => "replaces",
+            Some(Action::Forget) => "forgets",
+            _ => "goes on using",
+        };
+        let node = self.graph.spell(node);
+        Skipped::objection(commit, &format!("{verb} {node}, which this plan {planned}"))
+    }
+
+    fn doubts(&self, home: &Address) -> impl DoubleEndedIterator<Item = &Doubt> {
+        let ways = self.skipped.ways.get(home).into_iter().flatten();
+        ways.flat_map(|it| &it.trace.doubts)
+    }
+
+    fn given_up(&self) -> impl Iterator<Item = &Address> {
+        let lost = self.changes.iter().filter(|(_, it)| it.gives_up_object());
+        lost.map(|(home, _)| *home)
+    }
+
+    fn created(&self) -> impl Iterator<Item = &Address> {
+        self.changes.keys().copied().filter(|it| self.creates(it))
+    }
+
+    fn creates(&self, address: &Address) -> bool {
+        let change = self.changes.get(address);
+        change.is_some_and(|it| it.action == Action::Create && !it.gone)
+    }
+
+    /// Returns the address of the resource that takes a record after the skipped commits.
+    fn destination(&self, trace: &Trace) -> Option<&Address> {
+        let address = &trace.fate(&self.graph.undeclared).address;
         let graph = &self.graph.graph;
         let index = graph.index(address).or(self.successors.get(address))?;
         Some(graph.address(index))
     }
-
-    fn report_gaps(&self, plan: &Plan) -> Result<Vec<String>, RunError> {
-        let changes = plan.changes.iter();
-        let deleted = changes.filter(|it| it.removed && it.destroys_object());
-        let deleted = Vec::from_iter(deleted.map(|it| &it.address));
-        if deleted.is_empty() {
-            return Ok(Vec::new());
-        }
-
-        let names = self.graph.spelling.few(deleted, MOST_NAMED);
-        let mut warnings = Vec::new();
-        for gap in &self.skipped.gaps {
-            let mut gap = gap.clone();
-            gap.add_subject(&format!("a skipped commit may keep {names}"));
-            if gap.severity == Severity::Error {
-                return Err(given_way(gap, codes::SKIPPED_COMMIT));
-            }
-            warnings.push(gap.summary);
-        }
-        Ok(warnings)
-    }
 }
 
-fn refusal(trace: &Trace, objection: &str) -> RunError {
-    let commit = short_hash(&trace.commit);
-    let summary = format!("the skipped commit {commit} {objection}");
-    let diagnostic = Diagnostic::error(summary).with_help(Skipped::advice(&commit));
-    given_way(diagnostic, codes::SKIPPED_COMMIT)
-}
-
-impl Skipped {
-    /// Says how to get past a skipped commit.
-    pub fn advice(commit: &str) -> String {
-        format!(
-            "run the jobs up to commit {commit} first, in their order and with -allow-older if they \
-             are superseded; then run this job again"
-        )
-    }
+fn advice(commit: &str) -> String {
+    format!(
+        "run the jobs up to commit {} first, in their order and with -allow-older if they are \
+         superseded; then run this job again",
+        short_hash(commit)
+    )
 }

@@ -1,45 +1,37 @@
-//! Reads the moves, removals, imports and policies that one skipped commit declares.
+//! Reads the resources, moves, removals, imports and policies that one commit declares.
 
-use super::{Course, Trace};
-use crate::graph::open::{Deciders, decide_by_records};
-use crate::graph::{Installed, Types};
-use pravo_spec::{FormerName, NodeDecl, OpenContainer, SpecErrors, Specified, Undeclared};
-use pravo_state::policy::{Rule, Rules};
-use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Mode};
+use super::trace::{Course, Doubt, Trace};
+use crate::evaluator::state::{Configured, EvalState, PlanInput};
+use crate::graph::ResourceGraph;
+use crate::graph::open::Deciders;
+use crate::known::Known;
+use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
+use pravo_state::policy::Rules;
+use pravo_state::{Address, Mode, Name, Record, Time};
 use pravo_store::Records;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-/// The declarations that some skipped commits in a row have in common.
+/// The declarations of one commit.
 pub struct SkippedText {
-    /// These commits, the newest first.
-    commits: Vec<String>,
-    resources: BTreeMap<Address, Arc<NodeDecl>>,
+    /// True if its files have an import that this job's commit may lack.
+    pub may_import: bool,
+    pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
+    /// The configuration of each resource that has no errors.
+    pub(super) configs: HashMap<Address, Configured>,
     /// The resources by the addresses in their `$from`.
     successors: HashMap<Address, Arc<NodeDecl>>,
     undeclared: Arc<Undeclared>,
     /// The containers that the records do not decide, and the addresses that a `$from` in them may
     /// name.
-    open: Deciders,
+    pub(super) open: Deciders,
     former: Vec<FormerName>,
-    rules: Rules,
+    pub(super) rules: Rules,
 }
 
 impl SkippedText {
-    /// Finds the resources of a commit, with the recorded values where it needs any.
-    ///
-    /// # Errors
-    /// Fails if the text is wrong with these values.
-    pub fn read(
-        commit: String,
-        spec: &mut dyn Specified,
-        installed: &BTreeMap<String, Installed>,
-        records: &Records,
-    ) -> Result<Self, SpecErrors> {
-        if spec.declarations().open.iter().any(OpenContainer::waits) {
-            decide_by_records(spec, &BTreeMap::new(), records, &Types::new(installed))?;
-        }
+    /// Takes the declarations of a specification, without any configuration.
+    pub(super) fn declared_by(spec: &mut dyn Specified) -> Self {
         let former = spec.evaluated().map(|root| root.former_names());
 
         let declared = spec.declarations();
@@ -53,66 +45,72 @@ impl SkippedText {
             successors.extend(from.map(|it| (it.clone(), Arc::clone(node))));
         }
 
-        Ok(Self {
-            commits: vec![commit],
+        Self {
+            may_import: false,
             resources: resources
                 .map(|it| (it.address.clone(), Arc::clone(it)))
                 .collect(),
+            configs: HashMap::new(),
             successors,
             undeclared: Arc::clone(&declared.undeclared),
             open,
             former: former.unwrap_or_default(),
             rules: declared.rules.clone(),
-        })
+        }
     }
 
-    /// Adds the commit before its others, which has the same text.
-    pub fn add_parent(&mut self, commit: String) {
-        self.commits.push(commit);
+    /// Evaluates each resource with the recorded values of all others.
+    pub(super) fn configure(
+        &mut self,
+        spec: Box<dyn Specified>,
+        graph: &Arc<ResourceGraph>,
+        records: Records,
+    ) {
+        let mut state = EvalState::new(spec, Arc::clone(graph), None);
+        state.load(PlanInput::of(Known::new(graph, records), Time::EPOCH));
+
+        for &index in &graph.sorted {
+            if let Some(config) = state.arguments_of(index) {
+                let address = graph.nodes[index].decl.address.clone();
+                self.configs.insert(address, config);
+            }
+        }
     }
 
-    /// Returns its policies, each with its name for messages.
-    pub fn rules(&self) -> impl Iterator<Item = (String, Rule)> {
-        let commit = short_hash(self.first_commit());
-        let named = move |address| format!("{address} of the skipped commit {commit}");
-        let rules = self.rules.iter();
-        rules.map(move |(address, rule)| (named(address), rule.clone()))
+    pub(super) fn digest_of(&self, address: &Address) -> Option<Name> {
+        Some(self.configs.get(address)?.digest.clone())
     }
 
-    pub(super) fn is_of(&self, commit: &str) -> bool {
-        self.commits.iter().any(|it| it == commit)
-    }
-
-    fn first_commit(&self) -> &str {
-        self.commits.last().expect("a text has a commit")
-    }
-
-    /// Returns the records that its imports would have made.
-    pub(super) fn imports(&self) -> impl Iterator<Item = Trace> {
-        let importing = self.resources.values().filter(|it| it.imports);
-        importing.map(|node| Trace {
-            address: node.address.clone(),
-            type_name: node.resource_type.type_name.clone(),
-            lifecycle: node.extras.lifecycle.recorded_lifecycle(None),
-            course: Course::Recorded,
-            commit: self.first_commit().to_owned(),
-        })
-    }
-
-    /// Returns what the apply of this text would have made of a record.
-    pub(super) fn follow(&self, trace: Trace) -> Trace {
-        if trace.has_ended() {
-            return trace;
+    /// Returns what the apply of this text, as that of `commit`, would have made of a record.
+    pub(super) fn follow(&self, commit: &Name, trace: &Trace, record: Option<&Record>) -> Trace {
+        let mut next = self.apply_to(trace);
+        if next.differs_from(trace) || next.course != trace.course {
+            next.commit = commit.clone();
+        }
+        if next.course != Course::Recorded {
+            return next;
         }
 
-        let mut next = self.apply_to(trace.clone());
-        if next.differs_from(&trace) {
-            next.commit = self.first_commit().to_owned();
+        let commit = commit.clone();
+        match self.configs.get(&next.address) {
+            Some(config) if next.applied.as_ref() == Some(&config.digest) => {}
+            Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
+            Some(config) => {
+                let digest = config.digest.clone();
+                next.doubt(Doubt::Edit { commit, digest });
+            }
+            None => next.doubt(Doubt::Unknown { commit }),
         }
         next
     }
 
-    fn apply_to(&self, mut trace: Trace) -> Trace {
+    /// Applies the moves, removals and protections of this text to a record.
+    pub(super) fn apply_to(&self, trace: &Trace) -> Trace {
+        let mut trace = trace.clone();
+        if trace.has_ended() {
+            return trace;
+        }
+
         let fate = self.undeclared.fate(&trace.address, &trace.type_name);
         let target = fate.as_ref().map_or(&trace.address, |it| &it.address);
         let resource = self
@@ -125,6 +123,9 @@ impl SkippedText {
             trace.address = node.address.clone();
             trace.type_name = node.resource_type.type_name.clone();
             trace.lifecycle = node.extras.lifecycle.over(trace.lifecycle);
+            if node.imports && trace.course == Course::Destroyed {
+                trace.course = Course::Supplanted;
+            }
         } else if self.open.around(target.as_str()).next().is_some() {
             trace.address = target.clone();
         } else if self.former.iter().any(|it| it.may_be(&trace.address)) {

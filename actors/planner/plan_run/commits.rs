@@ -25,6 +25,25 @@ impl PlanRun<'_> {
         }
     }
 
+    /// Fails unless the plan is what a queue of the skipped commits would do.
+    pub(super) fn check_skipped(&self, plan: &mut Plan) -> Result<(), RunError> {
+        let graph = &self.context.graph;
+        let warnings = graph.check_skipped(plan, self.context.trunk.as_ref())?;
+        plan.warnings.extend(warnings);
+
+        // A job whose next plan may be refused must not supersede the jobs that it skips.
+        if self
+            .options
+            .skipped
+            .as_ref()
+            .is_some_and(|it| it.doubts_held_nodes)
+            && let Some(older) = self.awaited_applies().first()
+        {
+            return Err(others::refusal(older, &graph.spelling));
+        }
+        Ok(())
+    }
+
     /// Notes what the apply has to compare, and warns of changes to the work of other commits.
     pub(super) fn note_commits(&self, plan: &mut Plan) {
         let Some(rank) = self.context.rank() else {

@@ -43,6 +43,8 @@ struct Node {
     input: usize,
     /// An edit of this gives the object another name, which replaces it.
     version: usize,
+    /// The key in that name, if it has the name from another node.
+    name_key: Option<usize>,
     /// A node with a lower key, whose ID and echo go into the input.
     reads: Option<usize>,
     /// A node with a lower key, which it only depends on.
@@ -76,6 +78,39 @@ pub(super) fn random(dice: &mut Dice, count: usize) -> Vec<Text> {
                 key = dice.below(NODES);
             }
             next.edit(dice, key, number);
+        }
+        commits.push(next);
+    }
+    commits
+}
+
+/// Returns commits that add a resource, give its object another name, and then give the first name
+/// to a new resource.
+pub(super) fn passing_names(dice: &mut Dice, count: usize) -> Vec<Text> {
+    let mut commits = vec![Text::default()];
+    let mut free_name = None;
+    for number in 1..count {
+        let mut next = commits[number - 1].clone();
+        match next
+            .nodes
+            .get_mut(&(number - 1))
+            .filter(|_| !dice.one_in(5))
+        {
+            Some(node) => {
+                free_name = Some((node.name_key.take().unwrap_or(number - 1), node.version));
+                node.version = number;
+            }
+            None => {
+                let (key, version) = free_name.take().unwrap_or((number, number));
+                next.nodes.insert(
+                    number,
+                    Node {
+                        version,
+                        name_key: Some(key),
+                        ..Node::default()
+                    },
+                );
+            }
         }
         commits.push(next);
     }
@@ -132,7 +167,16 @@ impl Text {
     }
 
     fn name(&self, key: usize) -> String {
-        format!("k{key}v{}", self.nodes[&key].version)
+        let node = self.nodes[&key];
+        format!("k{}v{}", node.name_key.unwrap_or(key), node.version)
+    }
+
+    /// Returns the key of the node whose object has this name.
+    pub(super) fn owner_of(&self, name: &str) -> Option<usize> {
+        self.nodes
+            .keys()
+            .copied()
+            .find(|key| self.name(*key) == name)
     }
 
     /// Returns the names of its objects.
@@ -148,9 +192,8 @@ impl Text {
 
     /// Returns the names of the objects that an object uses, directly or through others.
     pub(super) fn used_by(&self, name: &str) -> Vec<String> {
-        let own = self.nodes.keys().find(|key| self.name(**key) == name);
         let next = |key: &usize| self.nodes[key].reads.or(self.nodes[key].after);
-        let chain = std::iter::successors(own.copied(), next);
+        let chain = std::iter::successors(self.owner_of(name), next);
         chain.skip(1).map(|key| self.name(key)).collect()
     }
 

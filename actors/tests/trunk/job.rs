@@ -1,12 +1,13 @@
 //! One run of `pravo apply -auto-approve`, on a thread that takes only the steps that it is given.
 
-use crate::testing::World;
+use crate::testing::cloud;
 use crate::testing::estate::Sketch;
 use crate::testing::mortal::Life;
 use crate::testing::turnstile::Turnstile;
+use crate::testing::{SOURCE, World};
 use crate::{
-    Ancestry, Applied, CommitHeader, ErrorKind, Loaded, Options, Reading, Relation, RunError,
-    Skipped, SkippedText, Trunk, codes,
+    Ancestry, Applied, CommitHeader, Content, ErrorKind, Gap, Installed, Loaded, Options, Reading,
+    Relation, Replay, RunError, Skipped, Trunk, codes,
 };
 use pravo_state::transaction::Commit;
 use pravo_state::{ClockAndRng, Holder, Host, Liveness};
@@ -47,6 +48,27 @@ impl Ancestry for Order {
 
 fn hash_of(commit: usize) -> String {
     format!("{commit:02}")
+}
+
+/// The clone and the flags of one job.
+#[derive(Clone, Debug)]
+pub(super) struct Setup {
+    pub(super) order: Order,
+    pub(super) may_wait: bool,
+    /// The commits that the job lacks, or can't evaluate.
+    pub(super) unread: BTreeSet<usize>,
+    pub(super) allows_skipped: bool,
+}
+
+impl Setup {
+    pub(super) fn new(order: Order) -> Self {
+        Self {
+            order,
+            may_wait: false,
+            unread: BTreeSet::new(),
+            allows_skipped: false,
+        }
+    }
 }
 
 /// The end of a job, with its error.
@@ -98,6 +120,7 @@ struct Command {
     world: Arc<World>,
     /// The texts of all commits up to its own.
     commits: Vec<Sketch>,
+    unread: BTreeSet<usize>,
     holder: Holder,
     options: Options,
     process: Process,
@@ -110,10 +133,15 @@ impl Job {
         world: &Arc<World>,
         commits: &[Sketch],
         commit: usize,
-        order: Order,
-        may_wait: bool,
+        setup: Setup,
         others: &[Self],
     ) -> Self {
+        let Setup {
+            order,
+            may_wait,
+            unread,
+            allows_skipped,
+        } = setup;
         let living = others.first().map(|it| Arc::clone(&it.process.living));
         let process = Process {
             name: format!("job {commit} at {}", world.clock.now().unix_ms()),
@@ -136,6 +164,7 @@ impl Job {
                 ancestry: Arc::new(order),
                 is_unattended: true,
                 allows_older: false,
+                allows_skipped,
             }),
             ..Options::default()
         };
@@ -145,6 +174,7 @@ impl Job {
         let command = Command {
             world: Arc::clone(world),
             commits: commits[..=commit].to_vec(),
+            unread,
             holder,
             options,
             process: process.clone(),
@@ -246,19 +276,40 @@ impl Command {
         let finished = trunk.skipped_since(&self.holder, loaded.newest()?)?;
         let own = self.commits.len() - 1;
 
-        let read = |commit: usize| {
+        let first = finished.commit.as_deref()?.parse::<usize>().unwrap();
+
+        let read = |replay: &Replay<'_>, commit: usize, parents: &[String]| {
             let mut sketch = self.commits[commit].clone();
             sketch.declare();
-            let installed = &BTreeMap::new();
-            SkippedText::read(hash_of(commit), &mut sketch, installed, &loaded.records).unwrap()
+            let plugin = Installed {
+                version: self.world.version.into(),
+                schema: cloud::schema().into(),
+            };
+            let installed = BTreeMap::from([(SOURCE.to_owned(), plugin)]);
+            replay.read(parents, Box::new(sketch), installed).unwrap()
         };
-        let first = finished.commit?.parse::<usize>().unwrap() + 1;
-        let texts = Vec::from_iter((first..own).map(read));
-        Some(Skipped::replay(
-            &texts,
-            Some(&hash_of(own)),
-            &loaded.records,
-        ))
+
+        let mut replay = Replay::new(loaded, finished.commit.as_deref());
+        let mut parents = Vec::new();
+        for commit in first..own {
+            let content = if self.unread.contains(&commit) {
+                let error = Skipped::unreadable(&hash_of(commit), &[]);
+                Content::Unread(
+                    Gap {
+                        error,
+                        may_import: false,
+                    }
+                    .into(),
+                )
+            } else {
+                Content::Text(read(&replay, commit, &parents).into())
+            };
+            replay.add(&hash_of(commit), &parents, content.into());
+            parents = vec![hash_of(commit)];
+        }
+
+        let text = read(&replay, own, &parents);
+        Some(replay.finish(Some(&hash_of(own)), &parents, &text))
     }
 }
 

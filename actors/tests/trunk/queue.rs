@@ -70,7 +70,12 @@ impl Queue {
 
             let name = thing.get("name").and_then(Data::as_str).unwrap().to_owned();
             let mut namesakes = self.objects.values().filter(|it| it.name == name);
-            if namesakes.any(|other| !self.does_too("create", other, commit)) {
+            let owner_in = |commit: usize| self.texts[commit].owner_of(&name);
+            let is_doubled = |other: &Object| {
+                owner_in(other.commit) != owner_in(commit)
+                    || !self.does_too("create", other, commit)
+            };
+            if namesakes.any(is_doubled) {
                 return Err(Fault::MadeTwice(name));
             }
             let used = self.texts[commit].used_by(&name);

@@ -277,6 +277,9 @@ pub(crate) struct Apply {
     /// Apply even if a newer commit or a higher --sequence has been applied
     #[arg(long)]
     pub(crate) allow_older: bool,
+    /// Apply even if a commit whose job has not run might have kept or imported an object
+    #[arg(long)]
+    pub(crate) allow_skipped: bool,
     /// The flags that it shares with `destroy`.
     #[command(flatten)]
     pub(crate) doing: Applying,

@@ -194,6 +194,7 @@ pub(super) fn apply(context: &Context, arguments: &args::Apply) -> Result<Code, 
     options.sequence =
         super::apply::sequence(arguments, || Ok(!options.destroy && !options.refresh_only))?;
     options.allow_older = arguments.allow_older;
+    options.allow_skipped = arguments.allow_skipped;
     preview_and_apply(context, &arguments.roots, &arguments.doing, options)
 }
 

@@ -34,6 +34,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let project = &context.project;
     let mut planning = arguments.scope.options(project, &arguments.doing.planning);
     planning.allow_older = arguments.allow_older;
+    planning.allow_skipped = arguments.allow_skipped;
     let is_whole = matches!(planning.selection, Selection::All)
         && planning.base.is_none()
         && !planning.destroy
@@ -61,6 +62,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
         Ok(is_whole && plan.read(project)?.as_document().is_of_whole_root())
     })?;
     options.allow_older = planning.allow_older;
+    options.allow_skipped = planning.allow_skipped;
     options.policies = arguments.doing.policy.clone();
     options.cancel = context.cancel.clone();
 

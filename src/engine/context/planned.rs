@@ -90,6 +90,10 @@ impl Context {
         context
     }
 
+    pub(crate) fn is_one_of_many_roots(&self) -> bool {
+        self.other_roots.is_some()
+    }
+
     /// Returns the bases of branches that the roots of this command share.
     pub(crate) fn shared_bases(&self) -> Option<&Bases> {
         Some(self.other_roots.as_ref()?.bases())

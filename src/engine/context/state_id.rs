@@ -1,9 +1,9 @@
 //! Gives a state one identity, however its writer and its readers spell its location.
 
 use super::Context;
+use crate::platform::real_path;
 use pravo_state::meta::Cloud;
 use pravo_state::{BucketLocation, StateLocation};
-use std::path::{Component, Path, PathBuf};
 
 /// The domains of the clouds' own endpoints, which all lead to the same buckets.
 const CLOUD_DOMAINS: [&str; 4] = [
@@ -66,22 +66,4 @@ impl Context {
             .trim_end_matches("/storage/v1");
         (!CLOUD_DOMAINS.iter().any(|domain| host.contains(domain))).then(|| host.to_owned())
     }
-}
-
-/// Resolves the links and the dots in an absolute path whose end may not exist yet.
-fn real_path(path: &Path) -> PathBuf {
-    if let Ok(real) = path.canonicalize() {
-        return real;
-    }
-
-    let mut real = PathBuf::new();
-    for part in path.components() {
-        if part == Component::ParentDir {
-            real.pop();
-        } else {
-            real.push(part);
-            real = real.canonicalize().unwrap_or(real);
-        }
-    }
-    real
 }

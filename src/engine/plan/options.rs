@@ -39,6 +39,9 @@ pub struct PlanOptions {
     pub sequence: Option<u64>,
     /// If true, this job counts as the newest whatever has come before it, as with `-allow-older`.
     pub allow_older: bool,
+    /// If true, the commits since the last finished job can't refuse the plan, as with
+    /// `-allow-skipped`.
+    pub allow_skipped: bool,
     /// If true, no person reads the plans of [`Project::plan_and_apply`], as with `-auto-approve`.
     /// It then refuses to undo a newer commit. Within the `lock_timeout` it first applies the
     /// changes that other jobs leave free.
@@ -77,6 +80,7 @@ impl Default for PlanOptions {
             lock_timeout: Duration::ZERO,
             sequence: None,
             allow_older: false,
+            allow_skipped: false,
             unattended: false,
             until_done: false,
             read_only: false,
@@ -117,6 +121,7 @@ impl PlanOptions {
             ancestry: context.ancestry(),
             is_unattended: self.unattended,
             allows_older: self.allow_older,
+            allows_skipped: self.allow_skipped,
         })
     }
 

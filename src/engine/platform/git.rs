@@ -7,7 +7,7 @@ mod snapshot;
 
 pub(crate) use base::{Base, Bases};
 pub(crate) use history::History;
-pub(crate) use range::{Range, Step};
+pub(crate) use range::{Edit, EditKind, Range, Step};
 pub(crate) use snapshot::Snapshot;
 
 use super::Platform;
@@ -101,7 +101,12 @@ impl Git {
 
     /// Returns what git prints, or a sentence with its complaint.
     fn text(&self, arguments: &[&str]) -> Result<String, String> {
-        let output = self.run(arguments, "");
+        self.text_for(arguments, "")
+    }
+
+    /// Like [`Git::text`], with an input.
+    fn text_for(&self, arguments: &[&str], input: &str) -> Result<String, String> {
+        let output = self.run(arguments, input);
         let output = output.map_err(|error| format!("git can't be run: {error}"))?;
         if !output.status.success() {
             let complaint = String::from_utf8_lossy(&output.stderr);
@@ -122,6 +127,18 @@ impl Git {
     fn names(&self, arguments: &[&str]) -> Result<Vec<String>, String> {
         let text = self.text(arguments)?;
         Ok(text.split_terminator('\0').map(str::to_owned).collect())
+    }
+
+    /// Returns the paths of all files that git tracks.
+    pub(crate) fn tracked_paths(&self) -> Result<Vec<PathBuf>, String> {
+        let names = self.names(&["ls-files", "-z"])?;
+        Ok(names.iter().map(|it| self.directory.join(it)).collect())
+    }
+
+    /// Returns the paths of the files in which the checkout differs from a commit.
+    pub(crate) fn paths_changed_since(&self, commit: &str) -> Result<Vec<PathBuf>, String> {
+        let names = self.changed_files(&[commit])?;
+        Ok(names.iter().map(|it| self.directory.join(it)).collect())
     }
 
     /// Returns the files that differ between two commits, or between one and the checkout.

@@ -5,14 +5,13 @@ use super::start::Start;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
-use crate::providers::{installer, sources, used_types};
 use pravo_actors::applied_records;
 use pravo_actors::branch::{Branch, Text, Written};
 use pravo_spec::CachedConfig;
 use pravo_state::policy::Policies;
 use pravo_state::text::one_line;
 use pravo_state::transaction::short_hash;
-use pravo_state::{Diagnostic, Outputs, TransactionId};
+use pravo_state::{Diagnostic, Mode, Outputs, TransactionId};
 use pravo_store::State;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,11 +35,7 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
 
     // The base gets the providers of the branch, whatever it asks for.
     let read = |context: &Context, specification: CachedConfig| -> Result<Text, Error> {
-        let mut installer = installer(context, root);
-        installer.types = used_types(&specification, records);
-        let sources = sources(context, &specification, records);
-        let (installed, _) = installer.installed(sources)?;
-
+        let installed = commits::providers_for(context, root, &specification, records)?;
         let (files, now) = (&base.origin.files, context.now());
         Ok(Text::read(
             Box::new(specification),
@@ -55,9 +50,9 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
     // What a planned output of another root reaches then differs between the two texts.
     let recorded = context.without_planned_outputs();
     let of_base = recorded.for_snapshot(Arc::clone(&base.snapshot));
-    let was = commits::load(&of_base).and_then(|specification| match specification {
-        Some(specification) => read(&of_base, specification),
-        None => Ok(Text::default()),
+    let was = commits::load(&of_base).and_then(|found| {
+        let of_this_state = found.filter(|it| commits::have_same_state(context, root, it));
+        of_this_state.map(|it| read(&of_base, it)).transpose()
     });
     let was = was.map_err(|error| {
         let commit = short_hash(&base.commit);
@@ -65,6 +60,22 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
         let diagnostic = Diagnostic::error(summary).with_causes(error.diagnostics());
         Error::Failed(vec![diagnostic.with_help("plan without -base")])
     })?;
+
+    // Without a base, each record would pass for the work of others, and no edit would show.
+    let is_of_branch = |commit: &str| base.origin.commits.contains(commit);
+    let mut resources = records.values().filter(|it| it.mode == Mode::Managed);
+    if was.is_none() && !resources.all(|it| it.extras.commit.as_deref().is_some_and(is_of_branch)) {
+        let summary = format!(
+            "{flag}: the commit {} has no root for this state in this directory, but the state has \
+             resources",
+            short_hash(&base.commit)
+        );
+        let help = "plan without -base; rename a root or move its state in a commit of its own";
+        return Err(Error::Failed(vec![
+            Diagnostic::error(summary).with_help(help),
+        ]));
+    }
+    let was = was.unwrap_or_default();
 
     let written = written_by_branch(context, state, &base, |outputs, policies| {
         own.has_unexplained_differences(&was, records, outputs, policies)

@@ -4,8 +4,15 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::platform::git::{Snapshot, home_of, is_source};
+use crate::providers::{installer, sources, used_types};
+use pravo_actors::Installed;
 use pravo_spec::CachedConfig;
+use pravo_spec::terraform::{has_configuration_file, has_cue_file};
+use pravo_store::Records;
+use pravo_terraform::Assignment;
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 /// The file in which a root in CUE keeps values out of version control.
 const SECRETS_FILE: &str = "secrets.cue";
@@ -15,15 +22,57 @@ const SECRETS_FILE: &str = "secrets.cue";
 /// # Errors
 /// Fails if it is wrong, or needs what is not installed.
 pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
-    if !of_commit.locate(of_commit.root.clone()).is_dir() {
+    let root = of_commit.locate(of_commit.root.clone());
+    let has_root = if of_commit.is_folder() {
+        has_configuration_file(&root)
+    } else {
+        has_cue_file(&root)
+    };
+    if !has_root {
         return Ok(None);
     }
 
-    // A later commit may have taken away a variable, together with its value.
+    // A later commit may have added a variable, or taken one away together with its value.
+    let of_commit = &with_declared_inputs(of_commit);
     let options = of_commit
         .kind
         .load_options(of_commit, Variables::MayBeUnknown)?;
     Ok(Some(CachedConfig::load(options, None)?))
+}
+
+fn with_declared_inputs(of_commit: &Context) -> Context {
+    let mut context = of_commit.clone();
+    let has_inputs = !context.tags.is_empty() || !context.options.variables.is_empty();
+    if has_inputs && let Ok(sketch) = context.kind.sketch(&context) {
+        context.tags.retain(|tag| sketch.takes_tag(tag));
+        Arc::make_mut(&mut context.options)
+            .variables
+            .retain(|given| match given {
+                Assignment::Value(name, _) => sketch.takes_variable(name),
+                Assignment::File(_) => true,
+            });
+    }
+    context
+}
+
+/// Returns the providers that the text of a commit needs, in the versions that the `own` root has.
+///
+/// # Errors
+/// Fails if one of them is not installed.
+pub(super) fn providers_for(
+    context: &Context,
+    own: &CachedConfig,
+    of_commit: &CachedConfig,
+    records: &Records,
+) -> Result<BTreeMap<String, Installed>, Error> {
+    let mut installer = installer(context, own);
+    installer.types = used_types(of_commit, records);
+    Ok(installer.installed(sources(context, of_commit, records))?.0)
+}
+
+/// Returns true if two commits keep the state of a root in the same place.
+pub(super) fn have_same_state(context: &Context, one: &CachedConfig, other: &CachedConfig) -> bool {
+    context.state_id(&one.settings().state) == context.state_id(&other.settings().state)
 }
 
 /// Returns the places in the checkout of the files that a specification has read.
@@ -83,7 +132,7 @@ pub(super) fn refuse_generated_sources(
 
 /// Returns false for the files that people keep out of git on purpose: values, and the settings of
 /// backends and providers.
-fn may_declare_resources(path: &Path) -> bool {
+pub(super) fn may_declare_resources(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     if !is_source(path) || name.contains(".tfvars") || name == SECRETS_FILE {
         return false;

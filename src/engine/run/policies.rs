@@ -127,14 +127,15 @@ impl Run {
         let Some(skipped) = self.session().skipped() else {
             return NamedRules::new();
         };
-        let declared = || {
-            let named = |address| format!("{address}, which a skipped commit may have added,");
-            let rules = self.session().rules().iter();
-            rules
-                .map(|(address, rule)| (named(address), rule.clone()))
-                .collect()
-        };
-        skipped.rules.clone().unwrap_or_else(declared)
+
+        let mut rules = skipped.rules.clone();
+        if !skipped.is_complete() {
+            for (address, rule) in self.session().rules() {
+                let name = format!("{address}, which a skipped commit may have added,");
+                rules.push((name, rule.clone()));
+            }
+        }
+        rules
     }
 
     /// Returns the approvals that count when this caller applies a plan that has `of_plan`.
@@ -166,8 +167,8 @@ impl Run {
         Ok(plan)
     }
 
-    /// Makes the plan of the resources. Planning writes moves and imports, so if a rule could
-    /// refuse those, a trial that writes nothing comes first.
+    /// Makes the plan of the resources. Planning writes moves and imports, so if a rule or a
+    /// skipped commit could refuse the plan, a trial that writes nothing comes first.
     fn plan_resources(&self, given: &NamedRules) -> Result<Plan, Error> {
         if !self.session().may_move_or_import() {
             return self.call(Session::plan);
@@ -175,7 +176,7 @@ impl Run {
 
         // These are not kept, since a plan is judged by the policies as they are after it is made.
         let recorded = self.read_policies()?;
-        if recorded.is_empty() && given.is_empty() && self.skipped_rules().is_empty() {
+        if recorded.is_empty() && given.is_empty() && self.session().skipped().is_none() {
             return self.call(Session::plan);
         }
 

@@ -10,7 +10,6 @@ use crate::kind::Opened;
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::{Installed, Loaded, Options, Processes, Reading, Writes};
 use pravo_plan::Plan;
-use pravo_plan::saved::Selection;
 use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_state::policy::Role;
 use pravo_state::{Event, Severity, Spelling};
@@ -82,8 +81,11 @@ impl<'a> Start<'a> {
 
         let mut baseline = Baseline::default();
         let mut plan_with_moved_records = None;
+        let mut is_of_commit = matches!(self.mode, StartMode::Whole);
         if let StartMode::Saved(must_be_current) = self.mode {
-            plan_with_moved_records = checkout::check_saved(self, must_be_current(), &installed)?;
+            let plan = must_be_current();
+            is_of_commit = !plan.is_destroy() && (plan.seen.is_whole || plan.seen.is_selected);
+            plan_with_moved_records = checkout::check_saved(self, plan, &installed)?;
         } else {
             baseline = Baseline::of(self.loaded.records.clone());
         }
@@ -91,7 +93,9 @@ impl<'a> Start<'a> {
         if let StartMode::Branch(reference) = self.mode {
             self.options.branch = Some(Arc::new(branch::compare(self, reference)?));
         }
-        self.replay_skipped_commits(&installed)?;
+        if is_of_commit {
+            self.replay_skipped_commits()?;
+        }
 
         Ok(Checked {
             installed,
@@ -134,34 +138,32 @@ impl<'a> Start<'a> {
         Ok((installed, processes))
     }
 
-    /// Replays the commits that a job skips, if nobody reads its plan. That includes a job with a
-    /// number and a saved plan, which was made without those commits.
-    fn replay_skipped_commits(
-        &mut self,
-        installed: &BTreeMap<String, Installed>,
-    ) -> Result<(), Error> {
-        let options = &self.options;
-        let is_whole_root = matches!(options.selection, Selection::All) && options.branch.is_none();
-        let Some(trunk) = options.trunk.as_ref().filter(|_| is_whole_root) else {
+    /// Replays the commits that a job skips, unless a person is asked about its plan.
+    fn replay_skipped_commits(&mut self) -> Result<(), Error> {
+        let holder = self.context.holder();
+        let is_saved = !self.mode.will_plan();
+        let is_ranked = holder.commit.is_some() || holder.sequence.is_some();
+        let trunk = self.options.trunk.as_ref();
+        let Some(trunk) = trunk.filter(|it| is_ranked && (it.is_unattended || is_saved)) else {
             return Ok(());
         };
-        let is_saved_job = self.context.holder().sequence.is_some() && !self.mode.will_plan();
-        if !trunk.is_unattended && !is_saved_job {
-            return Ok(());
-        }
 
         let newest = match self.loaded.newest() {
             Some(newest) => newest.clone(),
             None => self.context.wait(self.opened.state.newest())?,
         };
-        let job = skipped::Job {
-            context: self.context,
-            trunk,
-            specification: &self.specification,
-            installed,
-            records: &self.loaded.records,
+        let Some(mut skipped) = skipped::replay(self, trunk, &newest)? else {
+            return Ok(());
         };
-        self.options.skipped = job.replay_skipped(&newest).map(Arc::new);
+
+        if is_saved {
+            skipped.follow_nothing();
+        }
+        // By now the roots before this one have dropped outputs that the skipped commits read.
+        if self.options.apply_follows && self.context.is_one_of_many_roots() {
+            skipped.trust_destroys();
+        }
+        self.options.skipped = Some(Arc::new(skipped));
         Ok(())
     }
 }

@@ -108,6 +108,8 @@ pub struct ApplyOptions {
     pub sequence: Option<u64>,
     /// If true, the plan is applied even if a newer commit has been applied since it was made.
     pub allow_older: bool,
+    /// See [`PlanOptions::allow_skipped`](crate::PlanOptions::allow_skipped).
+    pub allow_skipped: bool,
     /// Cancels the apply.
     pub cancel: CancelToken,
 }
@@ -120,6 +122,7 @@ impl Default for ApplyOptions {
             lock_timeout: Duration::ZERO,
             sequence: None,
             allow_older: false,
+            allow_skipped: false,
             cancel: CancelToken::default(),
         }
     }

@@ -9,6 +9,9 @@ use std::collections::BTreeSet;
 pub struct Seen {
     /// True if the plan answers for the whole root, and not for a part that the user has selected.
     pub is_whole: bool,
+    /// True if the plan is a part that `-only` or `-except` has selected, and not that of a branch.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_selected: bool,
     /// The mark of the newest job.
     pub newest: Newest,
     /// A digest of the outputs, and of the resources that the plan does not change.

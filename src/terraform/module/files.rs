@@ -35,6 +35,22 @@ pub fn is_configuration_file(name: &str) -> bool {
     !name.starts_with('.') && split(name).is_some()
 }
 
+/// Returns the text of each `import` block in a file. Returns `None` if the text alone does not
+/// tell what they import, as with `for_each`.
+pub fn import_blocks<'a>(name: &str, text: &'a str) -> Option<Vec<&'a str>> {
+    if name.ends_with(".json") {
+        let blocks = serde_json::from_str::<serde_json::Map<_, _>>(text).ok()?;
+        return (!blocks.contains_key("import")).then(Vec::new);
+    }
+
+    let body = pravo_hcl::parse(text).ok()?;
+    let imports = body.blocks().filter(|block| block.name == "import");
+    let texts = imports.map(|block| text.get(block.range.clone()));
+    texts
+        .map(|text| text.filter(|it| !it.contains("for_each")))
+        .collect()
+}
+
 /// Returns true for a file in Terraform's language that has only `terraform` and `provider` blocks.
 pub fn has_only_settings(name: &str, text: &str) -> bool {
     let is_setting = |kind: &str| matches!(kind, "terraform" | "provider" | "//");

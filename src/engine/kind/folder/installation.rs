@@ -12,7 +12,6 @@ use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };
 use std::collections::{BTreeMap, HashMap};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 pub(crate) struct Installed {
@@ -61,14 +60,6 @@ impl Installed {
         self.read_modules()?.install(&installer, wanted(module))
     }
 
-    /// Notes that the text of another commit fails for want of an installation, and returns why.
-    fn missing(&self, problem: String) -> String {
-        if let Some(snapshot) = &self.context.snapshot {
-            snapshot.lacks_installation.store(true, Ordering::Relaxed);
-        }
-        problem
-    }
-
     fn plugins(&self) -> MutexGuard<'_, HashMap<String, Plugin>> {
         self.plugins.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -83,9 +74,7 @@ impl Installation for Installed {
                 .find(wanted(module), &self.context.commands()),
             &self.context.snapshot,
         ) {
-            (Err(_), Some(snapshot)) => self
-                .install_for(snapshot, module)
-                .map_err(|problem| self.missing(problem)),
+            (Err(_), Some(snapshot)) => self.install_for(snapshot, module),
             (found, _) => found,
         }
     }
@@ -116,7 +105,7 @@ impl Installation for Installed {
         };
         let found = installer
             .one(source)
-            .map_err(|error| self.missing(crate::Error::from(error).to_string()))?;
+            .map_err(|error| crate::Error::from(error).to_string())?;
 
         if requirement.has_data_sources
             && let Some(early) = self.context.early_plugins.upgrade()

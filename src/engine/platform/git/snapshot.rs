@@ -1,12 +1,13 @@
 //! Writes the files of another commit to a temporary directory, so that its text can be read.
 
 use super::Git;
+use crate::platform::real_path;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use tempfile::TempDir;
 
 /// The mode of a submodule in a tree.
@@ -19,8 +20,8 @@ pub(crate) struct Snapshot {
     temporary: TempDir,
     /// The files and directories of the checkout that are linked because git does not track them.
     untracked: BTreeSet<PathBuf>,
-    /// Set once its text has asked for a provider or a module that is not to be had here.
-    pub(crate) lacks_installation: AtomicBool,
+    /// The places that [`Snapshot::locate`] has returned.
+    asked: Mutex<BTreeSet<PathBuf>>,
 }
 
 impl Snapshot {
@@ -33,7 +34,7 @@ impl Snapshot {
             checkout: git.directory.clone(),
             temporary: tempfile::tempdir().map_err(|error| format!("no directory: {error}"))?,
             untracked: BTreeSet::new(),
-            lacks_installation: AtomicBool::new(false),
+            asked: Mutex::default(),
         };
         snapshot.write_files(git, commit)?;
         snapshot.link_submodules(git, commit)?;
@@ -43,6 +44,56 @@ impl Snapshot {
 
     /// Returns the place of a path of the checkout among these files.
     pub(crate) fn locate(&self, path: &Path) -> PathBuf {
+        let place = self.place_of(path);
+        self.asked().insert(place.clone());
+        place
+    }
+
+    /// Returns all that was located, as the paths in the checkout to which its links lead.
+    pub(crate) fn located(&self) -> BTreeSet<PathBuf> {
+        let top = real_path(&self.top());
+        let in_checkout = |place: &PathBuf| {
+            let real = real_path(place);
+            self.checkout.join(real.strip_prefix(&top).unwrap_or(&real))
+        };
+        self.asked().iter().map(in_checkout).collect()
+    }
+
+    /// Returns the text that a file of the checkout has in this commit, which is empty if it has
+    /// none.
+    pub(crate) fn text_of(&self, path: &Path) -> String {
+        pravo_spec::decode(fs::read(self.place_of(path)).unwrap_or_default()).text
+    }
+
+    /// Gives the untracked `copy` of a tracked file the content that this commit has for that file.
+    ///
+    /// # Errors
+    /// Fails if the copy can't be replaced.
+    pub(crate) fn restore_copy(&self, tracked: &Path, copy: &Path) -> io::Result<()> {
+        let inside = copy
+            .ancestors()
+            .skip(1)
+            .filter(|it| it.starts_with(&self.checkout));
+        for directory in Vec::from_iter(inside).into_iter().rev() {
+            self.unshare(directory)?;
+            fs::create_dir_all(self.place_of(directory))?;
+        }
+
+        let place = self.place_of(copy);
+        if place.symlink_metadata().is_ok() {
+            fs::remove_file(&place)?;
+        }
+        if self.place_of(tracked).exists() {
+            fs::copy(self.place_of(tracked), place)?;
+        }
+        Ok(())
+    }
+
+    fn asked(&self) -> MutexGuard<'_, BTreeSet<PathBuf>> {
+        self.asked.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn place_of(&self, path: &Path) -> PathBuf {
         match path.strip_prefix(&self.checkout) {
             Ok(inner) => self.top().join(inner),
             Err(_) => path.to_owned(),
@@ -123,7 +174,7 @@ impl Snapshot {
     /// # Errors
     /// Fails if the directory is outside of the repository, or can't be made.
     pub(crate) fn unshare(&self, directory: &Path) -> io::Result<()> {
-        let place = self.locate(directory);
+        let place = self.place_of(directory);
         if place.is_symlink() {
             fs::remove_file(&place)?;
             fs::create_dir(&place)?;

@@ -1,0 +1,90 @@
+//! Evaluates the arguments that a commit gives a resource, so that a job can tell if it edits them.
+
+use super::EvalState;
+use pravo_state::schema::{Members, Nesting};
+use pravo_state::{Data, Name, Record, hash};
+
+/// The configuration of a resource in one commit.
+pub(crate) struct Configured {
+    /// Equal for two commits that configure it alike, whatever its address.
+    pub(crate) digest: Name,
+    /// The hash that an apply would record, if the configuration is known.
+    hash: Option<String>,
+    has_destroy_commands: bool,
+    /// True if the record at its address is from Terraform's file, and has the configured values.
+    shows_in_record: bool,
+}
+
+impl Configured {
+    /// Says if a record was made from this configuration, or returns `None` if that is not known.
+    pub(crate) fn is_that_of(&self, record: &Record) -> Option<bool> {
+        if record.is_taken_over() {
+            return self.shows_in_record.then_some(true);
+        }
+        if self.has_destroy_commands != record.extras.destroy_commands.is_some() {
+            return Some(false);
+        }
+
+        // Only a finished apply writes the hash. A failed create has had all its arguments.
+        let hash = self.hash.as_ref()?;
+        let is_failed_create = record.tainted && record.config_hash.is_empty();
+        (!is_failed_create).then(|| *hash == record.config_hash)
+    }
+}
+
+impl EvalState {
+    /// Returns `None` if the configuration has errors.
+    pub(crate) fn arguments_of(&mut self, index: usize) -> Option<Configured> {
+        let config = self.config_at(index).ok()?;
+        let hash = self.hash_of(index, &config).ok()?;
+
+        let node = &self.graph.nodes[index];
+        let has_destroy_commands = node.decl.extras.destroy_commands.is_some();
+        let facts = (hash.as_ref().ok_or(&config), has_destroy_commands);
+
+        let members = node.typed.schema.block.members();
+        let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
+            && matches!(self.recorded(index), Ok(Some(object)) if shows(members, &config, &object));
+        Some(Configured {
+            digest: hash::sha256_hex(format!("{facts:?}").as_bytes())
+                .as_str()
+                .into(),
+            hash,
+            has_destroy_commands,
+            shows_in_record,
+        })
+    }
+}
+
+/// Returns true if an object has each configured value, and no other that a user could have set.
+fn shows(members: Members<'_>, config: &Data, object: &Data) -> bool {
+    let values = |name| [config, object].map(|it| it.get(name).unwrap_or(&Data::Null).untyped());
+
+    let has_attributes = members.attributes.iter().all(|it| match values(&it.name) {
+        [Data::Null, found] => it.computed || is_blank(found),
+        [wanted, found] => it.write_only || wanted.means(found),
+    });
+    has_attributes
+        && members.blocks.iter().all(|nested| {
+            let [wanted, found] = values(&nested.name);
+            let inner = nested.block.members();
+            match (nested.nesting, wanted, found) {
+                (_, Data::List(wanted), Data::List(found)) if wanted.len() == found.len() => {
+                    wanted.iter().zip(found).all(|(a, b)| shows(inner, a, b))
+                }
+                (Nesting::Single | Nesting::Group, Data::Map(_), _) => shows(inner, wanted, found),
+                _ => wanted.means(found),
+            }
+        })
+}
+
+/// Returns true for the values that older plugins record in place of null.
+fn is_blank(value: &Data) -> bool {
+    match value {
+        Data::Null | Data::Bool(false) => true,
+        Data::String(text) => text.is_empty(),
+        Data::List(items) => items.is_empty(),
+        Data::Map(entries) => entries.is_empty(),
+        other => *other == Data::from(0),
+    }
+}

@@ -1,0 +1,370 @@
+//! Follows each record through the skipped commits, from the oldest to this job's.
+//!
+//! A record may have gone several ways: git does not say which parent of a merge was the trunk, and
+//! Terraform's file does not say which commits it has had. All ways are kept. The plan follows them
+//! only if they agree, and is checked against each.
+
+use super::trace::{Course, Doubt, Start, Trace};
+use super::{Gap, Skipped, SkippedText, Way};
+use crate::graph::{Installed, ResourceGraph, applied_records};
+use crate::loaded::Loaded;
+use crate::run::RunError;
+use pravo_spec::Specified;
+use pravo_state::transaction::short_hash;
+use pravo_state::{Address, Mode, Name, Record};
+use pravo_store::{Records, RunningApply, Versioned};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// The root as one commit has it. A commit that leaves the root alone shares that of its parent.
+pub enum Content {
+    /// The commit was evaluated.
+    Text(Box<SkippedText>),
+    /// The commit has an error that would have failed its own job too.
+    Broken,
+    /// The commit may have done anything.
+    Unread(Arc<Gap>),
+}
+
+/// A replay in progress. Each commit is added after its parents.
+pub struct Replay<'a> {
+    records: Records,
+    running: &'a [RunningApply],
+    /// The commit of the last finished job.
+    finished: Option<&'a str>,
+    /// The commits that a record or a running apply names.
+    named: HashSet<Name>,
+    /// The content of each commit, and the traces after it.
+    after: HashMap<String, (Rc<Content>, Rc<Traces>)>,
+    result: Skipped,
+}
+
+type Traces = BTreeMap<Subject, Vec<Trace>>;
+
+/// The thing that a trace follows, by its first address.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Subject {
+    Record(Address),
+    Import(Address),
+    /// The record that the running apply of a commit is about to write.
+    Held(Name, Address),
+}
+
+impl<'a> Replay<'a> {
+    /// Begins with the state as it is. `finished` is the commit that it has had in full.
+    pub fn new(loaded: &'a Loaded, finished: Option<&'a str>) -> Self {
+        let records = applied_records(&loaded.records);
+        let running = loaded.rest.as_ref().map_or(&[][..], |it| &it.running);
+
+        let mut named = HashSet::from_iter(running.iter().filter_map(commit_of).map(Name::from));
+        named.extend(records.values().filter_map(|it| it.extras.commit.clone()));
+        Self {
+            records,
+            running,
+            finished,
+            named,
+            after: HashMap::new(),
+            result: Skipped::default(),
+        }
+    }
+
+    /// Evaluates a commit with these parents. No provider is asked.
+    ///
+    /// # Errors
+    /// Fails if the text is wrong with the recorded values, or has a type that is not installed.
+    pub fn read(
+        &self,
+        parents: &[String],
+        mut spec: Box<dyn Specified>,
+        installed: BTreeMap<String, Installed>,
+    ) -> Result<SkippedText, RunError> {
+        // A loop may read a resource that this very commit moves, and may hold further moves.
+        let records = self.moved_records(parents, &SkippedText::declared_by(spec.as_mut()));
+        let planned = &BTreeMap::new();
+        let graph = ResourceGraph::without_rounds(&mut *spec, installed, &records, planned, None)?;
+
+        let mut text = SkippedText::declared_by(spec.as_mut());
+        let records = self.moved_records(parents, &text);
+        text.configure(spec, &Arc::new(graph), records);
+        Ok(text)
+    }
+
+    /// Adds a commit.
+    pub fn add(&mut self, commit: &str, parents: &[String], content: Rc<Content>) {
+        let before = Vec::from_iter(parents.iter().map(|it| self.after[it].clone()));
+        let is_shared = |other: &Rc<Content>| Rc::ptr_eq(other, &content);
+        let name = &Name::from(commit);
+
+        if let [(old, _)] = &before[..]
+            && is_shared(old)
+            && !self.named.contains(name)
+        {
+            self.after.insert(commit.to_owned(), before[0].clone());
+            return;
+        }
+
+        let mut traces = Traces::new();
+        for (old, all) in &before {
+            for (subject, trace) in each(all) {
+                let next = if is_shared(old) {
+                    trace.clone()
+                } else {
+                    content.follow(name, trace, self.record_of(subject))
+                };
+                next.join(traces.entry(subject.clone()).or_default());
+            }
+        }
+        self.start_records(name, &content, &mut traces);
+        self.start_held_nodes(name, &content, &mut traces);
+
+        if self.finished != Some(commit) && !before.iter().any(|(old, _)| is_shared(old)) {
+            self.note_edit(name, &content, &mut traces);
+        }
+        self.after
+            .insert(commit.to_owned(), (content, traces.into()));
+    }
+
+    /// Returns true if no commit so far has changed the root.
+    pub fn is_empty(&self) -> bool {
+        self.result.last_edit.is_none()
+    }
+
+    /// Ends with this job's own commit.
+    pub fn finish(
+        mut self,
+        commit: Option<&str>,
+        parents: &[String],
+        own: &SkippedText,
+    ) -> Skipped {
+        let mut traces = Traces::new();
+        for (subject, trace) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
+            trace
+                .clone()
+                .join(traces.entry(subject.clone()).or_default());
+        }
+
+        for (subject, traces) in traces {
+            match subject {
+                Subject::Import(_) => self.result.imports.extend(traces),
+                Subject::Held(by, node) => self.finish_held_node(&by, node, traces, own),
+                Subject::Record(home) => {
+                    let record = Arc::clone(&self.records[&home]);
+                    let is_own = commit.is_some() && record.extras.commit.as_deref() == commit;
+                    let traces = if is_own { Vec::new() } else { traces };
+                    self.finish_record(&record, traces, own);
+                }
+            }
+        }
+        self.result
+    }
+
+    /// Starts a trace for each record that may have had this commit already.
+    fn start_records(&self, commit: &Name, content: &Content, traces: &mut Traces) {
+        let is_finished = self.finished == Some(commit);
+
+        for record in self.records.values().filter(|it| it.mode == Mode::Managed) {
+            let all = traces
+                .entry(Subject::Record(record.addr.clone()))
+                .or_default();
+            let config = content.text().and_then(|it| it.configs.get(&record.addr));
+            let fits = config.and_then(|it| it.is_that_of(record));
+
+            let start = match content {
+                _ if is_finished && !record.is_taken_over() => Start::Finished,
+                _ if record.extras.commit.as_ref() == Some(commit) => Start::Named,
+                _ if fits == Some(true) => Start::Fitting,
+                Content::Text(text) if text.resources.contains_key(&record.addr) => Start::Declared,
+                Content::Unread(_) => Start::Declared,
+                _ if all.is_empty() => Start::Oldest,
+                _ => continue,
+            };
+
+            // A job may have moved a record, and have failed before it could update the object.
+            let mut trace = Trace::of_record(record, start);
+            trace.applied = if is_finished || fits != Some(false) {
+                config.map(|it| it.digest.clone())
+            } else {
+                all.first().and_then(|it| it.applied.clone())
+            };
+            if !is_finished {
+                trace = content.follow(commit, &trace, Some(record));
+            }
+            trace.join(all);
+        }
+    }
+
+    fn start_held_nodes(&self, commit: &Name, content: &Content, traces: &mut Traces) {
+        let Some(text) = content.text() else {
+            return;
+        };
+
+        let applies = self
+            .running
+            .iter()
+            .filter(|it| commit_of(it) == Some(commit));
+        let held = applies.flat_map(|it| &it.nodes);
+        for decl in held.filter_map(|it| text.resources.get(it)) {
+            let trace = Trace::of_resource(decl, commit, text.digest_of(&decl.address));
+            traces.insert(
+                Subject::Held(commit.clone(), decl.address.clone()),
+                vec![trace],
+            );
+        }
+    }
+
+    /// Notes the imports, the policies or the errors of a commit that changes the root.
+    fn note_edit(&mut self, commit: &Name, content: &Content, traces: &mut Traces) {
+        let result = &mut self.result;
+        result.last_edit = Some(commit.to_string());
+        let text = match content {
+            Content::Text(text) => text,
+            Content::Broken => return result.broken.push(commit.to_string()),
+            Content::Unread(gap) => return result.gaps.push(Arc::clone(gap)),
+        };
+
+        for decl in text.resources.values().filter(|it| it.imports) {
+            let all = traces.entry(Subject::Import(decl.address.clone()));
+            Trace::of_resource(decl, commit, None).join(all.or_default());
+        }
+        if text.may_import {
+            result
+                .open_imports
+                .push((commit.to_string(), text.open.clone()));
+        }
+        for (address, rule) in &text.rules {
+            let name = format!("{address} of the skipped commit {}", short_hash(commit));
+            result.rules.push((name, rule.clone()));
+        }
+    }
+
+    fn finish_record(&mut self, record: &Record, traces: Vec<Trace>, own: &SkippedText) {
+        let start = Trace::of_record(record, Start::Named);
+        let plain = own.apply_to(&start);
+        let do_agree = traces.iter().all(|it| !it.differs_from(&traces[0]));
+
+        let mut ways = Vec::from_iter(traces.into_iter().map(|it| Way::to(own, it)));
+        for Way {
+            trace,
+            end,
+            is_certain,
+        } in &mut ways
+        {
+            *is_certain |= do_agree;
+            if plain.is_protected() && !end.is_protected() && !trace.commit.is_empty() {
+                let commit = trace.commit.clone();
+                trace.doubt(Doubt::Unprotected { commit });
+            }
+        }
+
+        // The blocks of this job's own commit always win.
+        if let Some(Way { trace, end, .. }) = ways.first().filter(|_| do_agree) {
+            let has_own_block =
+                plain.address != start.address || plain.lifecycle.forget && !record.forget;
+            let contradicts = end.address != plain.address || end.course != plain.course;
+            if trace.differs_from(&start) && !(has_own_block && contradicts) {
+                self.result
+                    .followed
+                    .insert(record.addr.clone(), trace.clone());
+            }
+        }
+
+        ways.retain(|it| !it.trace.commit.is_empty() || !it.trace.doubts.is_empty());
+        self.result.ways.insert(record.addr.clone(), ways);
+    }
+
+    fn finish_held_node(
+        &mut self,
+        by: &Name,
+        node: Address,
+        traces: Vec<Trace>,
+        own: &SkippedText,
+    ) {
+        let digest = own.digest_of(&node);
+        if digest.is_some() && traces.iter().all(|it| it.applied == digest) {
+            self.result
+                .held_alike
+                .insert((by.to_string(), node.clone()));
+        }
+
+        for Way { trace, end, .. } in traces.into_iter().map(|it| Way::to(own, it)) {
+            let has_left = trace.address != node || trace.has_ended();
+            self.result.doubts_held_nodes |= !trace.doubts.is_empty()
+                || has_left && own.resources.contains_key(&node)
+                || end.course == Course::Supplanted;
+        }
+    }
+
+    /// Returns the records, with a copy of each at any free address to which the commits move it.
+    fn moved_records(&self, parents: &[String], text: &SkippedText) -> Records {
+        let mut records = self.records.clone();
+        for (subject, trace) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
+            if let Subject::Record(home) = subject {
+                let address = text.apply_to(trace).address;
+                records.entry(address).or_insert_with_key(|address| {
+                    let mut moved = Versioned::clone(&self.records[home]);
+                    moved.value.addr = address.clone();
+                    Arc::new(moved)
+                });
+            }
+        }
+        records
+    }
+
+    fn record_of(&self, subject: &Subject) -> Option<&Record> {
+        match subject {
+            Subject::Record(home) => Some(&self.records[home].value),
+            Subject::Import(_) | Subject::Held(..) => None,
+        }
+    }
+}
+
+impl Content {
+    fn text(&self) -> Option<&SkippedText> {
+        match self {
+            Self::Text(text) => Some(text),
+            Self::Broken | Self::Unread(_) => None,
+        }
+    }
+
+    fn follow(&self, commit: &Name, trace: &Trace, record: Option<&Record>) -> Trace {
+        match self {
+            Self::Text(text) => text.follow(commit, trace, record),
+            Self::Broken => trace.clone(),
+            Self::Unread(gap) => {
+                let mut trace = trace.clone();
+                trace.doubt(Doubt::Unread(Arc::clone(gap)));
+                trace
+            }
+        }
+    }
+}
+
+impl Way {
+    /// Leads a trace to this job's text. An edit which that text has too is no reason for doubt.
+    fn to(own: &SkippedText, mut trace: Trace) -> Self {
+        let end = own.apply_to(&trace);
+        let wanted = own
+            .digest_of(&end.address)
+            .filter(|_| end.course == Course::Recorded);
+        trace.doubts.retain(
+            |doubt| !matches!(doubt, Doubt::Edit { digest, .. } if Some(digest) == wanted.as_ref()),
+        );
+
+        Self {
+            is_certain: trace.start >= Start::Finished,
+            trace,
+            end,
+        }
+    }
+}
+
+fn each(traces: &Traces) -> impl Iterator<Item = (&Subject, &Trace)> {
+    traces
+        .iter()
+        .flat_map(|(subject, all)| all.iter().map(move |trace| (subject, trace)))
+}
+
+fn commit_of(apply: &RunningApply) -> Option<&str> {
+    Some(&apply.lock.holder.commit.as_ref()?.hash)
+}

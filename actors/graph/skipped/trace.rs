@@ -1,0 +1,157 @@
+//! Describes one record on its way through the skipped commits.
+
+use super::Gap;
+use pravo_spec::terraform::Fate;
+use pravo_spec::{NodeDecl, Undeclared};
+use pravo_state::{Address, Name, Record, RecordedLifecycle};
+use std::sync::Arc;
+
+/// A record as a queue would have it after some commits.
+#[derive(Clone, Debug)]
+pub(crate) struct Trace {
+    pub(crate) address: Address,
+    pub(crate) type_name: Name,
+    pub(crate) lifecycle: RecordedLifecycle,
+    pub(crate) course: Course,
+    /// The last commit that has changed any of the above.
+    pub(crate) commit: Name,
+
+    pub(super) start: Start,
+    /// The digest of the configuration in the commit that the record is taken to have.
+    pub(super) applied: Option<Name>,
+    /// The reasons why the object can't be destroyed as it is, the oldest first.
+    pub(super) doubts: Vec<Doubt>,
+}
+
+/// Says what a queue would have done with a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Course {
+    /// The commits have kept the record.
+    Recorded,
+    /// A commit has destroyed the object. A later commit may still need that object.
+    Destroyed,
+    /// A commit has destroyed the object, and a later commit has imported another to its address.
+    Supplanted,
+    /// A commit has removed the record, and left the object in place.
+    Forgotten,
+    /// A commit may have moved the record. Its new address depends on a value from a provider.
+    Undecided,
+}
+
+/// The evidence that a record has had a commit already, the weakest first. Only the traces with
+/// the strongest evidence count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Start {
+    /// The commit is the oldest that is read.
+    Oldest,
+    /// The commit declares the record's address, or can't be read.
+    Declared,
+    /// The commit configures the resource as it is recorded.
+    Fitting,
+    /// The commit's job was the last to finish, and Terraform has not taken a turn since.
+    Finished,
+    /// The record names the commit.
+    Named,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Doubt {
+    /// A commit gives the resource another configuration.
+    Edit {
+        commit: Name,
+        digest: Name,
+    },
+    /// A commit declares the resource, but its configuration can't be worked out.
+    Unknown {
+        commit: Name,
+    },
+    /// A commit takes a protection away.
+    Unprotected {
+        commit: Name,
+    },
+    Unread(Arc<Gap>),
+}
+
+impl Trace {
+    pub(super) fn of_record(record: &Record, start: Start) -> Self {
+        Self {
+            address: record.addr.clone(),
+            type_name: record.origin.type_name.clone(),
+            lifecycle: record.recorded_lifecycle(),
+            course: Course::Recorded,
+            commit: Name::default(),
+            start,
+            applied: None,
+            doubts: Vec::new(),
+        }
+    }
+
+    /// Returns the record that the apply of a commit makes for one of its resources.
+    pub(super) fn of_resource(decl: &NodeDecl, commit: &Name, digest: Option<Name>) -> Self {
+        Self {
+            address: decl.address.clone(),
+            type_name: decl.resource_type.type_name.clone(),
+            lifecycle: decl.extras.lifecycle.recorded_lifecycle(None),
+            course: Course::Recorded,
+            commit: commit.clone(),
+            start: Start::Named,
+            applied: digest,
+            doubts: Vec::new(),
+        }
+    }
+
+    /// Returns true if the two differ in anything that may keep the object.
+    pub(super) fn differs_from(&self, other: &Self) -> bool {
+        let keeps = |it: &Self| (it.lifecycle.prevent_destroy, it.lifecycle.forget);
+        self.address != other.address
+            || keeps(self) != keeps(other)
+            || self.has_ended() != other.has_ended()
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        matches!(self.course, Course::Forgotten | Course::Undecided)
+    }
+
+    pub(super) fn is_protected(&self) -> bool {
+        self.lifecycle.prevent_destroy || self.lifecycle.forget
+    }
+
+    /// Adds a doubt, unless the same edit has been noted for an older commit.
+    pub(super) fn doubt(&mut self, new: Doubt) {
+        let is_noted = self.doubts.iter().any(|old| match (old, &new) {
+            (Doubt::Edit { digest: old, .. }, Doubt::Edit { digest: new, .. }) => old == new,
+            (old, new) => old == new,
+        });
+        if !is_noted {
+            self.doubts.push(new);
+        }
+    }
+
+    /// Joins the other traces of the same record.
+    pub(super) fn join(self, all: &mut Vec<Self>) {
+        if all.iter().any(|it| it.start > self.start) {
+            return;
+        }
+        all.retain(|it| it.start == self.start);
+
+        let is_alike = |it: &&mut Self| {
+            !it.differs_from(&self) && it.course == self.course && it.applied == self.applied
+        };
+        match all.iter_mut().find(is_alike) {
+            Some(alike) => self.doubts.into_iter().for_each(|it| alike.doubt(it)),
+            None => all.push(self),
+        }
+    }
+
+    /// Applies the blocks of this job's text to a record as the skipped commits have left it.
+    pub(crate) fn fate(&self, own: &Undeclared) -> Fate {
+        let (address, lifecycle) = match own.fate(&self.address, &self.type_name) {
+            Some(fate) => (fate.address, fate.lifecycle),
+            None => (self.address.clone(), None),
+        };
+        Fate {
+            address,
+            lifecycle: lifecycle.or(Some(self.lifecycle)),
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Looks for imports in the files of a commit, which works where evaluating it does not.
+
+use crate::context::Context;
+use crate::platform::git::Snapshot;
+use pravo_terraform::{import_blocks, is_configuration_file};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Returns false if a commit has no import that the checkout lacks. `changed` has the files in
+/// which the two differ.
+pub(super) fn may_import_more(context: &Context, snapshot: &Snapshot, changed: &[PathBuf]) -> bool {
+    if !context.is_folder() {
+        let mut files = changed
+            .iter()
+            .filter(|it| it.extension().is_some_and(|it| it == "cue"));
+        return files.any(|it| has_lost_line(snapshot, it, &["$import"]));
+    }
+
+    let own = imports_in(&context.root).unwrap_or_default();
+    imports_in(&snapshot.locate(&context.root)).is_none_or(|it| !it.is_subset(&own))
+}
+
+/// Returns true if a commit has a line with one of these words that the checkout's file lacks.
+pub(super) fn has_lost_line(snapshot: &Snapshot, file: &Path, words: &[&str]) -> bool {
+    let old = snapshot.text_of(file);
+    let new = pravo_spec::decode(fs::read(file).unwrap_or_default()).text;
+
+    let count = |text: &str, line| text.lines().filter(|it| *it == line).count();
+    let mut lines = old
+        .lines()
+        .filter(|line| words.iter().any(|it| line.contains(it)));
+    lines.any(|line| count(&new, line) < count(&old, line))
+}
+
+/// Returns the `import` blocks of a folder, or `None` if they are not known.
+fn imports_in(folder: &Path) -> Option<BTreeSet<String>> {
+    let mut found = BTreeSet::new();
+    for entry in fs::read_dir(folder).ok()? {
+        let entry = entry.ok()?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if is_configuration_file(&name) {
+            let text = pravo_spec::decode(fs::read(entry.path()).ok()?).text;
+            found.extend(import_blocks(&name, &text)?.into_iter().map(str::to_owned));
+        }
+    }
+    Some(found)
+}
