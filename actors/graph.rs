@@ -92,7 +92,7 @@ pub(crate) struct ResourceGraph {
     /// The rules for records that are not declared.
     pub(crate) undeclared: Arc<Undeclared>,
     /// The effects of the commits that this job may have skipped.
-    skipped: Option<Arc<Skipped>>,
+    pub(crate) skipped: Option<Arc<Skipped>>,
     /// The nodes that the root's conditions read, if it has any.
     checked: Option<Vec<Address>>,
 }

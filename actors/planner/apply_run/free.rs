@@ -1,7 +1,8 @@
 //! Chooses the changes that a job applies while it waits for other applies.
 //!
-//! Waiting is always right, so this part is small. It exists only while every object stays at its
-//! address, and it has only changes that are unrelated to those which wait.
+//! Two addresses may mean one object, so creates and destroys keep their order. A create waits
+//! while any destroy waits or is at work. A removal, a move or an import waits for all those
+//! applies. Any other change waits only for what the graph ties it to.
 
 use crate::known::Known;
 use crate::planner::context::RunContext;
@@ -10,7 +11,8 @@ use crate::run::RunError;
 use pravo_plan::saved::Part;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};
-use pravo_state::{Event, Mode};
+use pravo_state::transaction::Scope;
+use pravo_state::{Address, Event, Mode};
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 
@@ -26,50 +28,116 @@ pub(super) async fn part(
     let Some(first) = awaited.first() else {
         return Ok(None);
     };
-    if !plan.has_changes() || plan.changes.iter().any(relocates) {
+    if !plan.has_changes() {
         return Ok(None);
     }
 
-    // Their texts may have edges that this one lacks.
-    let mut used = BTreeSet::new();
+    let mut scopes = Vec::new();
     for apply in awaited {
         let Some(scope) = context.locker.scope_of_apply(apply).await? else {
             return Ok(None);
         };
-
-        // A resource that this text does not declare may be in it under another name.
-        let mut resources = apply.nodes.iter().filter(|it| !scope.lookups.contains(*it));
-        if resources.any(|it| context.graph.index(it).is_none()) {
-            return Ok(None);
-        }
-        used.extend(scope.uses);
+        scopes.push(scope);
     }
 
     let records = Known::new(&context.graph, context.locker.state().records().await?);
-    if records.undeclared().any(|it| it.mode == Mode::Managed) {
-        return Ok(None);
-    }
     let outdated = stale(plan, |address| Some(&records.get(address)?.value));
 
-    let changed = plan.changes.iter().filter(|it| it.needs_consent());
     let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| &it.nodes));
     blocked.extend(outdated.iter().map(|it| &it.address));
-    blocked.extend(
-        changed
-            .map(|it| &it.address)
-            .filter(|it| used.contains(*it)),
+    for change in &plan.changes {
+        // Their texts may have edges that this one lacks.
+        let is_used = scopes.iter().any(|it| it.uses.contains(&change.address));
+        if relocates(change) || change.needs_consent() && is_used {
+            blocked.insert(&change.address);
+            blocked.extend(change.moved_from());
+        }
+    }
+
+    // The next plan removes a record that has come since this plan, unless this text declares it.
+    let planned = BTreeSet::from_iter(
+        plan.changes
+            .iter()
+            .flat_map(|it| it.moved_from().into_iter().chain([&it.address])),
     );
+    let strays = records
+        .undeclared()
+        .filter(|it| it.mode == Mode::Managed && !planned.contains(&it.addr));
+    let strays = Vec::from_iter(strays.map(|it| &it.addr));
+    blocked.extend(&strays);
+
+    let mut applies = awaited.iter().zip(&scopes);
+    let awaits_destroy = !strays.is_empty()
+        || applies.any(|(apply, scope)| may_end_in_destroy(context, plan, &records, apply, scope));
+
     let uses = records.uses();
-    let part = plan.free_part(blocked, &uses);
+    let part = plan.free_part(blocked.clone(), &uses, awaits_destroy);
+    let has_outputs = has_free_output(context, plan, blocked.into_iter().chain(&part.later));
 
     let count = |plan: &Plan| plan.changes.iter().filter(|it| it.needs_consent()).count();
-    let (free, all) = (count(&part.plan), count(plan));
+    let free = count(&part.plan);
+    let all = count(plan);
     if free > 0 && free < all {
         let other = others::at_work(first, &context.graph.spelling);
         let message = format!("Applying {free} of {all} changes now; the rest waits for {other}.");
         context.progress.emit(Event::Waiting { message });
     }
-    Ok((free > 0).then_some(part))
+    Ok((free > 0 || has_outputs).then_some(part))
+}
+
+/// Returns true if an apply has yet to destroy an object, or makes one that this job may destroy.
+fn may_end_in_destroy(
+    context: &RunContext,
+    plan: &Plan,
+    records: &Known,
+    apply: &RunningApply,
+    scope: &Scope,
+) -> bool {
+    let graph = &context.graph;
+    let changes = plan
+        .changes
+        .iter()
+        .filter(|it| it.is_change() && !apply.nodes.contains(&it.address));
+    let has_new_inputs = graph
+        .graph
+        .reachable(changes.filter_map(|it| graph.index(&it.address)));
+
+    let commit = apply.lock.holder.commit.as_ref();
+    let is_wanted = |node: &Address| {
+        let both = graph.skipped.as_ref().zip(commit);
+        both.is_some_and(|(skipped, commit)| skipped.configures_alike(&commit.hash, node))
+            && graph
+                .index(node)
+                .is_some_and(|index| !has_new_inputs[index])
+    };
+
+    let mut resources = apply.nodes.iter().filter(|it| !scope.lookups.contains(*it));
+    resources.any(|node| match records.get(node) {
+        Some(record) if !record.extras.deposed.is_empty() => true,
+        Some(record) if !record.gone && record.generation.as_ref() != Some(&apply.txn) => {
+            scope.destroys.contains(node)
+        }
+        _ => !is_wanted(node),
+    })
+}
+
+/// Returns true if a plan changes an output that reads none of the `waiting` nodes.
+fn has_free_output<'a>(
+    context: &RunContext,
+    plan: &Plan,
+    waiting: impl Iterator<Item = &'a Address>,
+) -> bool {
+    let graph = &context.graph;
+    let waits = graph
+        .graph
+        .reachable(waiting.filter_map(|it| graph.index(it)));
+    let is_ready = |node: &Address| graph.index(node).is_some_and(|index| !waits[index]);
+
+    let mut changed = graph
+        .outputs
+        .iter()
+        .filter(|it| plan.outputs.contains_key(it.address.as_str()));
+    changed.any(|it| it.dependencies.iter().all(is_ready))
 }
 
 /// Returns true if a change removes, moves or imports a resource. Its object may then be one that

@@ -10,6 +10,7 @@ use crate::run::RunError;
 use crate::transaction;
 use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
+use pravo_plan::saved::Selection;
 use pravo_spec::{NodeDecl, SpecErrors};
 use pravo_state::record::Moves;
 use pravo_state::{Address, Diagnostic, Mode, Record, Spelling, Term};
@@ -73,12 +74,14 @@ impl PlanRun<'_> {
         let Some((_, first)) = moves.first() else {
             return Ok(());
         };
-        if !self
-            .context
-            .nodes
-            .unwritten
-            .may_write(&self.context.locker, first)
-            .await
+
+        // An older job would go on to record edges to the old addresses. A plan of the whole root
+        // is made again after that job, so until then its moves can stay in memory.
+        let older = self.awaited_applies();
+        let is_whole =
+            matches!(self.options.selection, Selection::All) && self.options.branch.is_none();
+        let unwritten = &self.context.nodes.unwritten;
+        if is_whole && !older.is_empty() || !unwritten.may_write(&self.context.locker, first).await
         {
             let moves = Moves::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
             let records = self.findings.records.all();
@@ -87,8 +90,7 @@ impl PlanRun<'_> {
             return Ok(());
         }
 
-        // Such a job would go on to record edges to the old addresses.
-        if let Some(older) = self.awaited_applies().first() {
+        if let Some(older) = older.first() {
             return Err(others::refusal(older, &self.context.graph.spelling));
         }
 

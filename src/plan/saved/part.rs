@@ -3,7 +3,7 @@
 use super::Saved;
 use crate::uses::Uses;
 use crate::{Action, Change, Plan};
-use pravo_state::Address;
+use pravo_state::{Address, Mode};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The changes that the user selected.
@@ -153,11 +153,26 @@ impl Saved {
 
 impl Plan {
     /// Returns the changes that can be applied now, while another plan has to settle the `blocked`
-    /// nodes. No such change uses one that has to wait, and none is used by one.
-    pub fn free_part<'a>(&'a self, blocked: Nodes<'a>, uses: &'a Uses) -> Part {
+    /// nodes. No such change uses one that has to wait, and none is used by one. None creates
+    /// an object while a destroy waits, which `awaits_destroy` says of those outside of this plan.
+    pub fn free_part<'a>(
+        &'a self,
+        blocked: Nodes<'a>,
+        uses: &'a Uses,
+        awaits_destroy: bool,
+    ) -> Part {
         let needed_by = reversed(&self.needs);
         let changes = self.changes.iter().filter(|it| it.needs_consent());
-        let changed: Nodes<'_> = changes.map(|it| &it.address).collect();
+        let those = |is_meant: fn(&&Change) -> bool| -> Nodes<'_> {
+            changes
+                .clone()
+                .filter(is_meant)
+                .map(|it| &it.address)
+                .collect()
+        };
+        let changed = those(|_| true);
+        let created = those(|it| matches!(it.action, Action::Create | Action::Replace));
+        let destroyed = those(|it| it.mode == Mode::Managed && it.destroys());
 
         let mut left = Nodes::new();
         let mut waiting = blocked;
@@ -167,6 +182,9 @@ impl Plan {
             let mut tied = &used & &changed;
             tied.extend(uses.users_of(waiting.iter().copied()));
             tied.extend(closure(waiting.clone(), &needed_by));
+            if awaits_destroy || !waiting.is_disjoint(&destroyed) {
+                tied.extend(&created);
+            }
 
             left.append(&mut waiting);
             waiting = &(&tied & &changed) - &left;
