@@ -24,3 +24,5 @@ pub const OLDER_COMMIT: &str = "older-commit";
 pub const SKIPPED_COMMIT: &str = "skipped-commit";
 /// Somebody else has changed what a branch edits.
 pub const NEEDS_REBASE: &str = "needs-rebase";
+/// A job would have to do more than its saved plan shows.
+pub const BEYOND_SAVED_PLAN: &str = "beyond-saved-plan";

@@ -53,7 +53,7 @@ pub use run::{Applied, Drift, ErrorKind, RunError};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
-pub use trunk::{Ancestry, CommitHeader, Relation, Trunk, older_commit};
+pub use trunk::{Ancestry, CommitHeader, Relation, Trunk, beyond_saved_plan, older_commit};
 pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.

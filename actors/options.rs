@@ -8,7 +8,7 @@ use crate::run::RunError;
 use crate::secrets::log::LogMask;
 use crate::trunk::Trunk;
 use crate::writes::Writes;
-use pravo_plan::saved::Selection;
+use pravo_plan::saved::{Saved, Selection};
 use pravo_plan::{Change, DecidingValue, Refresh};
 use pravo_state::policy::Approval;
 use pravo_state::{Address, Block, Data, Revision, TransactionId};
@@ -78,6 +78,8 @@ pub struct Options {
     pub trunk: Option<Trunk>,
     /// The effects of the commits since the last finished job, if there may be any.
     pub skipped: Option<Arc<Skipped>>,
+    /// The saved plan that this plan may not go beyond.
+    pub limit: Option<Arc<Saved>>,
     /// The resources that an earlier part of this command has applied, with their revisions. They
     /// are not changed twice, as `-replace` or a time in their configuration would have it.
     pub done: Arc<BTreeMap<Address, Revision>>,
@@ -156,6 +158,7 @@ impl Default for Options {
             local_exec: None,
             trunk: None,
             skipped: None,
+            limit: None,
             done: Arc::default(),
         }
     }

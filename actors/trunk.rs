@@ -301,6 +301,18 @@ pub fn older_commit(sentence: String) -> RunError {
     )
 }
 
+/// Returns the error of a job whose new plan does more than its saved plan, in these ways.
+pub fn beyond_saved_plan(reasons: &[String]) -> RunError {
+    let mut diagnostic = Diagnostic::error("saved plan is stale, and a new plan does more:");
+    for reason in reasons {
+        diagnostic.add_cause("- ", Diagnostic::error(reason));
+    }
+    given_way(
+        diagnostic.with_help("run this job again, from its plan on"),
+        codes::BEYOND_SAVED_PLAN,
+    )
+}
+
 /// Returns the error of a job that gives way to the work of another. No new plan would mend it.
 pub(crate) fn given_way(diagnostic: Diagnostic, code: &'static str) -> RunError {
     RunError {

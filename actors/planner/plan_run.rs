@@ -173,6 +173,7 @@ impl<'a> PlanRun<'a> {
         plan.seen.is_whole = is_whole;
         plan.seen.is_selected = !is_whole && self.options.branch.is_none();
         self.check_skipped(&mut plan)?;
+        self.check_limit(&plan)?;
         if !drift {
             self.note_running_applies(&mut plan).await?;
             self.note_commits(&mut plan);

@@ -12,6 +12,7 @@ mod eval;
 pub(crate) mod fmt;
 mod import;
 mod init;
+mod job;
 mod keys;
 mod mcp;
 mod output;

@@ -294,6 +294,14 @@ impl ContextGuard {
         self.0.began = began.unwrap_or(self.0.began);
         self
     }
+
+    /// Gives the operation the tags and variables of a saved plan, if there is one.
+    pub(crate) fn with_inputs_of(mut self, saved: Option<&Saved>) -> Self {
+        if let Some(saved) = saved {
+            self.0 = self.0.as_planned(saved).with_current_outputs();
+        }
+        self
+    }
 }
 
 impl Deref for ContextGuard {

@@ -147,6 +147,11 @@ impl PlanDocument {
         self.plan().seen.is_whole && !self.is_destroy()
     }
 
+    /// Returns true if the plan is a part that `-only` or `-except` has selected.
+    pub fn is_of_selection(&self) -> bool {
+        self.plan().seen.is_selected
+    }
+
     /// Returns true if this is the plan of a destroy.
     pub fn is_destroy(&self) -> bool {
         self.plan().is_destroy()

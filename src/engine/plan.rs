@@ -15,7 +15,6 @@ mod rounds;
 mod successor;
 
 pub use keep::SaveOptions;
-pub(crate) use options::check_sequence;
 pub use options::{PlanOptions, Purpose};
 pub(crate) use rounds::{Earlier, MOST_ROUNDS};
 
@@ -60,7 +59,9 @@ impl Project {
         earlier: Earlier,
     ) -> Result<Planned, Error> {
         options.check()?;
-        let context = Context::begin_job(self, options.sequence).since(earlier.began);
+        let context = Context::begin_job(self, options.sequence)
+            .since(earlier.began)
+            .with_inputs_of(earlier.limit.as_deref());
         let mut planned = Planned::make_after(context, options, earlier)?;
         if self.other_roots.is_none() {
             let warnings = search::warnings_about_readers(self, &planned);
@@ -116,6 +117,7 @@ impl Planned {
             let mut session = options.for_session(time_left, context.wants_seal());
             session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);
+            session.limit.clone_from(&earlier.limit);
 
             let run = Run::start_from(&context, options.base.as_deref(), session, cancel)?;
             let plan = run.plan_with_policies(&given_rules)?;

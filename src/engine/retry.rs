@@ -65,6 +65,7 @@ fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry
         codes::OLDER_COMMIT,
         codes::SKIPPED_COMMIT,
         codes::NEEDS_REBASE,
+        codes::BEYOND_SAVED_PLAN,
     ];
     let has_given_way = final_codes.iter().any(|code| error.has_code(code));
     match error {

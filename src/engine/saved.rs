@@ -6,10 +6,12 @@
 //! Nothing is changed unless the plan is still current and passes today's policies. Whatever was
 //! applied is then marked in the source, also after a failure, so that no change is applied twice.
 //!
-//! Read next: `run/checkout.rs` decides if a plan is stale.
+//! Read next: `run/checkout.rs` decides if a plan is stale, and `saved/limit.rs` lets a job go on
+//! with a stale file.
 
 mod file;
 mod handle;
+mod limit;
 mod stored;
 
 pub use handle::{ApplyOptions, PlanRef, SavedPlan};
@@ -18,7 +20,6 @@ use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
 use crate::document::outline;
 use crate::error::Error;
-use crate::plan::check_sequence;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::retry::{self, Attempt};
@@ -32,6 +33,8 @@ use pravo_state::event::SavedPart;
 use pravo_state::policy::Approved;
 use pravo_state::{Commands, Diagnostic, Event, Spelling};
 use pravo_store::{Locker, State};
+use std::cell::Cell;
+use std::time::Duration;
 
 /// Applies a saved plan, and waits for locks as long as the options allow. A caller that has shown
 /// a file passes its header as `expected`, so that no other plan is applied.
@@ -47,6 +50,7 @@ fn apply(
         given_rules: policies::load_given(context, &options.policies)?,
         is_stored: matches!(plan, PlanRef::Stored(_)),
         is_closing: false,
+        publish_timeout: options.lock_timeout,
     };
 
     let mut retry = |attempt: &dyn Fn(&Request) -> Result<Applied, Error>| {
@@ -60,7 +64,19 @@ fn apply(
     let applied = match plan {
         PlanRef::File(path) => {
             let file = PlanFile::to_apply(context, path);
-            retry(&|request| file::run(context, file.clone(), expected, request))
+            let saved = file::read(context, &file, expected)?;
+            if limit::applies_to(&saved, options) {
+                limit::run(project, context, &file, saved, &request)
+            } else {
+                // A pipe can be read only once, and a file may have changed before a retry.
+                let first = Cell::new(Some(saved));
+                retry(&|request| {
+                    let saved = first
+                        .take()
+                        .map_or_else(|| file::read(context, &file, expected), Ok)?;
+                    file::run(context, file.clone(), &saved, request)
+                })
+            }
         }
         PlanRef::Stored(id) => retry(&|request| stored::run(context, id, request)),
     };
@@ -75,8 +91,6 @@ fn apply_selection(
     request: &Request,
 ) -> Result<Applied, Error> {
     let selection = &request.options.selection;
-    check_sequence(request.options.sequence, saved.plan.is_destroy(), selection)?;
-
     let name = source.name();
     let part = saved
         .select(selection)
@@ -163,6 +177,8 @@ trait Source {
 struct Request {
     options: ApplyOptions,
     given_rules: NamedRules,
+    /// The time to wait for Terraform's lock, whatever the apply may wait for its own.
+    publish_timeout: Duration,
     is_stored: bool,
     /// True for the second run that records the outputs after parts were applied side by side. The
     /// listener has heard about the plan already.
@@ -171,7 +187,7 @@ struct Request {
 
 impl Request {
     fn publish(&self, context: &Context, result: Result<Applied, Error>) -> Result<Applied, Error> {
-        context.publish_after_apply(result, self.options.lock_timeout)
+        context.publish_after_apply(result, self.publish_timeout)
     }
 
     fn already_applied(&self, context: &Context, name: &str) -> Applied {
@@ -241,7 +257,7 @@ fn start_unless_stale(
     let options = Options {
         selection: request.options.selection.clone(),
         lock_timeout: request.options.lock_timeout,
-        trunk: (!saved.plan.is_destroy()).then(|| Trunk {
+        trunk: (!saved.plan.is_destroy() || request.options.sequence.is_some()).then(|| Trunk {
             ancestry: context.ancestry(),
             is_unattended: false,
             allows_older: request.options.allow_older,

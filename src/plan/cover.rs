@@ -3,6 +3,10 @@
 //! The preview was made with the planned outputs of other roots, and the plan with the recorded
 //! ones. So the plan may know more, and may do less.
 
+mod limit;
+
+pub use limit::excess;
+
 use crate::decide::same;
 use crate::{Action, Change, OutputChange, Plan};
 use pravo_state::{Address, Data, Mode};

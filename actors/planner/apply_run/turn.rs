@@ -34,6 +34,8 @@ pub(super) struct Claim<'a> {
     has_edits: bool,
     /// The mark that a reader of the plan was warned of.
     accepted: Option<Newest>,
+    /// True if the plan is one that writes the mark.
+    is_whole: bool,
 }
 
 impl<'a> Claim<'a> {
@@ -50,13 +52,17 @@ impl<'a> Claim<'a> {
         is_ranked(rank.holder).then(|| Self {
             rank,
             has_edits: others::has_edits(plan, renewal),
+            is_whole: plan.seen.is_whole && !plan.is_destroy(),
             accepted: (!rank.trunk.is_unattended).then(|| plan.seen.newest.clone()),
         })
     }
 
     /// Fails if a newer job has come, whose work this one must leave alone.
     pub(super) fn check(&self, newest: &Newest) -> Result<(), RunError> {
-        self.rank.refuse_if_superseded(newest)?;
+        // With `-allow-older`, only a whole plan has lowered the number in the mark.
+        if self.is_whole || !self.rank.trunk.allows_older {
+            self.rank.refuse_if_superseded(newest)?;
+        }
 
         let is_accepted = |it: &Newest| it.commit == newest.commit;
         let is_wanted =
@@ -110,12 +116,10 @@ pub(super) async fn take(
         return Err(older_commit(sentence.clone()));
     }
 
-    let is_whole = plan.seen.is_whole && later.is_none_or(<[Address]>::is_empty);
-    if rank.has_number() && !is_whole {
-        return Err(RunError::failed(
-            "-sequence is for a plan of the whole root, because only that can take over the work \
-             of an older job; leave the flag out, or make such a plan",
-        ));
+    let is_whole =
+        plan.seen.is_whole && !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
+    if is_whole && rank.has_number() && later.is_some() && lock_timeout.is_zero() {
+        refuse_if_overtaken(context, rank, plan).await?;
     }
 
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
@@ -144,15 +148,35 @@ pub(super) async fn take(
         others::wait_for_any(context, &awaited, lock_timeout).await?;
     }
     if !rank.trunk.is_unattended {
-        let reason = "another job has been at work since the plan was made";
-        return Err(RunError::stale(
-            later.is_some(),
-            &[reason],
-            &context.graph.spelling.commands,
-        ));
+        return Err(overtaken(context, later.is_some()));
     }
 
     Ok(Turn::Again(awaited))
+}
+
+/// Fails if a saved plan can't be applied as it is, before its job supersedes any other.
+async fn refuse_if_overtaken(
+    context: &RunContext,
+    rank: Rank<'_>,
+    plan: &Plan,
+) -> Result<(), RunError> {
+    let locker = &context.locker;
+    rank.give_way(&locker.state().newest().await?)?;
+
+    let survey = locker.survey().await?;
+    let (older, _) = rank.split_older(locker.running_applies(&survey).await);
+    if let Some(first) = older.first() {
+        return Err(others::refusal(first, &context.graph.spelling));
+    }
+    if has_missed(locker, &context.graph.rules, plan, survey).await? {
+        return Err(overtaken(context, true));
+    }
+    Ok(())
+}
+
+fn overtaken(context: &RunContext, is_saved: bool) -> RunError {
+    let reason = "another job has been at work since the plan was made";
+    RunError::stale(is_saved, &[reason], &context.graph.spelling.commands)
 }
 
 /// Notes in the mark that this job has applied a plan that left nothing of its commit.
@@ -168,7 +192,8 @@ pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunE
 
 async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
     let seen = &plan.seen;
-    let is_complete = seen.is_whole && plan.open.is_empty() && plan.held.is_empty();
+    let is_complete =
+        seen.is_whole && !plan.is_destroy() && plan.open.is_empty() && plan.held.is_empty();
     let is_noted = seen.is_settled && rank.finish(&seen.newest) == seen.newest;
     if !is_ranked(rank.holder) || !is_complete || is_noted {
         return Ok(());

@@ -1,10 +1,10 @@
-//! Finds the work of other commits that a plan undoes.
+//! Compares a plan with the work of other commits, and with the saved plan of its job.
 
 use super::PlanRun;
 use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
-use crate::trunk::{Rank, Relation, is_ranked};
-use pravo_plan::Plan;
+use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
+use pravo_plan::{Plan, cover};
 use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +42,19 @@ impl PlanRun<'_> {
             return Err(others::refusal(older, &graph.spelling));
         }
         Ok(())
+    }
+
+    /// Fails if the plan does more than the saved plan of its job.
+    pub(super) fn check_limit(&self, plan: &Plan) -> Result<(), RunError> {
+        let excess = self
+            .options
+            .limit
+            .as_ref()
+            .map(|it| cover::excess(it, plan));
+        match excess {
+            Some(reasons) if !reasons.is_empty() => Err(beyond_saved_plan(&reasons)),
+            _ => Ok(()),
+        }
     }
 
     /// Notes what the apply has to compare, and warns of changes to the work of other commits.

@@ -5,6 +5,7 @@
 //!
 //! Read next: `src/engine/roots.rs`.
 
+use super::job::{Extent, Job};
 use super::why::Answers;
 use crate::args::{self, AllRoots, Planning};
 use crate::context::Context;
@@ -12,7 +13,7 @@ use crate::exit::{self, Code, Failure};
 use crate::report::ManyRoots;
 use pravo_engine::roots::{Report, Root, RootEvent, Roots, RootsOptions, Status};
 use pravo_engine::{
-    Address, Diagnostic, PlanDocument, PlanOptions, Purpose, parse_terraform_address,
+    Address, Diagnostic, PlanDocument, PlanOptions, Project, Purpose, parse_terraform_address,
 };
 use pravo_render::text::{counted, with_version};
 use serde_json::json;
@@ -191,25 +192,34 @@ pub(super) fn apply(context: &Context, arguments: &args::Apply) -> Result<Code, 
     let mut options = arguments
         .scope
         .options(&context.project, &arguments.doing.planning);
-    options.sequence =
-        super::apply::sequence(arguments, || Ok(!options.destroy && !options.refresh_only))?;
+    let job = Job::new(arguments.sequence, || Ok(Extent::of_options(&options)))?;
+    options.sequence = job.number;
     options.allow_older = arguments.allow_older;
     options.allow_skipped = arguments.allow_skipped;
-    preview_and_apply(context, &arguments.roots, &arguments.doing, options)
+
+    let result = preview_and_apply(context, &arguments.roots, &arguments.doing, options);
+    let (result, superseded) = match result {
+        Ok((code, superseded)) => (Ok(code), superseded),
+        Err(failure) => (Err(failure), Vec::new()),
+    };
+    Ok(job.end(context, result, |number| {
+        superseded.iter().all(|it| it.has_finished_job(number))
+    }))
 }
 
 /// Runs `destroy -all`.
 pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
     let options = arguments.doing.planning.options(&context.project, true);
-    preview_and_apply(context, &arguments.roots, &arguments.doing, options)
+    preview_and_apply(context, &arguments.roots, &arguments.doing, options).map(|(code, _)| code)
 }
 
+/// Returns the exit code, and the roots that a newer job has taken over.
 fn preview_and_apply(
     context: &Context,
     flags: &AllRoots,
     doing: &args::Applying,
     options: PlanOptions,
-) -> Result<Code, Failure> {
+) -> Result<(Code, Vec<Project>), Failure> {
     let options = super::apply::prepare(context, doing, options)?;
     let screen = ManyRoots::new(context, context.global.json);
     let roots = open(context, flags, Some(&doing.planning), &screen)?;
@@ -230,7 +240,7 @@ fn preview_and_apply(
     let is_confirmed = |question: String| doing.auto_approve || confirm(context, &question);
     if report.has_work() && !is_confirmed(first_question(&report, options.destroy)) {
         context.ui.result("Apply cancelled; nothing was changed.\n");
-        return Ok(Code::Error);
+        return Ok((Code::Error, Vec::new()));
     }
 
     if report.has_work() {
@@ -243,7 +253,16 @@ fn preview_and_apply(
     if let Some(error) = &applied.error {
         context.reporter.failure(&error.clone().into());
     }
-    Ok(Code::of(applied.exit_code()))
+
+    let is_superseded = |root: &Root| {
+        let mut reports = applied.roots.iter();
+        reports.any(|it| it.root.dir == root.dir && it.status == Status::Superseded)
+    };
+    let superseded = roots.projects().filter(|(root, _)| is_superseded(root));
+    Ok((
+        Code::of(applied.exit_code()),
+        superseded.map(|(_, it)| it.clone()).collect(),
+    ))
 }
 
 fn first_question(report: &Report, is_destroy: bool) -> String {

@@ -6,6 +6,7 @@
 //!
 //! Read next: `Project::plan_and_apply` in `src/engine/plan.rs`, and `src/engine/saved.rs`.
 
+use super::job::{Extent, Job};
 use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -15,9 +16,6 @@ use pravo_engine::{
     Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose, Selection,
 };
 use std::time::Duration;
-
-/// The variable that stands in for `-sequence`.
-const SEQUENCE: &str = "PRAVO_SEQUENCE";
 
 /// The variables that make Terragrunt read state files itself.
 const FETCH_VARIABLES: [&str; 3] = [
@@ -35,19 +33,54 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let mut planning = arguments.scope.options(project, &arguments.doing.planning);
     planning.allow_older = arguments.allow_older;
     planning.allow_skipped = arguments.allow_skipped;
-    let is_whole = matches!(planning.selection, Selection::All)
-        && planning.base.is_none()
-        && !planning.destroy
-        && !planning.refresh_only;
     let plan = match &arguments.file {
-        Some(file_or_id) => PlanRef::parse(project, file_or_id),
-        None if arguments.stored => PlanRef::Stored(project.stored_plans()?.for_checkout()?),
-        None => {
-            planning.sequence = sequence(arguments, || Ok(is_whole))?;
-            return plan_and_apply(context, &arguments.doing, planning);
-        }
+        Some(file_or_id) => Some(PlanRef::parse(project, file_or_id)),
+        None if arguments.stored => Some(PlanRef::Stored(project.stored_plans()?.for_checkout()?)),
+        None => None,
     };
 
+    let job = Job::new(arguments.sequence, || {
+        let saved = plan.as_ref().map(|it| it.read(project)).transpose()?;
+        let of_plan = saved.map_or(Extent::Whole, |it| Extent::of_plan(it.as_document()));
+        Ok(of_plan.min(Extent::of_options(&planning)))
+    })?;
+    planning.sequence = job.number;
+
+    let timeout = planning.lock_timeout;
+    let applied = match &plan {
+        Some(plan) => apply_saved(context, &arguments.doing, plan, planning),
+        None => plan_and_apply(context, &arguments.doing, planning),
+    };
+    let is_superseded = matches!(&applied, Ok(Ending::Applied(it)) if it.superseded.is_some());
+    let result = applied.and_then(|it| it.report(context, job, timeout));
+    Ok(job.end(context, result, |number| {
+        !is_superseded || project.has_finished_job(number)
+    }))
+}
+
+/// The end of an apply that has no error left to report.
+enum Ending {
+    Applied(Box<Applied>),
+    /// All was said that there is to say.
+    Reported(Code),
+}
+
+impl Ending {
+    fn report(self, context: &Context, job: Job, timeout: Duration) -> Result<Code, Failure> {
+        match self {
+            Self::Applied(applied) => succeeded(context, &applied, job, timeout),
+            Self::Reported(code) => Ok(code),
+        }
+    }
+}
+
+fn apply_saved(
+    context: &Context,
+    arguments: &args::Applying,
+    plan: &PlanRef,
+    planning: PlanOptions,
+) -> Result<Ending, Failure> {
+    let project = &context.project;
     refuse_mock_outputs(context)?;
     if context.global.folder.expects_destroy && !plan.read(project)?.as_document().is_destroy() {
         return Err(Failure::new(
@@ -58,46 +91,37 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     let mut options = ApplyOptions::default();
     options.selection = planning.selection;
     options.lock_timeout = planning.lock_timeout;
-    options.sequence = sequence(arguments, || {
-        Ok(is_whole && plan.read(project)?.as_document().is_of_whole_root())
-    })?;
+    options.sequence = planning.sequence;
     options.allow_older = planning.allow_older;
     options.allow_skipped = planning.allow_skipped;
-    options.policies = arguments.doing.policy.clone();
+    options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
 
-    context.reporter.will_apply(project, &plan);
-    match project.apply(&plan, &options) {
+    context.reporter.will_apply(project, plan);
+    match project.apply(plan, &options) {
         // All of it was applied before, and an event has said so.
-        Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => Ok(Code::Done),
-        Ok(applied) => succeeded(context, &applied, options.sequence, options.lock_timeout),
-        Err(error) => failed(context, error),
+        Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => {
+            Ok(Ending::Reported(Code::Done))
+        }
+        Ok(applied) => Ok(Ending::Applied(applied.into())),
+        Err(error) => failed(context, error).map(Ending::Reported),
     }
-}
-
-/// Returns the number of the job. That of the environment counts only if the apply `is_whole`.
-pub(super) fn sequence(
-    arguments: &args::Apply,
-    is_whole: impl FnOnce() -> Result<bool, Error>,
-) -> Result<Option<u64>, Failure> {
-    let text = match system::variable(SEQUENCE) {
-        Some(text) if arguments.sequence.is_none() && is_whole()? => text,
-        _ => return Ok(arguments.sequence),
-    };
-    let number = text.trim().parse();
-    let wrong = |_| {
-        Failure::new(format!(
-            "{SEQUENCE} is {text:?}; want the number of the pipeline"
-        ))
-    };
-    number.map(Some).map_err(wrong)
 }
 
 /// Runs `destroy`.
 pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Code, Failure> {
     let mut options = arguments.doing.planning.options(&context.project, true);
     options.selection = arguments.part.selection();
-    plan_and_apply(context, &arguments.doing, options)
+
+    // To destroy everything is no step of a pipeline that applies commits.
+    let job = match options.selection {
+        Selection::All => Job::default(),
+        _ => Job::new(None, || Ok(Extent::Part))?,
+    };
+    options.sequence = job.number;
+
+    let timeout = options.lock_timeout;
+    plan_and_apply(context, &arguments.doing, options)?.report(context, job, timeout)
 }
 
 /// Runs `refresh`, which is `apply -refresh-only -auto-approve`.
@@ -112,7 +136,7 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
         reserve: None,
         planning: arguments.planning,
     };
-    plan_and_apply(context, &applying, options)
+    plan_and_apply(context, &applying, options)?.report(context, Job::default(), Duration::ZERO)
 }
 
 /// Fails if Terragrunt reads the outputs of other units from their state files, and pravo
@@ -171,19 +195,19 @@ fn plan_and_apply(
     context: &Context,
     arguments: &args::Applying,
     options: PlanOptions,
-) -> Result<Code, Failure> {
+) -> Result<Ending, Failure> {
     let options = prepare(context, arguments, options)?;
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
-        Ok(Some(applied)) => succeeded(context, &applied, options.sequence, options.lock_timeout),
+        Ok(Some(applied)) => Ok(Ending::Applied(applied.into())),
         Ok(None) if context.global.voice == Voice::OpenTofu => {
             Err(Failure::new("the apply is cancelled; nothing was changed"))
         }
         Ok(None) => {
             context.ui.result("Apply cancelled; nothing was changed.\n");
-            Ok(Code::Error)
+            Ok(Ending::Reported(Code::Error))
         }
-        Err(error) => failed(context, error),
+        Err(error) => failed(context, error).map(Ending::Reported),
     }
 }
 
@@ -192,11 +216,11 @@ fn plan_and_apply(
 fn succeeded(
     context: &Context,
     applied: &Applied,
-    sequence: Option<u64>,
+    job: Job,
     timeout: Duration,
 ) -> Result<Code, Failure> {
     // Terragrunt goes on to read the outputs, so those have to be the newer job's.
-    if let Some(own) = sequence.filter(|_| applied.superseded.is_some())
+    if let Some(own) = job.number.filter(|_| applied.superseded.is_some())
         && context.global.voice == Voice::OpenTofu
     {
         context
@@ -204,7 +228,7 @@ fn succeeded(
             .wait_for_newer_job(own, timeout, &context.cancel)?;
     }
 
-    let must_be_done = sequence.is_some() || context.global.voice == Voice::OpenTofu;
+    let must_be_done = job.is_whole || context.global.voice == Voice::OpenTofu;
     if must_be_done && applied.needs_another_apply {
         let names = applied.left.as_ref().map(|names| format!(": {names}"));
         let mut failure = Failure::new(format!(

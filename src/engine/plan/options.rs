@@ -35,7 +35,8 @@ pub struct PlanOptions {
     /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
     /// The number of this job among those of a trunk, as `-sequence` gives it. A job with a lower
-    /// number than another is superseded, and changes nothing.
+    /// number than another is superseded, and changes nothing. Only a plan of the whole root
+    /// supersedes others.
     pub sequence: Option<u64>,
     /// If true, this job counts as the newest whatever has come before it, as with `-allow-older`.
     pub allow_older: bool,
@@ -112,12 +113,12 @@ impl PlanOptions {
                  -refresh=false",
             ));
         }
-        check_sequence(self.sequence, self.destroy, &self.selection)
+        Ok(())
     }
 
     /// Returns the way in which the plan gets along with other jobs, if it is that of a commit.
     pub(crate) fn trunk(&self, context: &Context) -> Option<Trunk> {
-        (!self.destroy && !self.refresh_only).then(|| Trunk {
+        (!self.destroy && !self.refresh_only || self.sequence.is_some()).then(|| Trunk {
             ancestry: context.ancestry(),
             is_unattended: self.unattended,
             allows_older: self.allow_older,
@@ -127,7 +128,8 @@ impl PlanOptions {
 
     /// Returns true if the command makes further rounds for the work that an apply leaves.
     pub(super) fn leaves_no_work(&self) -> bool {
-        self.unattended && (self.until_done || self.sequence.is_some())
+        let is_whole = matches!(self.selection, Selection::All) && !self.destroy;
+        self.unattended && (self.until_done || self.sequence.is_some() && is_whole)
     }
 
     /// Returns true if another plan may follow an apply.
@@ -191,21 +193,6 @@ impl PlanOptions {
             None => warning,
         }
     }
-}
-
-/// Fails if a job has a number, but not the whole root to apply.
-pub(crate) fn check_sequence(
-    sequence: Option<u64>,
-    is_destroy: bool,
-    selection: &Selection,
-) -> Result<(), Error> {
-    if sequence.is_some() && (is_destroy || !matches!(selection, Selection::All)) {
-        return Err(Error::failed(
-            "-sequence is not for a part or a destroy, which can't take over the work of an older \
-             job; leave the flag out",
-        ));
-    }
-    Ok(())
 }
 
 /// The intended use of a plan. A plan that is made for one use is quicker, and may need fewer

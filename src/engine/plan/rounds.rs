@@ -9,6 +9,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::policies::NamedRules;
 use pravo_plan::Change;
+use pravo_plan::saved::Saved;
 use pravo_state::{Address, Commands, Diagnostic, Event, Revision, Time};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,6 +29,17 @@ pub(crate) struct Earlier {
     pub(super) changes: Vec<Change>,
     /// The recorded rules that have judged them. The command can't lift those for its own rest.
     pub(super) rules: NamedRules,
+    /// The saved plan that gives each round its inputs, and that no round may go beyond.
+    pub(super) limit: Option<Arc<Saved>>,
+}
+
+impl Earlier {
+    pub(crate) fn within(limit: Arc<Saved>) -> Self {
+        Self {
+            limit: Some(limit),
+            ..Self::default()
+        }
+    }
 }
 
 /// The result of applying one plan.
@@ -85,7 +97,7 @@ impl Project {
             return result;
         }
 
-        let context = Context::begin(self);
+        let context = Context::begin(self).with_inputs_of(earlier.limit.as_deref());
         match result.transpose() {
             Some(applied) => context
                 .publish_after_apply(applied, options.lock_timeout)

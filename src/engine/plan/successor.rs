@@ -1,4 +1,4 @@
-//! Waits for the job that has superseded this one.
+//! Tells if the job that has superseded this one has finished, and waits for that.
 
 use crate::cancel::CancelToken;
 use crate::context::Context;
@@ -6,11 +6,33 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::retry;
 use pravo_state::Event;
+use pravo_state::transaction::short_hash;
 use std::time::{Duration, Instant};
 
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl Project {
+    /// Returns the first digits of the commit that is checked out, if the root is in a repository.
+    pub fn short_commit(&self) -> Option<String> {
+        Some(short_hash(&Context::begin(self).holder().commit?.hash))
+    }
+
+    /// Returns true if the state shows that a job with at least this number has applied all of its
+    /// commit. A state that can't be read gets a warning.
+    pub fn has_finished_job(&self, sequence: u64) -> bool {
+        let context = Context::begin(self);
+        match context
+            .read_state()
+            .and_then(|it| context.wait(it.newest()))
+        {
+            Ok(newest) => newest.last_finished().and_then(|it| it.number) >= Some(sequence),
+            Err(error) => {
+                context.warn_of_errors("the newer job may have finished", error.diagnostics());
+                false
+            }
+        }
+    }
+
     /// Waits until a job with a higher number than `sequence` has applied all of its commit. It is
     /// for a superseded job whose caller goes on to read the outputs. It takes no lock.
     ///

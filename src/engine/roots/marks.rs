@@ -76,7 +76,11 @@ impl Previews<'_> {
             return Ok(Mark::None);
         };
         let is_ranked = self.options.sequence.is_some() || context.holder().commit.is_some();
-        let Some(trunk) = self.options.trunk(context).filter(|_| is_ranked) else {
+        let Some(trunk) = self
+            .options
+            .trunk(context)
+            .filter(|_| is_ranked && !self.options.destroy)
+        else {
             return Ok(Mark::None);
         };
 

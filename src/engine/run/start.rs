@@ -156,7 +156,7 @@ impl<'a> Start<'a> {
             return Ok(());
         };
 
-        if is_saved {
+        if is_saved || self.options.limit.is_some() {
             skipped.follow_nothing();
         }
         // By now the roots before this one have dropped outputs that the skipped commits read.

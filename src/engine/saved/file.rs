@@ -18,18 +18,26 @@ struct FileSource {
     running: Option<(RunningPart, State)>,
 }
 
-/// Applies the plan in a file.
-pub(super) fn run(
+/// Reads the plan in a file, which must be the `expected` one if a caller has shown it.
+pub(super) fn read(
     context: &Context,
-    file: PlanFile,
+    file: &PlanFile,
     expected: Option<&Header>,
-    request: &Request,
-) -> Result<Applied, Error> {
+) -> Result<Saved, Error> {
     let saved = file.read(context)?;
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
     }
+    Ok(saved)
+}
 
+/// Applies the plan of a file.
+pub(super) fn run(
+    context: &Context,
+    file: PlanFile,
+    saved: &Saved,
+    request: &Request,
+) -> Result<Applied, Error> {
     // A plan brings its own tags; others would mean another specification, or another state.
     let given = tag_flags(&context.tags, context.inject_vars);
     let planned = tag_flags(&saved.plan.header.tags, saved.plan.header.inject_vars);
@@ -44,8 +52,8 @@ pub(super) fn run(
         file,
         running: None,
     };
-    let result = super::apply_selection(context, &mut source, &saved, request);
-    source.end_unmarked(context, &saved);
+    let result = super::apply_selection(context, &mut source, saved, request);
+    source.end_unmarked(context, saved);
     result
 }
 

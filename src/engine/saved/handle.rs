@@ -103,8 +103,8 @@ pub struct ApplyOptions {
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
-    /// See [`PlanOptions::sequence`](crate::PlanOptions::sequence). The plan is then stale if
-    /// another job has changed any resource since it was made.
+    /// See [`PlanOptions::sequence`](crate::PlanOptions::sequence). If another job has changed any
+    /// resource since the plan was made, a stored plan is stale, and a file limits a new plan.
     pub sequence: Option<u64>,
     /// If true, the plan is applied even if a newer commit has been applied since it was made.
     pub allow_older: bool,

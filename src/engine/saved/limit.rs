@@ -1,0 +1,98 @@
+//! Applies a plan file for a job with a number, which other jobs may have overtaken.
+//!
+//! A file that is still current is applied as it is. Otherwise it is a limit: the job plans again,
+//! as with `-auto-approve`, and each of those plans may do no more than the file shows.
+
+use super::{ApplyOptions, Request, file};
+use crate::applied::{Applied, SavedProgress};
+use crate::context::Context;
+use crate::error::Error;
+use crate::plan::{Earlier, PlanOptions, Purpose};
+use crate::plan_file::PlanFile;
+use crate::project::Project;
+use pravo_actors::{beyond_saved_plan, codes};
+use pravo_plan::Reason;
+use pravo_plan::saved::{Saved, Selection};
+use pravo_state::Event;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Returns true if a job applies all of a plan that answers for the whole root.
+pub(super) fn applies_to(saved: &Saved, options: &ApplyOptions) -> bool {
+    let is_whole = saved.plan.seen.is_whole && matches!(options.selection, Selection::All);
+    options.sequence.is_some() && is_whole && !saved.plan.is_destroy()
+}
+
+pub(super) fn run(
+    project: &Project,
+    context: &Context,
+    file: &PlanFile,
+    saved: Saved,
+    request: &Request,
+) -> Result<Applied, Error> {
+    let mut at_once = request.clone();
+    at_once.options.lock_timeout = Duration::ZERO;
+    match file::run(context, file.clone(), &saved, &at_once) {
+        Err(error @ (Error::Stale(_) | Error::Locked(_)))
+            if !error.has_code(codes::SUPERSEDED) && !error.has_code(codes::OLDER_COMMIT) => {}
+        result => return result,
+    }
+
+    let message = format!("Planning again, to do no more than {file} shows.");
+    context.emit(&Event::Waiting { message });
+
+    let saved = Arc::new(saved);
+    let options = plan_options(&saved, &request.options);
+    let mut work = Earlier::within(Arc::clone(&saved));
+    let applied = project.plan_and_apply_after(&options, &mut work, |planned| {
+        // The actors have compared all but the policies.
+        let mut policies = planned.as_document().plan().policies.iter();
+        if let Some(change) = policies.find(|it| !saved.plan.policies.contains(it)) {
+            return Err(
+                beyond_saved_plan(&[format!("it changes the policy {}", change.addr)]).into(),
+            );
+        }
+        planned.check_apply().map(|()| true)
+    })?;
+
+    let mut applied = applied.expect("no plan is declined");
+    if applied.superseded.is_none() {
+        mark_as_applied(&context.as_planned(&saved), file, &saved);
+        applied.saved = Some(SavedProgress {
+            plan: file.to_string(),
+            command: file.command(),
+            remaining_before: saved.remaining(),
+            selected: saved.remaining(),
+            done: saved.pending().map(|it| it.address.clone()).collect(),
+            remaining: Some(0),
+        });
+    }
+    Ok(applied)
+}
+
+fn plan_options(saved: &Saved, given: &ApplyOptions) -> PlanOptions {
+    let requested = saved
+        .pending()
+        .filter(|it| it.reasons.contains(&Reason::ReplacementRequested));
+    PlanOptions {
+        refresh: saved.plan.header.refresh.parse().unwrap_or_default(),
+        replace: requested.map(|it| it.address.clone()).collect(),
+        policies: given.policies.clone(),
+        lock_timeout: given.lock_timeout,
+        sequence: given.sequence,
+        allow_older: given.allow_older,
+        allow_skipped: given.allow_skipped,
+        cancel: given.cancel.clone(),
+        unattended: true,
+        purpose: Purpose::Apply,
+        ..PlanOptions::default()
+    }
+}
+
+fn mark_as_applied(context: &Context, file: &PlanFile, saved: &Saved) {
+    let mark = |state| file.update(context, &state, saved, |it| it.finished = true);
+    if let Err(error) = context.read_state().and_then(mark) {
+        let text = format!("the plan is applied, but {file} does not say so");
+        context.warn_of_errors(&text, error.diagnostics());
+    }
+}
