@@ -13,13 +13,13 @@ pub(crate) mod current;
 pub(crate) mod ephemerals;
 pub(crate) mod open;
 pub(crate) mod policy;
-mod skipped;
+pub(crate) mod skipped;
 mod successors;
 mod types;
 mod undeclared;
 
 pub use applied::applied_records;
-pub use skipped::{Content, Gap, Replay, Skipped, SkippedText};
+pub use skipped::{Gap, Skipped};
 pub use types::Installed;
 pub(crate) use types::{Typed, Types};
 

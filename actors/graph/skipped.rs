@@ -3,20 +3,16 @@
 //!
 //! A newer commit contains the edits that came before it, but not a move, a forget or an import
 //! whose block it has dropped, nor an edit that was to precede a delete. So the engine reads the
-//! skipped commits, and [`Replay`] follows each record through them, without a provider. The graph
+//! skipped commits, and `Replay` follows each record through them, without a provider. The graph
 //! treats the result like a `moved` or `removed` block, and `skipped/check.rs` refuses each change
 //! that is not proven to be what a queue would do.
 //!
-//! Read next: `skipped/replay.rs`, `skipped/check.rs` and `undeclared.rs`.
+//! Read next: `../replay.rs`, `skipped/check.rs` and `undeclared.rs`.
 
 mod check;
-mod replay;
-mod text;
 mod trace;
 
-pub use replay::{Content, Replay};
-pub use text::SkippedText;
-pub(super) use trace::{Course, Trace};
+pub(crate) use trace::{Arguments, Course, Doubt, Start, Trace};
 
 use super::open::Deciders;
 use pravo_state::policy::Rule;
@@ -32,44 +28,48 @@ pub struct Skipped {
     /// The newest commit that may have changed the root.
     pub last_edit: Option<String>,
     /// The commits that could not be evaluated.
-    gaps: Vec<Arc<Gap>>,
+    pub(crate) gaps: Vec<Arc<Gap>>,
     /// The commits whose jobs would have failed in a queue too.
-    broken: Vec<String>,
+    pub(crate) broken: Vec<String>,
 
     /// The ways that each record may have gone, by the address at which an apply has left it. A
     /// record that no commit affects has none.
-    ways: BTreeMap<Address, Vec<Way>>,
+    pub(crate) ways: BTreeMap<Address, Vec<Way>>,
     /// The ways that the plan follows.
-    followed: BTreeMap<Address, Trace>,
+    pub(crate) followed: BTreeMap<Address, Trace>,
     /// The objects that the commits import.
-    imports: Vec<Trace>,
+    pub(crate) imports: Vec<Trace>,
     /// The loops that the records do not decide, in each commit that may import into them.
-    open_imports: Vec<(String, Deciders)>,
+    pub(crate) open_imports: Vec<(String, Deciders)>,
 
     /// The nodes that a running apply holds, and that this job configures as that apply does.
-    held_alike: HashSet<(String, Address)>,
+    pub(crate) held_alike: HashSet<(String, Address)>,
     /// True if the result of a running apply may need a proof that this job lacks.
     pub(crate) doubts_held_nodes: bool,
 }
 
 /// A commit that can't be evaluated, or a stretch of history that is missing.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Gap {
-    /// The error, which names the commit and says what to run.
-    pub error: Diagnostic,
+    /// The sentence that names the commit.
+    pub summary: String,
+    /// The errors of the commit, if it has any.
+    pub causes: Vec<Diagnostic>,
+    /// The sentence that says what to run.
+    pub help: String,
     /// False if its files show that it has no import which this job's commit lacks.
     pub may_import: bool,
 }
 
 /// One way of a record from the state to this job's commit.
 #[derive(Debug)]
-struct Way {
+pub(crate) struct Way {
     /// The record after the skipped commits.
-    trace: Trace,
+    pub(crate) trace: Trace,
     /// The record after this job's commit too.
-    end: Trace,
+    pub(crate) end: Trace,
     /// False if the record may have had those commits already, as after a turn of Terraform.
-    is_certain: bool,
+    pub(crate) is_certain: bool,
 }
 
 impl Skipped {

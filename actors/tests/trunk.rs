@@ -312,8 +312,16 @@ fn few_histories_end_in_a_refusal() {
     let is_refused = |seed: &u64| {
         let mut history = History::new(*seed, Order::Numbers, Trouble::None);
         history.run().unwrap();
+        println!(
+            "{seed} {:?}",
+            history
+                .lines
+                .iter()
+                .rfind(|it| it.starts_with("job 6 ends: Refused"))
+        );
         history.is_refused
     };
     let seeds = u64::from(pravo_trials::rounds(10, 40));
-    assert!((1..=seeds).filter(is_refused).count() as u64 <= seeds / 10);
+    let refused = Vec::from_iter((1..=seeds).filter(is_refused));
+    assert!(refused.len() as u64 <= seeds / 10, "{refused:?}");
 }

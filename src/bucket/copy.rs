@@ -109,7 +109,7 @@ impl LocalCopy {
     }
 
     /// Returns a nonce that keeps the secret, if writing `bytes` over the metadata with this tag
-    /// changes only the link. `fresh` makes it differ from the nonces of other writes.
+    /// changes only its links to other states. `fresh` makes it differ from other nonces.
     pub(crate) fn nonce_with_old_secret(
         &self,
         over: &Tag,
@@ -119,6 +119,7 @@ impl LocalCopy {
         let head = self.head.as_ref().filter(|it| it.tag == *over)?;
         let with_old_link = Meta {
             terraform: head.meta.terraform.clone(),
+            reads: head.meta.reads.clone(),
             ..Meta::parse(bytes).ok()?
         };
         (with_old_link == head.meta).then(|| format!("{}{END_OF_SECRET}{fresh}", head.secret))

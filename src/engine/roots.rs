@@ -7,12 +7,14 @@
 //! older jobs that this one has come.
 
 mod apply;
+mod former_readers;
 mod handover;
 mod link;
 mod marks;
 mod preview;
 mod reasons;
 mod report;
+mod retired;
 mod select;
 mod survey;
 

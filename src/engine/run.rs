@@ -15,10 +15,12 @@ mod commits;
 mod late_states;
 pub(crate) mod policies;
 mod positions;
+mod reads;
 mod skipped;
 mod start;
 
 pub(crate) use checkout::Checkout;
+pub(crate) use skipped::find_history;
 
 use crate::cancel::CancelToken;
 use crate::context::Context;
@@ -269,7 +271,14 @@ impl Run {
             folder.note_place(backend, self.locker.state())?;
         }
 
+        let is_whole = plan.seen.is_whole
+            && plan.open.is_empty()
+            && options.later.as_ref().is_none_or(Vec::is_empty);
+        self.add_reads();
         let mut applied = self.call(|session| session.apply_under(options, plan))?;
+        if is_whole && applied.error.is_none() && applied.left.is_none() && !applied.plans_again {
+            self.drop_old_reads();
+        }
         if let Some(error) = &mut applied.error {
             self.positions.add_to_error(error);
         }

@@ -49,6 +49,7 @@ fn apply(
         options: options.clone(),
         given_rules: policies::load_given(context, &options.policies)?,
         is_stored: matches!(plan, PlanRef::Stored(_)),
+        can_plan_again: false,
         is_closing: false,
         publish_timeout: options.lock_timeout,
     };
@@ -105,6 +106,9 @@ fn apply_selection(
 
     let must_be_current = || source.current(context, saved, &part);
     let run = start_unless_stale(context, saved, &must_be_current, request)?;
+    if request.can_plan_again {
+        limit::refuse_if_overtaken(context, &run, &part.plan, request)?;
+    }
     request.repeat_warnings(context, &saved.plan);
 
     // The policies judge all that is left, so that a plan can't slip past them in small parts.
@@ -180,12 +184,23 @@ struct Request {
     /// The time to wait for Terraform's lock, whatever the apply may wait for its own.
     publish_timeout: Duration,
     is_stored: bool,
+    /// True if a new plan follows when this one turns out to be stale.
+    can_plan_again: bool,
     /// True for the second run that records the outputs after parts were applied side by side. The
     /// listener has heard about the plan already.
     is_closing: bool,
 }
 
 impl Request {
+    fn trunk(&self, context: &Context) -> Trunk {
+        Trunk {
+            ancestry: context.ancestry(),
+            is_unattended: false,
+            allows_older: self.options.allow_older,
+            allows_skipped: self.options.allow_skipped,
+        }
+    }
+
     fn publish(&self, context: &Context, result: Result<Applied, Error>) -> Result<Applied, Error> {
         context.publish_after_apply(result, self.publish_timeout)
     }
@@ -257,12 +272,8 @@ fn start_unless_stale(
     let options = Options {
         selection: request.options.selection.clone(),
         lock_timeout: request.options.lock_timeout,
-        trunk: (!saved.plan.is_destroy() || request.options.sequence.is_some()).then(|| Trunk {
-            ancestry: context.ancestry(),
-            is_unattended: false,
-            allows_older: request.options.allow_older,
-            allows_skipped: request.options.allow_skipped,
-        }),
+        trunk: (!saved.plan.is_destroy() || request.options.sequence.is_some())
+            .then(|| request.trunk(context)),
         ..Options::default()
     };
     let opened = run::open_state(context, &specification, &options)?;

@@ -15,9 +15,10 @@ pub use location::{
 
 use crate::json::{Fields, Writer};
 use crate::terraform::Stamp;
-use crate::{ClockAndRng, Time, holder};
+use crate::{ClockAndRng, OutputNames, Time, holder};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 
 /// The format of a new state. A state gets a higher one only if an older release would damage it.
 pub const FORMAT: u64 = 1;
@@ -43,9 +44,14 @@ pub struct Meta {
     pub sealed: bool,
     /// The link to Terraform's state, if this is the state of a Terraform folder.
     pub terraform: Option<TakeOver>,
+    /// The outputs of other states that its objects may hold.
+    pub reads: StatesRead,
     /// Fields written by a newer pravo.
     pub rest: Map<String, Value>,
 }
+
+/// The names of some outputs, by a digest of the place of their state.
+pub type StatesRead = BTreeMap<String, OutputNames>;
 
 /// The link between the state of a Terraform folder and Terraform's own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,6 +130,7 @@ impl Meta {
             created: clock.now(),
             sealed: false,
             terraform: None,
+            reads: StatesRead::new(),
             rest: Map::new(),
         }
     }
@@ -145,6 +152,9 @@ impl Meta {
             .put_if("sealed", self.sealed);
         if let Some(terraform) = &self.terraform {
             out.put("terraform", serde_json::json!(terraform));
+        }
+        if !self.reads.is_empty() {
+            out.put("reads", serde_json::json!(self.reads));
         }
         out.put_rest(&self.rest);
         out.text()
@@ -174,6 +184,7 @@ impl Meta {
             created: fields.take("created")?,
             sealed,
             terraform: fields.optional("terraform")?,
+            reads: fields.optional("reads")?.unwrap_or_default(),
             rest: fields.rest(),
         })
     }

@@ -12,6 +12,7 @@ static PLACEHOLDERS: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
         ),
         (r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z", "<time>"),
         (r"commit [0-9a-f]{12}\b", "commit <hash>"),
+        (r"Commit [0-9a-f]{12}\b", "Commit <hash>"),
         (r"\(tester on [^)]+", "(tester on <host>"),
         (r"took=\S+", "took=<time>"),
         (r"is \d+s old", "is <n>s old"),

@@ -1,13 +1,13 @@
 //! Evaluates the arguments that a commit gives a resource, so that a job can tell if it edits them.
 
 use super::EvalState;
+use crate::graph::skipped::Arguments;
 use pravo_state::schema::{Members, Nesting};
-use pravo_state::{Data, Name, Record, hash};
+use pravo_state::{Data, Record, hash};
 
 /// The configuration of a resource in one commit.
 pub(crate) struct Configured {
-    /// Equal for two commits that configure it alike, whatever its address.
-    pub(crate) digest: Name,
+    pub(crate) arguments: Arguments,
     /// The hash that an apply would record, if the configuration is known.
     hash: Option<String>,
     has_destroy_commands: bool,
@@ -41,14 +41,16 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let has_destroy_commands = node.decl.extras.destroy_commands.is_some();
         let facts = (hash.as_ref().ok_or(&config), has_destroy_commands);
+        let digest = hash::sha256_hex(format!("{facts:?}").as_bytes());
 
         let members = node.typed.schema.block.members();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
             && matches!(self.recorded(index), Ok(Some(object)) if shows(members, &config, &object));
         Some(Configured {
-            digest: hash::sha256_hex(format!("{facts:?}").as_bytes())
-                .as_str()
-                .into(),
+            arguments: Arguments {
+                digest: digest.as_str().into(),
+                values: config,
+            },
             hash,
             has_destroy_commands,
             shows_in_record,

@@ -3,13 +3,14 @@
 //! An update needs no proof. A create needs that no commit imports its object. To give up an object
 //! needs that every commit was evaluated, and that none of them edits or keeps that object.
 
-use super::trace::{Course, Doubt, Trace};
+use super::trace::{Arguments, Course, Doubt, Trace};
 use super::{Gap, Skipped, Way};
 use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::{Trunk, given_way};
+use pravo_plan::ignored::put_back;
 use pravo_plan::{Action, Change, Plan};
 use pravo_state::transaction::short_hash;
 use pravo_state::{Address, Diagnostic, Mode};
@@ -45,9 +46,7 @@ impl ResourceGraph {
         let mut objections = check.objections();
         let mut warnings = check.warnings_of_broken_commits();
         if trunk.is_some_and(|it| it.allows_skipped) {
-            let allowed =
-                |it: Diagnostic| format!("-allow-skipped: {}", it.summary.trim_end_matches(':'));
-            warnings.extend(objections.drain(..).map(allowed));
+            warnings.extend(objections.drain(..).map(|it| Skipped::allowed(&it)));
         }
 
         let errors = objections
@@ -65,21 +64,33 @@ impl Skipped {
         Diagnostic::error(summary).with_help(advice(commit))
     }
 
-    /// Like [`Skipped::objection`], for a commit that can't be evaluated.
-    pub fn unreadable(commit: &str, causes: &[Diagnostic]) -> Diagnostic {
-        let summary = format!(
-            "the skipped commit {} can't be evaluated here:",
-            short_hash(commit)
-        );
-        Diagnostic::error(summary)
-            .with_causes(causes)
-            .with_help(advice(commit))
+    /// Returns the warning that `-allow-skipped` makes of an objection.
+    pub fn allowed(objection: &Diagnostic) -> String {
+        format!(
+            "-allow-skipped: {}",
+            objection.summary.trim_end_matches(':')
+        )
     }
 
     /// Returns the error with which a job stops for want of a proof.
     pub fn refusal(objection: Diagnostic) -> RunError {
         let help = "if the skipped commits will never be applied, pass -allow-skipped";
         given_way(objection.with_help(help), codes::SKIPPED_COMMIT)
+    }
+}
+
+impl Gap {
+    /// Returns the gap of a commit that can't be evaluated.
+    pub fn of_commit(commit: &str, causes: &[Diagnostic], may_import: bool) -> Self {
+        Self {
+            summary: format!(
+                "the skipped commit {} can't be evaluated here:",
+                short_hash(commit)
+            ),
+            causes: causes.to_vec(),
+            help: advice(commit),
+            may_import,
+        }
     }
 }
 
@@ -178,8 +189,12 @@ impl Check<'_> {
 
     /// Objects if the plan gives up an object that a queue would have changed first.
     fn objection_to_loss(&self, home: &Address) -> Option<Diagnostic> {
-        self.changes.get(home).filter(|it| it.gives_up_object())?;
-        let (commit, verb) = self.doubts(home).rev().find_map(|doubt| match doubt {
+        let change = self.changes.get(home).filter(|it| it.gives_up_object())?;
+        let traces = self.skipped.ways.get(home)?.iter().map(|it| &it.trace);
+        let doubts = traces.flat_map(|trace| trace.doubts.iter().map(move |it| (trace, it)));
+
+        let (commit, verb) = doubts.rev().find_map(|(trace, doubt)| match doubt {
+            Doubt::Edit { arguments, .. } if only_replaces(change, trace, arguments) => None,
             Doubt::Edit { commit, .. } => Some((commit, "edits")),
             Doubt::Unknown { commit } => Some((commit, "may edit")),
             Doubt::Unprotected { commit } => Some((commit, "lifts the protection of")),
@@ -205,9 +220,8 @@ impl Check<'_> {
             .find(|(_, nodes)| !nodes.is_empty())?;
         let names = self.graph.spelling.few(nodes, MOST_NAMED);
 
-        let mut error = gap.error.clone();
-        error.add_subject(&format!("a queue may {verb} {names}"));
-        Some(error)
+        let error = Diagnostic::error(format!("a queue may {verb} {names}, and {}", gap.summary));
+        Some(error.with_causes(&gap.causes).with_help(&gap.help))
     }
 
     fn warnings_of_broken_commits(&self) -> Vec<String> {
@@ -236,7 +250,7 @@ impl Check<'_> {
         Skipped::objection(commit, &format!("{verb} {node}, which this plan {planned}"))
     }
 
-    fn doubts(&self, home: &Address) -> impl DoubleEndedIterator<Item = &Doubt> {
+    fn doubts(&self, home: &Address) -> impl Iterator<Item = &Doubt> {
         let ways = self.skipped.ways.get(home).into_iter().flatten();
         ways.flat_map(|it| &it.trace.doubts)
     }
@@ -262,6 +276,20 @@ impl Check<'_> {
         let index = graph.index(address).or(self.successors.get(address))?;
         Some(graph.address(index))
     }
+}
+
+/// Returns true if an edit touches only attributes that force this replacement. A queue then
+/// destroys the object as it is recorded too.
+fn only_replaces(change: &Change, trace: &Trace, edit: &Arguments) -> bool {
+    trace.applied.as_ref().is_some_and(|applied| {
+        let rest = put_back(
+            &change.schema,
+            &applied.values,
+            &edit.values,
+            &change.extras.requires_replace,
+        );
+        rest == applied.values && edit.values != applied.values
+    })
 }
 
 fn advice(commit: &str) -> String {

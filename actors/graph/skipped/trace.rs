@@ -3,7 +3,8 @@
 use super::Gap;
 use pravo_spec::terraform::Fate;
 use pravo_spec::{NodeDecl, Undeclared};
-use pravo_state::{Address, Name, Record, RecordedLifecycle};
+use pravo_state::{Address, Data, Name, Record, RecordedLifecycle};
+use std::fmt;
 use std::sync::Arc;
 
 /// A record as a queue would have it after some commits.
@@ -16,11 +17,32 @@ pub(crate) struct Trace {
     /// The last commit that has changed any of the above.
     pub(crate) commit: Name,
 
-    pub(super) start: Start,
-    /// The digest of the configuration in the commit that the record is taken to have.
-    pub(super) applied: Option<Name>,
+    pub(crate) start: Start,
+    /// The arguments in the commit that the record is taken to have.
+    pub(crate) applied: Option<Arguments>,
     /// The reasons why the object can't be destroyed as it is, the oldest first.
-    pub(super) doubts: Vec<Doubt>,
+    pub(crate) doubts: Vec<Doubt>,
+}
+
+/// The configuration that a commit gives a resource.
+#[derive(Clone)]
+pub(crate) struct Arguments {
+    /// Equal for two commits that configure it alike, whatever its address.
+    pub(crate) digest: Name,
+    pub(crate) values: Data,
+}
+
+impl PartialEq for Arguments {
+    fn eq(&self, other: &Self) -> bool {
+        self.digest == other.digest
+    }
+}
+
+/// Leaves out the values, which may hold secrets.
+impl fmt::Debug for Arguments {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.digest.fmt(f)
+    }
 }
 
 /// Says what a queue would have done with a record.
@@ -41,7 +63,7 @@ pub(crate) enum Course {
 /// The evidence that a record has had a commit already, the weakest first. Only the traces with
 /// the strongest evidence count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Start {
+pub(crate) enum Start {
     /// The commit is the oldest that is read.
     Oldest,
     /// The commit declares the record's address, or can't be read.
@@ -55,11 +77,11 @@ pub(super) enum Start {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Doubt {
+pub(crate) enum Doubt {
     /// A commit gives the resource another configuration.
     Edit {
         commit: Name,
-        digest: Name,
+        arguments: Arguments,
     },
     /// A commit declares the resource, but its configuration can't be worked out.
     Unknown {
@@ -73,7 +95,7 @@ pub(super) enum Doubt {
 }
 
 impl Trace {
-    pub(super) fn of_record(record: &Record, start: Start) -> Self {
+    pub(crate) fn of_record(record: &Record, start: Start) -> Self {
         Self {
             address: record.addr.clone(),
             type_name: record.origin.type_name.clone(),
@@ -87,7 +109,7 @@ impl Trace {
     }
 
     /// Returns the record that the apply of a commit makes for one of its resources.
-    pub(super) fn of_resource(decl: &NodeDecl, commit: &Name, digest: Option<Name>) -> Self {
+    pub(crate) fn of_resource(decl: &NodeDecl, commit: &Name, applied: Option<Arguments>) -> Self {
         Self {
             address: decl.address.clone(),
             type_name: decl.resource_type.type_name.clone(),
@@ -95,31 +117,31 @@ impl Trace {
             course: Course::Recorded,
             commit: commit.clone(),
             start: Start::Named,
-            applied: digest,
+            applied,
             doubts: Vec::new(),
         }
     }
 
     /// Returns true if the two differ in anything that may keep the object.
-    pub(super) fn differs_from(&self, other: &Self) -> bool {
+    pub(crate) fn differs_from(&self, other: &Self) -> bool {
         let keeps = |it: &Self| (it.lifecycle.prevent_destroy, it.lifecycle.forget);
         self.address != other.address
             || keeps(self) != keeps(other)
             || self.has_ended() != other.has_ended()
     }
 
-    pub(super) fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         matches!(self.course, Course::Forgotten | Course::Undecided)
     }
 
-    pub(super) fn is_protected(&self) -> bool {
+    pub(crate) fn is_protected(&self) -> bool {
         self.lifecycle.prevent_destroy || self.lifecycle.forget
     }
 
     /// Adds a doubt, unless the same edit has been noted for an older commit.
-    pub(super) fn doubt(&mut self, new: Doubt) {
+    pub(crate) fn doubt(&mut self, new: Doubt) {
         let is_noted = self.doubts.iter().any(|old| match (old, &new) {
-            (Doubt::Edit { digest: old, .. }, Doubt::Edit { digest: new, .. }) => old == new,
+            (Doubt::Edit { arguments: old, .. }, Doubt::Edit { arguments: new, .. }) => old == new,
             (old, new) => old == new,
         });
         if !is_noted {
@@ -128,7 +150,7 @@ impl Trace {
     }
 
     /// Joins the other traces of the same record.
-    pub(super) fn join(self, all: &mut Vec<Self>) {
+    pub(crate) fn join(self, all: &mut Vec<Self>) {
         if all.iter().any(|it| it.start > self.start) {
             return;
         }

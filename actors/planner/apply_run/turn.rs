@@ -118,10 +118,6 @@ pub(super) async fn take(
 
     let is_whole =
         plan.seen.is_whole && !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
-    if is_whole && rank.has_number() && later.is_some() && lock_timeout.is_zero() {
-        refuse_if_overtaken(context, rank, plan).await?;
-    }
-
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
     let splits = rank.splits(lock_timeout);
     if !may_have_missed && !splits {
@@ -148,35 +144,15 @@ pub(super) async fn take(
         others::wait_for_any(context, &awaited, lock_timeout).await?;
     }
     if !rank.trunk.is_unattended {
-        return Err(overtaken(context, later.is_some()));
+        let reason = "another job has been at work since the plan was made";
+        return Err(RunError::stale(
+            later.is_some(),
+            &[reason],
+            &context.graph.spelling.commands,
+        ));
     }
 
     Ok(Turn::Again(awaited))
-}
-
-/// Fails if a saved plan can't be applied as it is, before its job supersedes any other.
-async fn refuse_if_overtaken(
-    context: &RunContext,
-    rank: Rank<'_>,
-    plan: &Plan,
-) -> Result<(), RunError> {
-    let locker = &context.locker;
-    rank.give_way(&locker.state().newest().await?)?;
-
-    let survey = locker.survey().await?;
-    let (older, _) = rank.split_older(locker.running_applies(&survey).await);
-    if let Some(first) = older.first() {
-        return Err(others::refusal(first, &context.graph.spelling));
-    }
-    if has_missed(locker, &context.graph.rules, plan, survey).await? {
-        return Err(overtaken(context, true));
-    }
-    Ok(())
-}
-
-fn overtaken(context: &RunContext, is_saved: bool) -> RunError {
-    let reason = "another job has been at work since the plan was made";
-    RunError::stale(is_saved, &[reason], &context.graph.spelling.commands)
 }
 
 /// Notes in the mark that this job has applied a plan that left nothing of its commit.

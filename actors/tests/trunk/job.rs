@@ -293,14 +293,7 @@ impl Command {
         let mut parents = Vec::new();
         for commit in first..own {
             let content = if self.unread.contains(&commit) {
-                let error = Skipped::unreadable(&hash_of(commit), &[]);
-                Content::Unread(
-                    Gap {
-                        error,
-                        may_import: false,
-                    }
-                    .into(),
-                )
+                Content::Unread(Gap::of_commit(&hash_of(commit), &[], false).into())
             } else {
                 Content::Text(read(&replay, commit, &parents).into())
             };

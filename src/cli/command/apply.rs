@@ -40,7 +40,13 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
     };
 
     let job = Job::new(arguments.sequence, || {
-        let saved = plan.as_ref().map(|it| it.read(project)).transpose()?;
+        // A pipe can be read only once.
+        let is_pipe = |it: &&PlanRef| matches!(it, PlanRef::File(path) if !project.root().join(path).is_file());
+        let saved = plan
+            .as_ref()
+            .filter(|it| !is_pipe(it))
+            .map(|it| it.read(project))
+            .transpose()?;
         let of_plan = saved.map_or(Extent::Whole, |it| Extent::of_plan(it.as_document()));
         Ok(of_plan.min(Extent::of_options(&planning)))
     })?;

@@ -4,6 +4,7 @@ use super::Context;
 use crate::platform::real_path;
 use pravo_state::meta::Cloud;
 use pravo_state::{BucketLocation, StateLocation};
+use std::path::Path;
 
 /// The domains of the clouds' own endpoints, which all lead to the same buckets.
 const CLOUD_DOMAINS: [&str; 4] = [
@@ -20,6 +21,19 @@ pub(crate) struct StateId {
     pub(crate) path: String,
     /// The host of its store, unless that is a cloud's own.
     endpoint: Option<String>,
+}
+
+impl StateId {
+    /// Returns the name by which the state of the root at `reader` records this state. It is the
+    /// same in every clone.
+    pub(crate) fn key_for(&self, reader: &Path) -> String {
+        let place = if Path::new(&self.path).is_absolute() {
+            pravo_spec::path::relative(&reader.to_string_lossy(), &self.path)
+        } else {
+            self.path.clone()
+        };
+        pravo_state::hash::sha256_hex(place.as_bytes())
+    }
 }
 
 impl Context {

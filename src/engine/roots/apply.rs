@@ -166,12 +166,13 @@ impl Applier<'_> {
         let mut reports = Vec::from_iter(results.into_iter().enumerate().map(or_blocked));
 
         // An apply may have found further edges, and a destroy can't.
-        let edges = if options.destroy {
-            &self.previews.edges
+        let edges = &if options.destroy {
+            self.previews.edges.clone()
         } else {
-            &awaited
+            let pairs = awaited.iter().zip(&self.previews.letting_go);
+            pairs.map(|(all, former)| all - former).collect()
         };
-        for index in self.previews.settle_readers(edges, &mut reports) {
+        for index in self.previews.settle_readers(&awaited, &mut reports) {
             roots.emit(index, RootEvent::Applied(&reports[index]));
         }
 
@@ -301,7 +302,11 @@ impl Applier<'_> {
         });
         // A reader fails on a state that no apply has written, even if it has no outputs.
         let lacks_state = !plan.output_facts.are_recorded && self.has_readers(index);
-        needs_apply(plan) || has_changed_input || lacks_state || self.is_overtaken(index)
+        needs_apply(plan)
+            || preview.past.has_other_reads
+            || has_changed_input
+            || lacks_state
+            || self.is_overtaken(index)
     }
 
     fn is_overtaken(&self, index: usize) -> bool {

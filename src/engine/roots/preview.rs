@@ -5,6 +5,7 @@
 mod one;
 
 use super::Roots;
+use super::former_readers::Past;
 use super::handover::Objects;
 use super::link::Exchange;
 use super::marks::Markable;
@@ -30,6 +31,8 @@ pub struct Previews<'a> {
     pub(super) writers: Writers,
     /// For each root, those that it reads.
     pub(super) edges: Edges,
+    /// For each root, those that have to let go of its objects before it is applied.
+    pub(super) letting_go: Edges,
     pub(super) all: Vec<Preview>,
 }
 
@@ -38,6 +41,7 @@ pub(super) struct Preview {
     pub(super) report: RootReport,
     pub(super) reads: Reads,
     pub(super) markable: Option<Markable>,
+    pub(super) past: Past,
     objects: Objects,
 }
 
@@ -103,10 +107,13 @@ impl Roots {
             roots: self,
             options: options.clone(),
             writers,
+            letting_go: vec![BTreeSet::new(); edges.len()],
             edges,
             all: results.into_iter().enumerate().map(or_blocked).collect(),
         };
         previews.complete_edges()?;
+        previews.order_by_former_reads(&written)?;
+        previews.refuse_retired_roots()?;
         previews.settle_blocked();
         previews.list_outside_states(&written);
         previews.refuse_destroyed_imports();
@@ -120,6 +127,7 @@ impl Roots {
             report: RootReport::blocked(self.members[index].root.clone()),
             reads: reads.clone(),
             markable: None,
+            past: Past::default(),
             objects: Objects::default(),
         }
     }
@@ -175,7 +183,11 @@ impl Previews<'_> {
         if self.options.destroy {
             schedule::reversed(edges)
         } else {
-            edges.clone()
+            edges
+                .iter()
+                .zip(&self.letting_go)
+                .map(|(read, former)| read | former)
+                .collect()
         }
     }
 

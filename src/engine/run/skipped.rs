@@ -2,7 +2,7 @@
 //!
 //! Whatever can't be found or read becomes a gap, and a gap proves nothing.
 //!
-//! Read next: `skipped/reader.rs` reads one commit, and `actors/graph/skipped.rs` says what follows.
+//! Read next: `skipped/reader.rs` reads one commit, and `actors/replay.rs` follows the records.
 
 mod imports;
 mod reader;
@@ -15,9 +15,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
 use pravo_actors::{Content, Gap, Replay, Skipped, Trunk};
+use pravo_state::Newest;
 use pravo_state::newest::Finished;
 use pravo_state::transaction::short_hash;
-use pravo_state::{Diagnostic, Newest};
 use reader::{Read, Reader};
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -57,12 +57,14 @@ pub(super) fn replay(
             let reader = Reader::new(context, start, git, finished.commit.is_none());
             add_commits(&mut replay, &reader, range)
         }
-        Err(error) => {
-            let gap = Gap {
-                error: error.clone(),
-                may_import: true,
-            };
-            replay.add(MISSING, &[], Content::Unread(gap.into()).into());
+        Err(gap) => {
+            if !gap.may_import {
+                context.warn_once(format!(
+                    "this first job looks for no skipped import: {}",
+                    gap.summary
+                ));
+            }
+            replay.add(MISSING, &[], Content::Unread(gap.clone().into()).into());
             vec![MISSING.to_owned()]
         }
     };
@@ -82,12 +84,12 @@ pub(super) fn replay(
     Ok(Some(skipped))
 }
 
-/// Returns the commits up to this job's own, or an error that says which of them are missing.
+/// Returns the commits up to this job's own, or the gap if any of them is missing.
 pub(crate) fn find_history(
     context: &Context,
     finished: &Finished,
     own: Option<&str>,
-) -> Result<(Git, Range), Diagnostic> {
+) -> Result<(Git, Range), Gap> {
     let stretch = match (&finished.commit, finished.number) {
         (Some(commit), _) => format!(
             "since commit {}, whose job was the last to finish",
@@ -96,9 +98,15 @@ pub(crate) fn find_history(
         (None, Some(number)) => format!("since job {number}, which was the last to finish"),
         (None, None) => format!("before commit {}", short_hash(own.unwrap_or_default())),
     };
+    let gap = |summary: String, help: &str| Gap {
+        summary,
+        causes: Vec::new(),
+        help: help.to_owned(),
+        may_import: finished.commit.is_some() || finished.number.is_some(),
+    };
     let unknown = |why: String| {
-        Diagnostic::error(format!("the commits are not known {stretch}: {why}"))
-            .with_help("run the jobs in between first, or run this job in a clone with the history")
+        let help = "run the jobs in between first, or run this job in a clone with the history";
+        gap(format!("the commits are not known {stretch}: {why}"), help)
     };
     let own = own.ok_or_else(|| unknown("the root is not in a git repository".to_owned()))?;
 
@@ -112,7 +120,7 @@ pub(crate) fn find_history(
     if may_skip && !range.is_whole {
         let summary = format!("this clone lacks the history {stretch}, and can't fetch it");
         let help = "run \"git fetch --unshallow\", or the jobs in between; then run this job again";
-        return Err(Diagnostic::error(summary).with_help(help));
+        return Err(gap(summary, help));
     }
     Ok((git, range))
 }

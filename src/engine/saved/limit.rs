@@ -10,9 +10,10 @@ use crate::error::Error;
 use crate::plan::{Earlier, PlanOptions, Purpose};
 use crate::plan_file::PlanFile;
 use crate::project::Project;
-use pravo_actors::{beyond_saved_plan, codes};
-use pravo_plan::Reason;
+use crate::run::Run;
+use pravo_actors::{PreviewedTurn, beyond_saved_plan, codes};
 use pravo_plan::saved::{Saved, Selection};
+use pravo_plan::{Plan, Reason};
 use pravo_state::Event;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,6 +32,7 @@ pub(super) fn run(
     request: &Request,
 ) -> Result<Applied, Error> {
     let mut at_once = request.clone();
+    at_once.can_plan_again = true;
     at_once.options.lock_timeout = Duration::ZERO;
     match file::run(context, file.clone(), &saved, &at_once) {
         Err(error @ (Error::Stale(_) | Error::Locked(_)))
@@ -68,6 +70,24 @@ pub(super) fn run(
         });
     }
     Ok(applied)
+}
+
+/// Fails if the file can't be applied as it is, before its job supersedes any other.
+pub(super) fn refuse_if_overtaken(
+    context: &Context,
+    run: &Run,
+    plan: &Plan,
+    request: &Request,
+) -> Result<(), Error> {
+    let turn = PreviewedTurn {
+        trunk: &request.trunk(context),
+        locker: &run.locker,
+        preview: plan,
+    };
+    if context.wait(turn.is_overtaken(run.session().rules()))? {
+        return Err(Error::stale("another job has been at work"));
+    }
+    Ok(())
 }
 
 fn plan_options(saved: &Saved, given: &ApplyOptions) -> PlanOptions {

@@ -95,6 +95,10 @@ impl AtRisk {
         Some(at_risk).filter(|it| !it.removed.is_empty() || !it.changed.is_empty())
     }
 
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        self.removed.iter().chain(&self.changed)
+    }
+
     /// Names the roots that read these outputs from the state `own`, and those that may.
     pub(crate) fn warnings(&self, own: &StateId, readers: &Result<Readers, Error>) -> Vec<String> {
         let readers = match readers {

@@ -2,6 +2,7 @@
 
 use super::{META, RECORDS, State, keys};
 use crate::{Durability, Error, ObjectStore, Written};
+use pravo_state::meta::StatesRead;
 use pravo_state::meta::{GROUPS_FORMAT, MetaError};
 use pravo_state::{ClockAndRng, Meta};
 
@@ -40,6 +41,18 @@ impl State {
         Err(Error::Busy {
             file: self.shown(META),
         })
+    }
+
+    /// Changes the list of the other states that this state has read.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read or written.
+    pub async fn change_reads(&self, change: &dyn Fn(&mut StatesRead)) -> Result<(), Error> {
+        let change = |meta: &mut Meta| {
+            change(&mut meta.reads);
+            true
+        };
+        self.change_meta(change).await.map(drop)
     }
 
     /// Raises the format before the first record with a group is written.

@@ -61,7 +61,7 @@ fn a_job_applies_what_is_free_and_then_reverts_the_running_one_on_any_store() {
         &estate.ends(4, &format!("{APPLY} -sequence=3")),
         "has to end first",
     );
-    let line = format!("{} -replace=b", job(3));
+    let line = format!("{} -replace=b -allow-skipped", job(3));
     let second = started_until(&estate, &line, "Waiting for another apply");
     assert_eq!(estate.deeds(), ["update a", "delete b", "create b"]);
 
@@ -120,8 +120,8 @@ fn a_job_waits_for_what_is_renamed_moved_or_used() {
 #[test]
 fn a_data_source_that_was_removed_keeps_nothing_waiting() {
     let older = "s: T; a: T; l: L & {name: a.id}";
-    let (beside, _, code) = overlap(["s: T", older, "s: T; a: T; b: T"]);
-    assert_eq!((beside, code), (vec!["create b".to_owned()], 0));
+    let (beside, _, code) = overlap(["s: T", older, r#"s: T & {note: "2"}; a: T"#]);
+    assert_eq!((beside, code), (vec!["update s".to_owned()], 0));
 }
 
 #[test]
@@ -243,14 +243,61 @@ fn a_saved_plan_with_a_number_answers_for_the_whole_root() {
     edit(&estate, &text(1, 1));
     has(
         &estate.ends(3, "apply empty -sequence=3"),
-        "another job has been at work",
-    );
-    estate.ends(0, "plan -out=late");
-    has(
-        &estate.ends(0, "apply late -sequence=2"),
-        "superseded by job 3",
+        "it changes a in a way that was not shown",
     );
     assert_eq!(estate.deeds(), ["update a"]);
+
+    // The refused job has superseded nobody.
+    estate.ends(0, "plan -out=late");
+    has(&estate.ends(0, "apply late -sequence=2"), "job 2 is live");
+    has(
+        &estate.ends(0, "apply empty -sequence=1"),
+        "superseded by job 2",
+    );
+    assert_eq!(estate.deeds(), ["update a"]);
+}
+
+#[test]
+fn a_saved_plan_goes_live_beside_an_older_job() {
+    let mut estate = standing(&text(1, 1));
+    edit(&estate, &text(2, 1));
+    let older = held(&mut estate, &job(1), "apply");
+
+    edit(&estate, &text(2, 2));
+    estate.ends(0, "plan -out=both");
+    let line = "apply both -lock-timeout=5m -sequence=2";
+    let newer = started_until(&estate, line, "Waiting for another apply");
+    assert_eq!(estate.deeds(), ["update a", "update b"]);
+    has(
+        &estate.ends(0, &job(0)),
+        "is not live in full until a newer job",
+    );
+
+    estate.world.write("go", "");
+    assert_eq!((ended(older).0, ended(newer).0), (0, 0));
+    assert!(estate.world.read("printed").ends_with("job 2 is live.\n"));
+    estate.ends(0, "apply both");
+    assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn an_update_passes_a_removal_or_a_move_and_a_create_waits_for_a_destroy() {
+    let first = format!("{} c: T", text(1, 1));
+    let older = format!("{} c: T", text(2, 1));
+    for (rest, free, later) in [
+        ("", 1, 1),
+        (r#"d: T & {name: "c", $from: "c"}"#, 1, 0),
+        ("c: T; d: T", 2, 0),
+        ("d: T", 1, 2),
+    ] {
+        let (beside, after, code) = overlap([&first, &older, &(text(2, 2) + rest)]);
+        assert!(beside.contains(&"update b".to_owned()), "{rest}");
+        assert_eq!(
+            (beside.len(), after.len(), code),
+            (free, later, 0),
+            "{rest}"
+        );
+    }
 }
 
 #[test]
@@ -306,7 +353,7 @@ fn no_flag_passes_a_policy_an_approval_or_a_role() {
         ("rae", "a: T", 1),
     ] {
         edit(&estate, &format!("{base} {text}"));
-        estate.by(who).ends(code, &job(9));
+        estate.by(who).ends(code, &job(6));
         estate.ends(code, &format!("{} -allow-older", job(1)));
     }
     has(&estate.by("dan").ends(0, &job(4)), "superseded by job 5");

@@ -1,4 +1,4 @@
-//! Marks a root for a job of many roots. Its preview has ended, so it has no actors any more.
+//! Takes the turn of a job whose plan has no actors: a preview of one of many roots, or a file.
 
 use super::{Claim, has_missed, note_finished};
 use crate::run::RunError;
@@ -25,15 +25,20 @@ impl PreviewedTurn<'_> {
     /// # Errors
     /// Fails if a newer job has come, or if the state can't be read or written.
     pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
+        let Some(claim) = Claim::new(self.rank(), self.preview, None) else {
+            return Ok(false);
+        };
+        Ok(claim.mark(self.locker, now).await? && self.is_overtaken(rules).await?)
+    }
+
+    /// Like [`PreviewedTurn::claim`], without the mark.
+    ///
+    /// # Errors
+    /// Fails if the state can't be read.
+    pub async fn is_overtaken(&self, rules: &Rules) -> Result<bool, RunError> {
         let Self {
             locker, preview, ..
         } = self;
-        let Some(claim) = Claim::new(self.rank(), preview, None) else {
-            return Ok(false);
-        };
-        if !claim.mark(locker, now).await? {
-            return Ok(false);
-        }
 
         // The locks come first, so that an apply which ends in between shows in the records.
         let survey = locker.survey().await?;

@@ -178,7 +178,7 @@ impl Git {
 
     /// Compares the two commits on each line.
     fn diffs(&self, pairs: &str) -> Result<Vec<Vec<Edit>>, String> {
-        let format = format!("--format={SEPARATOR}");
+        let format = format!("--format=tformat:{SEPARATOR}");
         let diff = [
             "diff-tree",
             "--stdin",

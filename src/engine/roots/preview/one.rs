@@ -8,6 +8,7 @@ use crate::kind::folder::workspace;
 use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::project::Project;
 use crate::retry::{self, Attempt};
+use crate::roots::former_readers::Past;
 use crate::roots::handover::Objects;
 use crate::roots::link::Link;
 use crate::roots::marks::Markable;
@@ -66,6 +67,7 @@ impl Previewer<'_> {
         let mut planned = self.plan_as_job(&project)?;
         preview.markable = Some(Markable::of(&planned));
         self.complete_reads(&planned, &mut preview.reads)?;
+        preview.past = Past::of(&planned);
         preview.objects = Objects::of(&planned)?;
         let origins = Origins::of(&planned)?;
         let refusal = self.refusal(&mut planned)?;

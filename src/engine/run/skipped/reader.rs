@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
 use crate::run::commits;
 use crate::run::start::Start;
-use pravo_actors::{Content, Gap, Replay, Skipped, SkippedText};
+use pravo_actors::{Content, Gap, Replay, SkippedText};
 use pravo_spec::codes;
 use pravo_state::Diagnostic;
 use std::path::Path;
@@ -163,6 +163,5 @@ fn fails_anywhere(error: &Error) -> bool {
 }
 
 fn unread(step: &Step, cause: &Error, may_import: bool) -> Content {
-    let error = Skipped::unreadable(&step.commit, cause.diagnostics());
-    Content::Unread(Gap { error, may_import }.into())
+    Content::Unread(Gap::of_commit(&step.commit, cause.diagnostics(), may_import).into())
 }

@@ -162,6 +162,13 @@ fn the_environment_numbers_every_apply_of_a_whole_root() {
 
     assert_eq!(run("7", "-C net apply saved"), 0);
     assert_eq!(run("8", "-C net apply -auto-approve -only=vpc"), 0);
+    estate.forget();
+    assert_eq!(
+        run("6", "-C net apply -auto-approve -only=vpc -replace=vpc"),
+        0
+    );
+    assert_eq!(run("6", "-C net destroy -auto-approve -only=vpc"), 0);
+    assert_eq!(estate.deeds(), [""; 0]);
     assert_eq!(run("many", "-C net apply -auto-approve"), 1);
     assert_eq!(run("1", "-C app destroy -auto-approve"), 0);
     assert_eq!(number_in_mark(&estate, "net"), 7);

@@ -4,8 +4,11 @@
 //! Terraform's file does not say which commits it has had. All ways are kept. The plan follows them
 //! only if they agree, and is checked against each.
 
-use super::trace::{Course, Doubt, Start, Trace};
-use super::{Gap, Skipped, SkippedText, Way};
+mod text;
+
+pub use text::SkippedText;
+
+use crate::graph::skipped::{Course, Doubt, Gap, Skipped, Start, Trace, Way};
 use crate::graph::{Installed, ResourceGraph, applied_records};
 use crate::loaded::Loaded;
 use crate::run::RunError;
@@ -183,7 +186,7 @@ impl<'a> Replay<'a> {
             // A job may have moved a record, and have failed before it could update the object.
             let mut trace = Trace::of_record(record, start);
             trace.applied = if is_finished || fits != Some(false) {
-                config.map(|it| it.digest.clone())
+                config.map(|it| it.arguments.clone())
             } else {
                 all.first().and_then(|it| it.applied.clone())
             };
@@ -205,7 +208,7 @@ impl<'a> Replay<'a> {
             .filter(|it| commit_of(it) == Some(commit));
         let held = applies.flat_map(|it| &it.nodes);
         for decl in held.filter_map(|it| text.resources.get(it)) {
-            let trace = Trace::of_resource(decl, commit, text.digest_of(&decl.address));
+            let trace = Trace::of_resource(decl, commit, text.arguments_of(&decl.address));
             traces.insert(
                 Subject::Held(commit.clone(), decl.address.clone()),
                 vec![trace],
@@ -280,8 +283,8 @@ impl<'a> Replay<'a> {
         traces: Vec<Trace>,
         own: &SkippedText,
     ) {
-        let digest = own.digest_of(&node);
-        if digest.is_some() && traces.iter().all(|it| it.applied == digest) {
+        let arguments = own.arguments_of(&node);
+        if arguments.is_some() && traces.iter().all(|it| it.applied == arguments) {
             self.result
                 .held_alike
                 .insert((by.to_string(), node.clone()));
@@ -345,10 +348,10 @@ impl Way {
     fn to(own: &SkippedText, mut trace: Trace) -> Self {
         let end = own.apply_to(&trace);
         let wanted = own
-            .digest_of(&end.address)
+            .arguments_of(&end.address)
             .filter(|_| end.course == Course::Recorded);
         trace.doubts.retain(
-            |doubt| !matches!(doubt, Doubt::Edit { digest, .. } if Some(digest) == wanted.as_ref()),
+            |doubt| !matches!(doubt, Doubt::Edit { arguments, .. } if Some(arguments) == wanted.as_ref()),
         );
 
         Self {

@@ -1,9 +1,9 @@
 //! Reads the resources, moves, removals, imports and policies that one commit declares.
 
-use super::trace::{Course, Doubt, Trace};
 use crate::evaluator::state::{Configured, EvalState, PlanInput};
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
+use crate::graph::skipped::{Arguments, Course, Doubt, Trace};
 use crate::known::Known;
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
 use pravo_state::policy::Rules;
@@ -77,8 +77,8 @@ impl SkippedText {
         }
     }
 
-    pub(super) fn digest_of(&self, address: &Address) -> Option<Name> {
-        Some(self.configs.get(address)?.digest.clone())
+    pub(super) fn arguments_of(&self, address: &Address) -> Option<Arguments> {
+        Some(self.configs.get(address)?.arguments.clone())
     }
 
     /// Returns what the apply of this text, as that of `commit`, would have made of a record.
@@ -93,11 +93,11 @@ impl SkippedText {
 
         let commit = commit.clone();
         match self.configs.get(&next.address) {
-            Some(config) if next.applied.as_ref() == Some(&config.digest) => {}
+            Some(config) if next.applied.as_ref() == Some(&config.arguments) => {}
             Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
             Some(config) => {
-                let digest = config.digest.clone();
-                next.doubt(Doubt::Edit { commit, digest });
+                let arguments = config.arguments.clone();
+                next.doubt(Doubt::Edit { commit, arguments });
             }
             None => next.doubt(Doubt::Unknown { commit }),
         }
