@@ -83,7 +83,10 @@ impl Trunk {
             }
             _ => has_next_number.unwrap_or(parents.is_empty()),
         };
-        (!is_next && !rank.is_older_than(&finished)).then_some(finished)
+
+        // With `-allow-older` a low number says nothing, since the numbers may have started again.
+        let is_late = || !self.allows_older && rank.is_older_than(&finished);
+        (!is_next && !is_late()).then_some(finished)
     }
 }
 

@@ -87,7 +87,9 @@ impl SkippedText {
         if next.differs_from(trace) || next.course != trace.course {
             next.commit = commit.clone();
         }
-        if next.course != Course::Recorded {
+        let is_absent =
+            next.course != Course::Recorded && !self.resources.contains_key(&next.address);
+        if is_absent || next.has_ended() {
             return next;
         }
 

@@ -72,8 +72,11 @@ struct History {
     newest: (usize, bool),
     /// The newest commit whose job has changed each object.
     changed_by: BTreeMap<String, usize>,
-    /// True once the newest job is refused for good, which is safe and ends the history.
+    /// True while the newest job is refused.
     is_refused: bool,
+    /// True once all jobs are run again in their order, as a refusal advises. A further refusal is
+    /// safe, and ends the history.
+    follows_advice: bool,
     lines: Vec<String>,
 }
 
@@ -113,6 +116,7 @@ impl History {
             newest: (0, true),
             changed_by: BTreeMap::new(),
             is_refused: false,
+            follows_advice: false,
             lines,
         }
     }
@@ -122,15 +126,20 @@ impl History {
             let may_start = !self.waiting.is_empty() && self.running.len() < RUNNERS;
             if self.running.is_empty() {
                 self.check_newest()?;
-                if self.is_refused {
+                if self.is_refused && std::mem::replace(&mut self.follows_advice, true) {
                     return Ok(());
+                }
+                if std::mem::take(&mut self.is_refused) {
+                    self.waiting = Vec::from_iter(1..=COMMITS);
+                    continue;
                 }
                 if !may_start {
                     return self.queue.check_end(&self.world);
                 }
             }
 
-            if may_start && (self.running.is_empty() || self.dice.one_in(5)) {
+            if may_start && (self.running.is_empty() || !self.follows_advice && self.dice.one_in(5))
+            {
                 self.start_job();
             } else {
                 self.take_turn()?;
@@ -140,7 +149,7 @@ impl History {
     }
 
     fn start_job(&mut self) {
-        let is_out_of_turn = self.dice.one_in(3);
+        let is_out_of_turn = !self.follows_advice && self.dice.one_in(3);
         let choices = if is_out_of_turn {
             self.waiting.len()
         } else {
@@ -312,13 +321,6 @@ fn few_histories_end_in_a_refusal() {
     let is_refused = |seed: &u64| {
         let mut history = History::new(*seed, Order::Numbers, Trouble::None);
         history.run().unwrap();
-        println!(
-            "{seed} {:?}",
-            history
-                .lines
-                .iter()
-                .rfind(|it| it.starts_with("job 6 ends: Refused"))
-        );
         history.is_refused
     };
     let seeds = u64::from(pravo_trials::rounds(10, 40));

@@ -1,9 +1,10 @@
 //! Evaluates the arguments that a commit gives a resource, so that a job can tell if it edits them.
 
-use super::EvalState;
+use super::{EvalState, PublishedValue};
 use crate::graph::skipped::Arguments;
+use pravo_plan::propose::proposed_new;
 use pravo_state::schema::{Members, Nesting};
-use pravo_state::{Data, Record, hash};
+use pravo_state::{Data, Mode, Record, hash};
 
 /// The configuration of a resource in one commit.
 pub(crate) struct Configured {
@@ -33,7 +34,7 @@ impl Configured {
 }
 
 impl EvalState {
-    /// Returns `None` if the configuration has errors.
+    /// Returns `None` if the configuration has errors. The dependencies have to be asked first.
     pub(crate) fn arguments_of(&mut self, index: usize) -> Option<Configured> {
         let config = self.config_at(index).ok()?;
         let hash = self.hash_of(index, &config).ok()?;
@@ -46,7 +47,7 @@ impl EvalState {
         let members = node.typed.schema.block.members();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
             && matches!(self.recorded(index), Ok(Some(object)) if shows(members, &config, &object));
-        Some(Configured {
+        let configured = Configured {
             arguments: Arguments {
                 digest: digest.as_str().into(),
                 values: config,
@@ -54,7 +55,27 @@ impl EvalState {
             hash,
             has_destroy_commands,
             shows_in_record,
-        })
+        };
+
+        if self
+            .record(index)
+            .is_some_and(|it| configured.is_that_of(it) != Some(true))
+        {
+            self.show_edit(index, &configured.arguments.values);
+        }
+        Some(configured)
+    }
+
+    /// Lets the dependents of a node see its edited arguments. An edited data source has no answer.
+    fn show_edit(&mut self, index: usize, config: &Data) {
+        let node = &self.graph.nodes[index];
+        let recorded = self.recorded(index).ok().flatten();
+        let prior = recorded
+            .filter(|_| node.decl.mode == Mode::Managed)
+            .unwrap_or(Data::Unknown);
+
+        let object = proposed_new(&node.typed.schema.block, &prior, config);
+        self.enter(index, PublishedValue::of(object.into(), true));
     }
 }
 

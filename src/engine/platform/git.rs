@@ -13,6 +13,7 @@ pub(crate) use snapshot::Snapshot;
 use super::Platform;
 use pravo_state::Time;
 use pravo_state::transaction::Commit;
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fmt;
 use std::fs;
@@ -130,7 +131,7 @@ impl Git {
     }
 
     /// Returns the paths of all files that git tracks.
-    pub(crate) fn tracked_paths(&self) -> Result<Vec<PathBuf>, String> {
+    pub(crate) fn tracked_paths(&self) -> Result<BTreeSet<PathBuf>, String> {
         let names = self.names(&["ls-files", "-z"])?;
         Ok(names.iter().map(|it| self.directory.join(it)).collect())
     }

@@ -92,7 +92,8 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
         Some(bases) => bases.find(&git, &context.root, reference)?,
         None => Base::find(&git, &context.root, reference)?,
     };
-    commits::refuse_generated_sources(context, root, &base.snapshot).map_err(with_advice)?;
+    commits::refuse_generated_sources(context, root, |it| base.snapshot.shares(it))
+        .map_err(with_advice)?;
     Ok(base)
 }
 

@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
-use crate::platform::git::{Snapshot, home_of, is_source};
+use crate::platform::git::{home_of, is_source};
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::Installed;
 use pravo_spec::CachedConfig;
@@ -15,7 +15,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// The file in which a root in CUE keeps values out of version control.
-const SECRETS_FILE: &str = "secrets.cue";
+pub(super) const SECRETS_FILE: &str = "secrets.cue";
 
 /// Loads the root from a context for a snapshot. Returns `None` if the commit lacks the root.
 ///
@@ -105,14 +105,14 @@ pub(super) fn refuse_cached_root(context: &Context) -> Result<(), String> {
     Err("the root lies in the cache of Terragrunt, so git does not track its files".to_owned())
 }
 
-/// Fails if a snapshot shares a generated source file with the checkout, and so hides its edits.
+/// Fails if resources come from a generated file, whose edits no commit shows.
 ///
 /// # Errors
 /// Returns a sentence that names the file.
 pub(super) fn refuse_generated_sources(
     context: &Context,
     specification: &CachedConfig,
-    snapshot: &Snapshot,
+    is_generated: impl Fn(&Path) -> bool,
 ) -> Result<(), String> {
     let data = context.provider_dir.join(context.data_directory());
     let is_installed = |path: &Path| {
@@ -121,7 +121,7 @@ pub(super) fn refuse_generated_sources(
     };
 
     let mut files = files_of(context, specification).into_iter();
-    match files.find(|it| snapshot.shares(it) && !is_installed(it) && may_declare_resources(it)) {
+    match files.find(|it| is_generated(it) && !is_installed(it) && may_declare_resources(it)) {
         Some(file) => {
             let name = file.strip_prefix(&context.root).unwrap_or(&file).display();
             Err(format!("git does not track the source file {name}"))

@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Opened;
 use crate::providers::{installer, sources, used_types};
-use pravo_actors::{Installed, Loaded, Options, Processes, Reading, Writes};
+use pravo_actors::{Installed, Loaded, Options, Processes, Reading, Trunk, Writes};
 use pravo_plan::Plan;
 use pravo_spec::{CachedConfig, Settings, Specified};
 use pravo_state::policy::Role;
@@ -138,19 +138,27 @@ impl<'a> Start<'a> {
         Ok((installed, processes))
     }
 
-    /// Replays the commits that a job skips, unless a person is asked about its plan.
+    /// Replays the commits that a job skips, unless it has no number and asks a person.
     fn replay_skipped_commits(&mut self) -> Result<(), Error> {
         let holder = self.context.holder();
         let is_saved = !self.mode.will_plan();
         let is_ranked = holder.commit.is_some() || holder.sequence.is_some();
         let trunk = self.options.trunk.as_ref();
-        let Some(trunk) = trunk.filter(|it| is_ranked && (it.is_unattended || is_saved)) else {
+        let Some(trunk) = trunk
+            .filter(|it| is_ranked && (it.is_unattended || is_saved || holder.sequence.is_some()))
+        else {
             return Ok(());
         };
 
         let newest = match self.loaded.newest() {
             Some(newest) => newest.clone(),
             None => self.context.wait(self.opened.state.newest())?,
+        };
+
+        // The answers that git gives before a fetch must not outlast it.
+        let trunk = &Trunk {
+            ancestry: self.context.ancestry(),
+            ..trunk.clone()
         };
         let Some(mut skipped) = skipped::replay(self, trunk, &newest)? else {
             return Ok(());

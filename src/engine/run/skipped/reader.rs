@@ -6,12 +6,15 @@ use super::unit::Unit;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
+use crate::platform::real_path;
 use crate::run::commits;
 use crate::run::start::Start;
 use pravo_actors::{Content, Gap, Replay, SkippedText};
 use pravo_spec::codes;
 use pravo_state::Diagnostic;
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -20,6 +23,8 @@ pub(super) struct Reader<'a> {
     context: &'a Context,
     start: &'a Start<'a>,
     git: &'a Git,
+    /// The files and submodules of the checkout that git tracks.
+    tracked: BTreeSet<PathBuf>,
     /// The unit, if Terragrunt has put the root together.
     unit: Option<Unit>,
     /// True if no job has finished on this state.
@@ -39,11 +44,13 @@ impl<'a> Reader<'a> {
         git: &'a Git,
         is_first: bool,
     ) -> Self {
+        let tracked = git.tracked_paths().unwrap_or_default();
         Self {
             context,
             start,
             git,
-            unit: Unit::around(&context.root, git),
+            unit: Unit::around(&context.root, &tracked),
+            tracked,
             is_first,
         }
     }
@@ -85,7 +92,7 @@ impl<'a> Reader<'a> {
         let own = &self.start.specification;
         let restored = match &self.unit {
             Some(unit) => unit.restore(snapshot, changed),
-            None => commits::refuse_generated_sources(self.context, own, snapshot),
+            None => commits::refuse_generated_sources(self.context, own, |it| !self.is_tracked(it)),
         };
         let may_import = may_import_more(self.context, snapshot, changed);
         if let Err(problem) = restored {
@@ -110,7 +117,7 @@ impl<'a> Reader<'a> {
                 let error = Error::failed("it has no root for this state in this directory");
                 unread(step, &error, !self.is_first)
             }
-            Err(error) if fails_anywhere(&error) => Content::Broken,
+            Err(error) if self.fails_anywhere(&error, snapshot) => Content::Broken,
             Err(error) => unread(step, &error, may_import),
         };
 
@@ -146,20 +153,50 @@ impl<'a> Reader<'a> {
             installed,
         )?))
     }
-}
 
-/// Returns true if a text is wrong whatever variables and providers its job has.
-fn fails_anywhere(error: &Error) -> bool {
-    let is_of_text = |mistake: &Diagnostic| {
-        let file = mistake
-            .position
-            .as_ref()
-            .map(|it| Path::new(it.file.as_str()));
-        matches!(mistake.code(), Some(codes::SYNTAX | codes::UNKNOWN_NAME))
-            && file.is_some_and(is_source)
-    };
-    let mut mistakes = error.diagnostics().iter().flat_map(Diagnostic::mistakes);
-    matches!(error, Error::Specification(_)) && mistakes.all(is_of_text)
+    fn is_tracked(&self, file: &Path) -> bool {
+        real_path(file)
+            .ancestors()
+            .any(|it| self.tracked.contains(it))
+    }
+
+    /// Returns true if a commit is wrong whatever variables, providers and generated files its own
+    /// job has.
+    fn fails_anywhere(&self, error: &Error, snapshot: &Snapshot) -> bool {
+        let is_of_commit = |file: &str| {
+            let path = real_path(&self.context.root.join(file));
+            is_source(&path) && (self.unit.is_some() || !snapshot.shares(&path))
+        };
+        let is_certain = |mistake: &Diagnostic| {
+            let is_of_text = match mistake.code() {
+                Some(codes::SYNTAX) => true,
+                Some(codes::UNKNOWN_NAME) => !self.may_declare_more(snapshot),
+                _ => false,
+            };
+            is_of_text
+                && mistake
+                    .position
+                    .as_ref()
+                    .is_some_and(|it| is_of_commit(&it.file))
+        };
+
+        let mut mistakes = error.diagnostics().iter().flat_map(Diagnostic::mistakes);
+        matches!(error, Error::Specification(_)) && mistakes.all(is_certain)
+    }
+
+    /// Returns true if another job may get further names in CUE, from its secrets or by its tags.
+    fn may_declare_more(&self, snapshot: &Snapshot) -> bool {
+        let root = &self.context.root;
+        let mut files = fs::read_dir(snapshot.locate(root))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let has_condition =
+            |file: &Path| is_source(file) && snapshot.text_of(file).contains("@if(");
+
+        root.join(commits::SECRETS_FILE).exists()
+            || files.any(|it| has_condition(&root.join(it.file_name())))
+    }
 }
 
 fn unread(step: &Step, cause: &Error, may_import: bool) -> Content {

@@ -5,9 +5,9 @@
 //! own files, so any other difference makes a gap.
 
 use super::imports::has_lost_line;
-use crate::platform::git::{Edit, Git, Snapshot, home_of, is_source};
+use crate::platform::git::{Edit, Snapshot, home_of, is_source};
 use crate::run::commits::may_declare_resources;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -26,7 +26,7 @@ pub(super) struct Unit {
 
 impl Unit {
     /// Returns `None` for a root that git tracks itself.
-    pub(super) fn around(root: &Path, git: &Git) -> Option<Self> {
+    pub(super) fn around(root: &Path, tracked: &BTreeSet<PathBuf>) -> Option<Self> {
         let home = Some(home_of(root)).filter(|it| *it != root)?;
         let is_copy_in = |file: &Path, directory: &Path| {
             let other = directory.join(file.file_name().unwrap_or_default());
@@ -43,7 +43,6 @@ impl Unit {
         let foreign = Vec::from_iter(files.filter(is_foreign));
 
         // The module is the one directory whose files are all in the cache.
-        let tracked = git.tracked_paths().unwrap_or_default();
         let mut is_module = BTreeMap::new();
         for file in tracked.iter().filter(|it| is_terraform(it)) {
             *is_module.entry(file.parent()?).or_insert(true) &= is_copy_in(file, root);
