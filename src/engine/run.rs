@@ -40,7 +40,7 @@ use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_state::policy::Policies;
-use pravo_state::{Address, Data, Event, Spelling, StateLocation};
+use pravo_state::{Address, Data, Event, Mode, Spelling, StateLocation};
 use pravo_store::Locker;
 use pravo_store::plans::Baseline;
 use start::{Checked, Start, locker_for, may_write};
@@ -261,7 +261,13 @@ impl Run {
             .iter()
             .any(|it| it.moved_from().is_some() || it.extras.imported.is_some());
         let drift = BTreeMap::from_iter(plan.drift.iter().map(|it| (it.address.clone(), it.gone)));
-        let will_change = plan.has_changes() || moves_or_imports || !drift.is_empty();
+
+        // Terraform's file also has the sensitive marks and the edges of unchanged objects.
+        let changes_file = self.backend.as_ref().is_some_and(|it| it.is_published)
+            && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
+                || plan.outputs_to_write().next().is_some());
+        let will_change =
+            plan.has_changes() || moves_or_imports || !drift.is_empty() || changes_file;
         if will_change {
             self.begin_changes()?;
         }

@@ -1,5 +1,6 @@
 //! Edits records by hand. Each edit goes through its door in `context/door.rs`.
 
+use super::exchange::records_for_file;
 use super::{RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard, Door};
 use crate::error::Error;
@@ -171,7 +172,8 @@ impl StateEditor {
             let locker = edited.locker()?;
 
             let renames = Moves::confirmed(addresses_of(moves.clone()));
-            for (record, _) in &moves {
+            let leaving = moves.iter().map(|(it, _)| &it.value);
+            for record in &records_for_file(context, &edited.state, leaving) {
                 other.wait(target.state.put_record(&renames.apply(record), None))?;
             }
             target.spell_like(&edited.state);

@@ -1,5 +1,6 @@
 //! Imports and exports the state files of OpenTofu and Terraform.
 
+mod confirmed;
 mod export;
 mod loops;
 mod publish;
@@ -8,7 +9,7 @@ mod transfer;
 pub use export::TfstateExport;
 
 use super::{Prefer, StateEditor};
-pub(super) use export::lacks_type;
+pub(super) use export::{lacks_type, records_for_file};
 
 use crate::context::{Context, Door};
 use crate::error::Error;

@@ -182,7 +182,8 @@ fn blocks_that_create_first(records: &[&Record], names: &Names) -> BTreeSet<Stri
     found
 }
 
-/// Returns the current object of a record, unless it is gone, and its deposed ones.
+/// Returns the current object of a record, and its deposed ones. An object that a plan has found
+/// gone stays, because that plan may have looked in the wrong account.
 fn objects(record: &Record, key: &Option<Step>, creates_first: bool, names: &Names) -> Vec<Value> {
     let key = key.as_ref().map(|key| match key {
         Step::Field(name) => json!(name),
@@ -206,29 +207,26 @@ fn objects(record: &Record, key: &Option<Step>, creates_first: bool, names: &Nam
             "create_before_destroy": creates_first && record.mode == Mode::Managed,
         })
     };
-    let current = (!record.gone).then(|| {
-        let mut current = object(
-            record.schema_version,
-            &record.attributes,
-            &record.extras.private,
-        );
-        current["status"] = record.tainted.then_some("tainted").into();
-        current["identity"] = record
-            .extras
-            .identity
-            .as_ref()
-            .map(Attributes::value)
-            .into();
-        current["identity_schema_version"] = record.extras.identity_schema_version.into();
-        current
-    });
+
+    let mut current = object(
+        record.schema_version,
+        &record.attributes,
+        &record.extras.private,
+    );
+    current["status"] = record.tainted.then_some("tainted").into();
+    current["identity"] = record
+        .extras
+        .identity
+        .as_ref()
+        .map(Attributes::value)
+        .into();
+    current["identity_schema_version"] = record.extras.identity_schema_version.into();
     let deposed = record.extras.deposed.iter().map(|old| {
         let mut deposed = object(old.schema_version, &old.attributes, &old.private);
         deposed["deposed"] = old.key.as_str().into();
         deposed
     });
-    current
-        .into_iter()
+    std::iter::once(current)
         .chain(deposed)
         .map(without_empty)
         .collect()

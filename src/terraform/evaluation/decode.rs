@@ -20,6 +20,8 @@ pub struct Config {
     /// The object, with all attributes and blocks of the schema.
     pub data: Data,
     marked: Vec<(AttributePath, Value)>,
+    /// The sets of blocks that have marked parts, each before the sets around it.
+    marked_sets: Vec<AttributePath>,
 }
 
 /// The places of a body in which an ephemeral value may stand.
@@ -34,6 +36,7 @@ impl Config {
         Self {
             data: Data::Unknown,
             marked: Vec::new(),
+            marked_sets: Vec::new(),
         }
     }
 
@@ -45,12 +48,16 @@ impl Config {
             .collect()
     }
 
-    /// Returns the paths of the parts that are sensitive by Terraform's own rules.
+    /// Returns the paths of the parts that are sensitive by Terraform's own rules. A set is
+    /// sensitive as a whole.
     pub fn sensitive_paths(&self) -> impl Iterator<Item = &AttributePath> {
         self.marked
             .iter()
             .filter(|(_, value)| value.marks().sensitive)
-            .map(|(path, _)| path)
+            .map(|(path, _)| {
+                let mut sets = self.marked_sets.iter();
+                sets.rfind(|set| path.0.starts_with(&set.0)).unwrap_or(path)
+            })
     }
 
     /// Returns the marks that the node's object gets. A write-only value is not in it.
@@ -79,18 +86,22 @@ pub(super) fn decode<'a>(
     let mut decoder = Decoder {
         ephemerals,
         marked: Vec::new(),
+        marked_sets: Vec::new(),
         size: Size::default(),
     };
     let data = decoder.object(evaluator, content, schema, &AttributePath::default())?;
     Ok(Config {
         data,
         marked: decoder.marked,
+        marked_sets: decoder.marked_sets,
     })
 }
 
 struct Decoder {
     ephemerals: Ephemerals,
     marked: Vec<(AttributePath, Value)>,
+    /// The sets of blocks that have marked parts, each before the sets around it.
+    marked_sets: Vec<AttributePath>,
     /// The size of the result so far.
     size: Size,
 }
@@ -205,6 +216,7 @@ impl Decoder {
             is_unknown: false,
         };
 
+        let marked_before = self.marked.len();
         for nested in content.blocks.iter().filter(|it| it.name == schema.name) {
             let Some(dynamic) = &nested.dynamic else {
                 self.block(evaluator, nested, &mut group)?;
@@ -233,6 +245,10 @@ impl Decoder {
                     self.block(it, nested, &mut group)
                 })?;
             }
+        }
+
+        if schema.nesting == Nesting::Set && self.marked.len() > marked_before {
+            self.marked_sets.push(group.path.clone());
         }
         group.finish()
     }

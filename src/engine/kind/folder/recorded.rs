@@ -11,6 +11,7 @@ use pravo_spec::terraform::Folder;
 use pravo_spec::{Language, fill_nodes, resolve_containers};
 use pravo_state::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_store::{Records, State};
+use std::collections::BTreeSet;
 
 /// Loads a folder and fills in the records. A variable without a value is unknown.
 pub(crate) fn evaluate(context: &Context, state: &State) -> Result<Box<dyn Language>, Error> {
@@ -123,7 +124,7 @@ pub(crate) fn add_missing_types(root: &mut dyn Language, outputs: &mut Outputs) 
     }
 }
 
-/// Drops the sensitive marks that the configuration of a record's block does not explain.
+/// Replaces each sensitive mark of a record with the marks that its block has in that place.
 pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Record]) {
     let Some(evaluation) = root.as_terraform().map(Folder::evaluation) else {
         return;
@@ -135,12 +136,17 @@ pub(crate) fn keep_configured_marks(root: &mut dyn Language, records: &mut [Reco
         if let Some(node) = evaluation.find_node(&record.addr)
             && let Ok(config) = evaluation.config(node)
         {
-            record.extras.sensitive.retain(|text| {
-                let marked = AttributePath::parse(text).unwrap_or_default();
-                config
-                    .sensitive_paths()
-                    .any(|it| it.0.starts_with(&marked.0) || marked.0.starts_with(&it.0))
+            let texts = record.extras.sensitive.iter();
+            let recorded =
+                Vec::from_iter(texts.map(|it| AttributePath::parse(it).unwrap_or_default()));
+            let configured = config.sensitive_paths().filter(|path| {
+                recorded
+                    .iter()
+                    .any(|it| it.0.starts_with(&path.0) || path.0.starts_with(&it.0))
             });
+
+            let configured = BTreeSet::from_iter(configured.map(ToString::to_string));
+            record.extras.sensitive = configured.into_iter().collect();
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Writes the state as a file for OpenTofu or Terraform.
 
+use super::confirmed::Confirmed;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Access;
@@ -88,7 +89,7 @@ impl StateEditor {
         }
         let resources = records
             .into_iter()
-            .filter(|record| record.mode == Mode::Managed && !record.gone);
+            .filter(|record| record.mode == Mode::Managed);
         let named =
             resources.filter_map(|it| Some((it.addr.clone(), names.get(&it.addr)?.to_string())));
         Ok(TfstateExport {
@@ -117,7 +118,7 @@ impl Contents {
         };
 
         let records = context.wait(state.records())?;
-        let mut records = Vec::from_iter(records.values().map(|stored| stored.value.clone()));
+        let mut records = Confirmed::of(&records).records;
         let mut outputs = context.wait(state.outputs())?.unwrap_or_default();
         match link(state) {
             Some(_) => restore(context, state, &mut records, &mut outputs),
@@ -136,6 +137,22 @@ impl Contents {
         let export = tfstate::export(&records, &self.outputs, &self.restored, &context.commands())?;
         Ok(json::pretty(&export.file))
     }
+}
+
+/// Returns some records of a folder's state as a state file has them, at their present addresses.
+pub(crate) fn records_for_file<'a>(
+    context: &Context,
+    state: &State,
+    records: impl Iterator<Item = &'a Record>,
+) -> Vec<Record> {
+    let mut records = Vec::from_iter(records.filter(|it| !it.extras.is_planned_import).cloned());
+
+    // The file of `-state` has Terraform's own marks, and may belong to another folder.
+    let has_marks = records.iter().any(|it| !it.extras.sensitive.is_empty());
+    if has_marks && context.options.state_file.is_none() {
+        restore(context, state, &mut records, &mut Outputs::default());
+    }
+    records
 }
 
 /// Returns true if an output has no type, and its value does not tell it.

@@ -4,6 +4,7 @@
 //! taken over or published, plus the number of transactions once pravo has changed anything since.
 //! So a push notices whatever was written in between.
 
+use super::confirmed::Confirmed;
 use super::export::{Contents, last_version};
 use crate::context::{Context, Door};
 use crate::error::Error;
@@ -97,7 +98,20 @@ fn push(
     present: Whole,
     force: bool,
 ) -> Result<usize, Error> {
+    let differs = |record: &Record| {
+        let same = present.records.get(&record.addr);
+        same.is_none_or(|it| as_json(it) != as_json(record))
+    };
+    if file.records.len() == present.records.len()
+        && !file.records.values().any(differs)
+        && file.outputs == present.outputs
+    {
+        return Ok(0);
+    }
+
+    // The file lacks what plans have noted, so the push takes that back.
     let stored = context.wait(edited.state.records())?;
+    let rewritten = Confirmed::of(&stored).rewritten;
     let removed = stored
         .values()
         .filter(|it| !file.records.contains_key(&it.addr));
@@ -107,22 +121,23 @@ fn push(
     let identity = |it: &Record| (it.origin.type_name.clone(), same::key(it));
     let moved = HashMap::<_, _>::from_iter(removed.iter().map(|it| (identity(it), it)));
 
-    let differing = file.records.values().filter(|record| {
-        let same = present.records.get(&record.addr);
-        same.is_none_or(|it| as_json(it) != as_json(record))
-    });
+    let differing = file
+        .records
+        .values()
+        .filter(|it| differs(it) || rewritten.contains_key(&it.addr));
     let generation = TransactionId::make(context.clock().as_ref());
     let written = Vec::from_iter(differing.map(|record| {
         let old = stored.get(&record.addr).map(AsRef::as_ref);
-        let former = old.or_else(|| moved.get(&identity(record)).copied());
+        let former = stored
+            .get(rewritten.get(&record.addr).unwrap_or(&record.addr))
+            .map(AsRef::as_ref)
+            .or_else(|| moved.get(&identity(record)).copied());
         let new = in_place_of(record, former.map(|it| &it.value), &generation);
         (new, old)
     }));
 
     let count = written.len() + removed.len();
-    if count == 0 && file.outputs == present.outputs {
-        return Ok(0);
-    }
+
     let is_empty = stored.is_empty() && present.outputs.0.is_empty();
     if !force && !is_empty {
         refuse_unless_newer(&file.stamp, &present.stamp)?;
