@@ -238,29 +238,32 @@ impl Applier<'_> {
             ..roots.plan_options(index, options)
         };
         let mut earlier = self.progress(index).earlier.clone();
-        let mut is_put_off = false;
+        let mut verdict = Verdict::Apply;
         let result = project.plan_and_apply_after(&options, &mut earlier, |planned| {
             // As an error, this ends the attempt with the counts of its earlier parts.
             if link.awaited().is_some() {
                 return Err(declined());
             }
-            is_put_off = self.review(index, planned)? == Verdict::NewPreview;
-            if is_put_off {
-                Err(declined())
-            } else {
-                Ok(true)
+            verdict = self.review(index, planned)?;
+            match verdict {
+                Verdict::Apply => Ok(true),
+                Verdict::NewPreview | Verdict::Refuse(_) => Err(declined()),
             }
         });
 
         self.progress(index).earlier = earlier;
         let result = result.and_then(|it| it.ok_or_else(declined));
-        let error = self.progress(index).add(result);
+        let mut error = self.progress(index).add(result);
         if let Some(awaited) = link.awaited() {
             return Ending::Again(awaited);
         }
-        if is_put_off {
-            self.wants_round.store(true, Ordering::Relaxed);
-            return Ending::Blocking(self.report(index, Status::Blocked));
+        match verdict {
+            Verdict::Apply => {}
+            Verdict::Refuse(reason) => error = Some(Error::stale(reason)),
+            Verdict::NewPreview => {
+                self.wants_round.store(true, Ordering::Relaxed);
+                return Ending::Blocking(self.report(index, Status::Blocked));
+            }
         }
 
         let mut report = self.report(index, Status::Applied);
@@ -345,7 +348,7 @@ impl Applier<'_> {
                 return Ok(Verdict::NewPreview);
             }
             Unshown::Losses(lost) if is_unattended => {
-                return Err(Error::stale(format!(
+                return Ok(Verdict::Refuse(format!(
                     "the new plan destroys or forgets what the preview did not show: {}; the same \
                      command shows that when it is run again",
                     some_of(&Vec::from_iter(lost.iter().map(String::as_str)))
@@ -380,9 +383,10 @@ impl Applier<'_> {
     }
 }
 
-/// The decision about a new plan that does not end its root with an error.
-#[derive(PartialEq)]
+/// The decision about a new plan.
 enum Verdict {
+    /// The root fails for this reason, which no further attempt can mend.
+    Refuse(String),
     Apply,
     /// It destroys what has not been shown, so all roots get new previews first.
     NewPreview,

@@ -44,7 +44,29 @@ impl PreviewedTurn<'_> {
         let survey = locker.survey().await?;
         let running = locker.running_applies(&survey).await;
         let (older, _) = self.rank().split_older(running);
-        Ok(!older.is_empty() || has_missed(locker, rules, preview, survey).await?)
+        Ok(!older.is_empty()
+            || has_missed(locker, rules, preview, survey).await?
+            || self.has_newer_records().await?)
+    }
+
+    /// Returns true if somebody has written a record that the preview changes. An apply finds that
+    /// by its locks, and a preview takes none.
+    async fn has_newer_records(&self) -> Result<bool, RunError> {
+        if !self.preview.has_changes() {
+            return Ok(false);
+        }
+
+        let records = self.locker.state().records().await?;
+        let mut changes = self.preview.changes.iter().filter(|it| it.needs_consent());
+        Ok(changes.any(|change| {
+            let expected = self.preview.expects.get(&change.address);
+            records
+                .get(&change.address)
+                .zip(expected)
+                .is_some_and(|(record, expected)| {
+                    record.revision > expected.count || record.generation != expected.generation
+                })
+        }))
     }
 
     /// Notes that the job has nothing to do in this root.

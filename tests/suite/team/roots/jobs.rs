@@ -92,6 +92,23 @@ fn a_newer_job_applies_the_roots_that_an_older_one_has_left() {
 }
 
 #[test]
+fn a_job_previews_again_if_an_older_one_has_made_what_it_would_create() {
+    let mut estate = standing("");
+    commit(&estate, 1, r#"extra: T & {name: "new"}"#);
+    estate.rules = json!([{"call": "plan", "name": "new", "until": estate.world.dir.join("go")}]);
+    let newer = estate.start(&format!("{} -allow-skipped", job(3)));
+    wait_until(|| !estate.asked("plan").is_empty());
+
+    commit(&estate, 1, r#"extra: T & {name: "old"}"#);
+    estate.ends(0, &job(2));
+    commit(&estate, 1, r#"extra: T & {name: "new"}"#);
+    estate.world.write("go", "");
+
+    assert_eq!(ended(newer).0, 0);
+    assert_eq!(estate.deeds(), ["create old", "delete old", "create new"]);
+}
+
+#[test]
 fn the_policies_of_a_root_judge_all_rounds_together() {
     let policy = "few: pravo.#Policy & {rule: summary: {add: 0} | {destroy: 0}};";
     let mut estate = standing(policy);
@@ -99,7 +116,7 @@ fn the_policies_of_a_root_judge_all_rounds_together() {
     let older = held(&mut estate, &job(2), "extra");
 
     commit(&estate, 1, &format!("{policy} other: T"));
-    let newer = estate.start(&job(3));
+    let newer = estate.start(&format!("{} -allow-skipped", job(3)));
     wait_until(|| number_in_mark(&estate, "net") == 3);
     estate.world.write("go", "");
     assert_eq!((ended(older).0, ended(newer).0), (0, 5));
@@ -150,7 +167,7 @@ fn a_root_that_nothing_reaches_costs_only_its_mark() {
 
 #[test]
 fn the_environment_numbers_every_apply_of_a_whole_root() {
-    let estate = standing("");
+    let estate = standing("extra: T");
     let run = |number: &str, line: &str| {
         let mut command = estate.command(&Vec::from_iter(line.split(' ')));
         let output = command.env("PRAVO_SEQUENCE", number).output().unwrap();
@@ -161,7 +178,9 @@ fn the_environment_numbers_every_apply_of_a_whole_root() {
     assert_eq!(number_in_mark(&estate, "net"), 5);
 
     assert_eq!(run("7", "-C net apply saved"), 0);
-    assert_eq!(run("8", "-C net apply -auto-approve -only=vpc"), 0);
+    assert_eq!(run("8", "-C app apply -auto-approve -only=web"), 0);
+    assert_eq!(number_in_mark(&estate, "app"), 5);
+
     estate.forget();
     assert_eq!(
         run("6", "-C net apply -auto-approve -only=vpc -replace=vpc"),
