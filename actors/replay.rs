@@ -350,9 +350,10 @@ impl Way {
         let wanted = own
             .arguments_of(&end.address)
             .filter(|_| end.course == Course::Recorded);
-        trace.doubts.retain(
-            |doubt| !matches!(doubt, Doubt::Edit { arguments, .. } if Some(arguments) == wanted.as_ref()),
-        );
+        trace.doubts.retain(|doubt| match doubt {
+            Doubt::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
+            _ => true,
+        });
 
         Self {
             is_certain: trace.start >= Start::Finished,

@@ -41,7 +41,10 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
 
     let job = Job::new(arguments.sequence, || {
         // A pipe can be read only once.
-        let is_pipe = |it: &&PlanRef| matches!(it, PlanRef::File(path) if !project.root().join(path).is_file());
+        let is_pipe = |it: &&PlanRef| match it {
+            PlanRef::File(path) => !project.root().join(path).is_file(),
+            _ => false,
+        };
         let saved = plan
             .as_ref()
             .filter(|it| !is_pipe(it))
