@@ -75,7 +75,7 @@ output "version_of" { value = terraform_data.it.triggers_replace }
 "#;
 
 /// Writes the checkout of a job, and starts the commands of the manual's workflow there.
-fn start_job(world: &World, number: u32) -> Child {
+fn start_job(world: &World, number: u32, flags: &str) -> Child {
     let top = world.dir.display();
     for (unit, read) in [("net", None), ("db", Some("net")), ("app", Some("db"))] {
         let (dependency, version) = match read {
@@ -115,6 +115,7 @@ fn start_job(world: &World, number: u32) -> Child {
         .current_dir(world.dir.join(format!("job{number}")))
         .env("TG_TF_PATH", world.dir.join("tofu"))
         .env("PRAVO_ALLOW_LOCAL_EXEC", "1")
+        .env("TF_CLI_ARGS_apply", flags)
         .stdout(log.try_clone().unwrap())
         .stderr(log)
         .spawn()
@@ -132,13 +133,18 @@ fn jobs_that_overlap_on_a_stack_end_at_the_newest() {
     // The first job is held in the middle of the stack, and the last at its start.
     world.write("hold-db-1", "");
     world.write("hold-net-4", "");
-    let mut jobs = vec![(1, start_job(&world, 1))];
+    let mut jobs = vec![(1, start_job(&world, 1, ""))];
     wait_for("db 1");
-    jobs.push((2, start_job(&world, 2)));
+    jobs.push((2, start_job(&world, 2, "")));
     wait_for("net 2");
-    jobs.push((4, start_job(&world, 4)));
+
+    // Without git, job 4 can't prove that job 3 would let it replace anything.
+    assert!(!start_job(&world, 4, "").wait().unwrap().success());
+    has(&world.read("log4"), "a queue may keep terraform_data.it");
+
+    jobs.push((4, start_job(&world, 4, "-allow-skipped")));
     wait_for("net 4");
-    jobs.push((3, start_job(&world, 3)));
+    jobs.push((3, start_job(&world, 3, "")));
     std::fs::remove_file(world.dir.join("hold-db-1")).unwrap();
     wait_until(|| world.read("log3").contains("Waiting for job 4"));
     std::fs::remove_file(world.dir.join("hold-net-4")).unwrap();
