@@ -6,11 +6,13 @@
 
 mod azure;
 mod google;
+mod lease;
 mod login;
 mod settings;
 mod transport;
 mod web;
 
+pub(crate) use lease::Lease;
 pub use login::Logins;
 
 use crate::Options;
@@ -120,10 +122,9 @@ impl Blobs {
         Ok(user_value(&metadata, NONCE).filter(|_| is_same))
     }
 
-    /// Returns true if somebody holds the lease of a blob on Azure.
-    pub(crate) async fn is_leased(&self, key: &str) -> Result<bool, Failure> {
-        let blob = self.transport.ask_for_blob(Method::HEAD, key).await?;
-        Ok(blob.is_some_and(|it| header(&it, "x-ms-lease-status") == Some("locked")))
+    /// Returns the lease of a blob on Azure.
+    pub(crate) fn lease<'a>(&'a self, name: &'a str) -> Lease<'a> {
+        Lease::new(&self.transport, name)
     }
 
     pub(crate) async fn put(

@@ -20,6 +20,7 @@ mod writes;
 pub use blobs::Logins;
 pub use meter::Traffic;
 pub use probe::Support;
+pub use requests::LockPlace;
 
 use copy::{Entries, LocalCopy};
 use freed::FreedLocks;
@@ -223,36 +224,6 @@ impl Bucket {
             Ok(keys)
         })
         .await
-    }
-
-    /// Returns true if a blob on Azure is leased, which is Terraform's lock there.
-    ///
-    /// # Errors
-    /// Fails if the blob can't be read.
-    pub async fn is_leased(&self, key: &str) -> Result<bool, Error> {
-        let key = key.to_owned();
-        self.run(async move |store| store.requests.is_leased(&key).await)
-            .await
-    }
-
-    /// Returns true if a table of DynamoDB has the item that is Terraform's lock with this ID.
-    ///
-    /// # Errors
-    /// Fails if the table can't be read. A missing table counts as a denial.
-    pub async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Error> {
-        let (table, id) = (table.to_owned(), id.to_owned());
-        self.run(async move |store| store.requests.has_lock_item(&table, &id).await)
-            .await
-    }
-
-    /// Writes the item with this ID, in which Terraform expects the MD5 of its state file.
-    ///
-    /// # Errors
-    /// Fails if the table can't be written.
-    pub async fn put_digest(&self, table: &str, id: &str, md5: &str) -> Result<(), Error> {
-        let [table, id, md5] = [table, id, md5].map(str::to_owned);
-        self.run(async move |store| store.requests.put_digest(&table, &id, &md5).await)
-            .await
     }
 
     /// Lets KMS decrypt a data key, with the credentials of this location. Both keys are in base64.

@@ -1,6 +1,9 @@
 //! The four requests that pravo needs, each retried while its failure may be temporary.
 
 mod optional;
+mod tfstate;
+
+pub use tfstate::LockPlace;
 
 use crate::Options;
 use crate::blobs::Blobs;
@@ -102,17 +105,6 @@ impl Requests {
             .await
     }
 
-    /// Returns true if a table of DynamoDB has a lock. Only the backend of S3 has such a table.
-    pub(crate) async fn has_lock_item(&self, table: &str, id: &str) -> Result<bool, Error> {
-        let Service::S3(s3) = &self.service else {
-            return Ok(false);
-        };
-        let verb = format!("read the table {table} for");
-        let call = JsonCall::get_item(table, id);
-        let answer = self.repeat(&verb, "", |_| s3.call(&call)).await?;
-        Ok(answer.get("Item").is_some())
-    }
-
     /// Lets KMS decrypt a data key. Both keys are in base64.
     pub(crate) async fn decrypt(&self, key_id: &str, ciphertext: &str) -> Result<String, Error> {
         let Service::S3(s3) = &self.service else {
@@ -123,26 +115,6 @@ impl Requests {
             .repeat("decrypt a key for", "", |_| s3.call(&call))
             .await?;
         Ok(answer["Plaintext"].as_str().unwrap_or_default().to_owned())
-    }
-
-    /// Writes the MD5 of a state file into a table of DynamoDB.
-    pub(crate) async fn put_digest(&self, table: &str, id: &str, md5: &str) -> Result<(), Error> {
-        let Service::S3(s3) = &self.service else {
-            return Ok(());
-        };
-        let verb = format!("write the table {table} for");
-        let call = JsonCall::put_digest(table, id, md5);
-        self.repeat(&verb, "", |_| s3.call(&call)).await.map(drop)
-    }
-
-    /// Returns true if somebody holds the lease of an object. Only Azure has leases.
-    pub(crate) async fn is_leased(&self, key: &str) -> Result<bool, Error> {
-        let Service::Blobs(blobs) = &self.service else {
-            return Ok(false);
-        };
-        let full_key = self.full_key(key);
-        self.repeat("read", key, |_| blobs.is_leased(&full_key))
-            .await
     }
 
     /// Writes an object if it has the tag, or if it does not exist. Returns no tag if the store

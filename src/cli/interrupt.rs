@@ -12,6 +12,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -64,6 +65,8 @@ pub(crate) struct Interrupts {
     cancel: CancelToken,
     watching: Once,
     running: Mutex<Running>,
+    /// The number of roots that may hold Terraform's lock.
+    holds: AtomicUsize,
 }
 
 /// The nodes whose calls are running, for each root that has a run. A single root has no name.
@@ -78,6 +81,7 @@ impl Interrupts {
             cancel,
             watching: Once::new(),
             running: Mutex::default(),
+            holds: AtomicUsize::new(0),
         })
     }
 
@@ -87,15 +91,14 @@ impl Interrupts {
         match (event, running.get_mut(root)) {
             (Event::RunStarted, _) => {
                 running.insert(root.to_owned(), BTreeSet::new());
-                self.watching.call_once(|| {
-                    if let Err(error) = Arc::clone(self).watch() {
-                        let text = "so Ctrl-C will not wait for running operations";
-                        let warning = Diagnostic::warning(format!(
-                            "signals cannot be caught, {text}: {error}"
-                        ));
-                        self.reporter.diagnostic(&warning);
-                    }
-                });
+                self.start_watching();
+            }
+            (Event::TfstateLockWanted, _) => {
+                self.holds.fetch_add(1, Ordering::SeqCst);
+                self.start_watching();
+            }
+            (Event::TfstateLockLeft, _) => {
+                self.holds.fetch_sub(1, Ordering::SeqCst);
             }
             (Event::RunEnded, _) => drop(running.remove(root)),
             (Event::Started { addr, .. }, Some(calls)) => {
@@ -106,6 +109,17 @@ impl Interrupts {
             }
             _ => {}
         }
+    }
+
+    fn start_watching(self: &Arc<Self>) {
+        self.watching.call_once(|| {
+            if let Err(error) = Arc::clone(self).watch() {
+                let text = "so Ctrl-C will not wait for running operations";
+                let warning =
+                    Diagnostic::warning(format!("signals cannot be caught, {text}: {error}"));
+                self.reporter.diagnostic(&warning);
+            }
+        });
     }
 
     /// Listens for signals for as long as the process lives.
@@ -132,10 +146,15 @@ impl Interrupts {
                 // A terminal that closes is no request to hurry.
                 requests += u32::from(signal != SIGHUP);
                 let running = self.running();
-                if running.is_empty() {
+                let holds_lock = self.holds.load(Ordering::SeqCst) > 0;
+                if running.is_empty() && !holds_lock {
                     std::process::exit(i32::from(Code::Error as u8));
                 }
                 if requests >= 2 {
+                    if holds_lock {
+                        self.ui
+                            .note("Terraform's state file may stay locked until the next apply.");
+                    }
                     leave(self.ui, &*self.reporter, &running);
                 }
                 if !stopping {

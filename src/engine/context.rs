@@ -31,6 +31,7 @@ pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 
 use crate::error::Error;
+use crate::kind::folder::hold::Hold;
 use crate::kind::{self, RootKind};
 use crate::platform::git::{Git, History, Snapshot};
 use crate::platform::{self, Machine, Platform};
@@ -45,7 +46,7 @@ use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 /// The context of one operation.
 #[derive(Clone)]
@@ -79,6 +80,8 @@ pub(crate) struct Context {
     /// The facts that were found out about a Terraform folder.
     pub(crate) folder_facts: Arc<kind::folder::Facts>,
 
+    /// The share in Terraform's lock, from the first change until the state is published.
+    hold: Arc<Mutex<Option<Hold>>>,
     /// The time at which the operation began.
     pub(crate) began: Time,
     /// The system variables of `-T`, the same for the whole operation.
@@ -137,6 +140,7 @@ impl Context {
             has_scratch_states: false,
             folder_facts: Arc::default(),
 
+            hold: Arc::default(),
             began: machine.now(),
             system: options.inject_vars.then(|| project.system_variables()),
             machine: Arc::new(machine),
@@ -221,6 +225,11 @@ impl Context {
             Some(snapshot) => snapshot.locate(&path),
             None => path,
         }
+    }
+
+    /// Returns the operation's share in Terraform's lock, if it has one.
+    pub(crate) fn hold(&self) -> MutexGuard<'_, Option<Hold>> {
+        self.hold.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the clock and randomness.
@@ -314,6 +323,9 @@ impl Deref for ContextGuard {
 
 impl Drop for ContextGuard {
     fn drop(&mut self) {
+        if let Some(hold) = self.hold().take() {
+            self.warn(&hold.give_up(self));
+        }
         self.leave_seals();
         self.leave_buckets();
     }

@@ -56,15 +56,26 @@ impl Error {
 
     /// Returns the exit code that the command line gives for this error.
     pub fn exit_code(&self) -> u8 {
-        let error_kind = match self {
+        self.kind().code()
+    }
+
+    /// Hands the error to the actors.
+    pub(crate) fn into_run_error(self) -> RunError {
+        RunError {
+            error_kind: self.kind(),
+            diagnostics: self.diagnostics().to_vec(),
+        }
+    }
+
+    fn kind(&self) -> ErrorKind {
+        match self {
             Self::Specification(_) => ErrorKind::Specification,
             Self::Stale(_) => ErrorKind::Stale,
             Self::Locked(_) => ErrorKind::Locked,
             Self::Refused(_) | Self::MissingApprovals(_) => ErrorKind::Refused,
             Self::Failed(_) => ErrorKind::Failed,
-            Self::Incomplete { cause, .. } => return cause.exit_code(),
-        };
-        error_kind.code()
+            Self::Incomplete { cause, .. } => cause.kind(),
+        }
     }
 
     pub(crate) fn has_code(&self, code: &str) -> bool {

@@ -104,11 +104,12 @@ impl Project {
                 )?
             }
         };
-        if state_file.is_none() {
-            run.begin_changes()?;
-        }
-        let imported =
-            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()));
+        let begun = state_file
+            .as_ref()
+            .map_or_else(|| run.begin_changes(), |_| Ok(()));
+        let imported = begun.and_then(|()| {
+            run.call(|session| session.import(address.clone(), id.to_owned(), file.is_some()))
+        });
 
         let imported = match state_file {
             Some(edited) => imported.and_then(|it| edited.write(context).map(|()| it))?,

@@ -22,6 +22,7 @@ use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
 use crate::document::{PlanDocument, text_of};
 use crate::error::Error;
+use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
@@ -126,6 +127,8 @@ impl Planned {
         if !options.destroy && plan.changes.iter().any(Change::destroys) {
             plan.warnings.extend(context.warnings_of_missing_types());
         }
+        let imported = link(run.locker.state()).map(|it| it.tfstate.clone().unwrap_or_default());
+        plan.seen.imported_tfstate = imported.map(|it| it.sha256);
         plan.warnings = plan
             .warnings
             .into_iter()
@@ -196,11 +199,7 @@ impl Planned {
     /// # Errors
     /// Returns [`Error::Incomplete`] if the apply began and failed. Otherwise nothing was changed.
     pub fn apply(self) -> Result<Applied, Error> {
-        let context = self.context.clone();
-        let patience = self.options.lock_timeout;
-
-        let applied = self.apply_round().map(|round| round.applied);
-        context.publish_after_apply(Applied::default().followed_by(applied), patience)
+        Applied::default().followed_by(self.apply_round().map(|round| round.applied))
     }
 
     fn apply_round(mut self) -> Result<Round, Error> {
@@ -242,7 +241,14 @@ impl Planned {
         }
         let rules = self.run.rules_in_force(&plan)?;
 
-        let mut outcome = self.run.apply(admitted, plan)?;
+        let outcome = self.run.apply(admitted, plan);
+        drop(self.run);
+        let publish = |result| {
+            self.context
+                .publish_after_apply(result, self.options.lock_timeout)
+        };
+        let mut outcome = outcome.or_else(|error| self.context.publish_after(Err(error)))?;
+
         let done = std::mem::take(&mut outcome.done);
         changes.retain(|change| done.contains_key(&change.address));
         if !changes.is_empty() {
@@ -258,7 +264,7 @@ impl Planned {
             None => Next::Nothing,
         };
         Ok(Round {
-            applied: expected.finish(outcome)?,
+            applied: publish(expected.finish(outcome))?,
             next,
             work,
         })

@@ -82,6 +82,7 @@ pub(crate) struct Run {
     /// The records that the run began with, for a look at the stored plans.
     pub(crate) baseline: Baseline,
     lock_timeout: Duration,
+    cancel: CancelToken,
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
     /// The values that the specification read from this machine.
@@ -214,6 +215,7 @@ impl Run {
             seal: opened.seal,
             baseline,
             lock_timeout,
+            cancel: cancel.clone(),
             policies: RefCell::default(),
             inputs,
             plan_with_moved_records,
@@ -302,7 +304,7 @@ impl Run {
             || link(&state).is_some_and(|it| it.published.is_some());
 
         // While this apply waited for its locks, other roots may have changed. And another job may
-        // have published the state, which noted that Terraform's file holds all changes.
+        // have published the state as complete, or even released Terraform's lock.
         let checks_outputs = !self.lock_timeout.is_zero();
         let notes_changes = is_published && will_change;
         if !checks_outputs && !notes_changes {
@@ -311,16 +313,16 @@ impl Run {
 
         let context = self.context.clone();
         let own = self.location.clone();
+        let backend = self.backend.clone().filter(|_| notes_changes);
+        let cancel = self.cancel.clone();
         Some(LastCheck(Box::new(move || {
             if checks_outputs {
                 context.check_outputs(&own, is_saved)?;
             }
-            if notes_changes {
-                let noted = context.wait(state.change_link(|link| {
-                    link.note_changes();
-                    true
-                }));
-                noted.map_err(|error| RunError::failed(error.to_string()))?;
+            if let Some((folder, backend)) = context.folder().zip(backend.as_ref()) {
+                folder
+                    .begin_changes(backend, &state, &cancel)
+                    .map_err(Error::into_run_error)?;
             }
             Ok(())
         })))
@@ -352,7 +354,9 @@ impl Run {
             return Err(Error::failed("the state has not been taken over"));
         }
         match self.folder() {
-            Some((folder, backend)) => folder.begin_changes(backend, self.locker.state()),
+            Some((folder, backend)) => {
+                folder.begin_changes(backend, self.locker.state(), &self.cancel)
+            }
             None => Ok(()),
         }
     }

@@ -12,11 +12,9 @@ pub use workspace::{Status, Workspace};
 use crate::Options;
 use crate::tokens::Tokens;
 use crate::web::{Call, Fault, Reply, Web, is_here, shown};
+use pravo_state::terraform::LockInfo;
 use std::fmt;
 use url::Url;
-
-/// The note on a lock of pravo, by which other commands know that it will soon be free.
-const LOCK_REASON: &str = "pravo publishes its state";
 
 /// A state file on a server.
 pub trait StateServer {
@@ -26,40 +24,48 @@ pub trait StateServer {
     /// Fails for any other answer.
     fn read(&self) -> Result<Option<Vec<u8>>, ServerError>;
 
-    /// Takes the lock.
+    /// Takes the lock if it is free, and returns its holder.
     ///
     /// # Errors
-    /// Returns [`ServerError::Locked`] if somebody holds it.
-    fn lock(&self, lock: &Lock) -> Result<(), ServerError>;
+    /// Fails if the server refuses.
+    fn lock(&self, own: &LockInfo) -> Result<LockInfo, ServerError>;
 
     /// Replaces the file, under the lock.
     ///
     /// # Errors
     /// Fails if the server refuses.
-    fn write(&self, lock: &Lock, text: &str) -> Result<(), ServerError>;
+    fn write(&self, own: &LockInfo, text: &str) -> Result<(), ServerError>;
 
-    /// Releases the lock.
+    /// Writes a text if the file still has the `old` bytes, and returns false otherwise.
     ///
     /// # Errors
     /// Fails if the server refuses.
-    fn unlock(&self, lock: &Lock) -> Result<(), ServerError>;
-}
+    fn replace(&self, own: &LockInfo, old: Option<&[u8]>, text: &str) -> Result<bool, ServerError> {
+        if self.read()?.as_deref() != old {
+            return Ok(false);
+        }
 
-/// A lock that pravo takes.
-pub struct Lock {
-    /// Its ID, which `tofu force-unlock` takes.
-    pub id: String,
-    /// The user and the host.
-    pub who: String,
-    /// The time, as RFC 3339 writes it.
-    pub created: String,
+        // After a lost answer, a server may refuse to take the same version twice.
+        let is_written = || {
+            self.read()
+                .is_ok_and(|it| it.as_deref() == Some(text.as_bytes()))
+        };
+        match self.write(own, text) {
+            Err(error) if !is_written() => Err(error),
+            _ => Ok(true),
+        }
+    }
+
+    /// Releases the lock, unless it is known to have another holder.
+    ///
+    /// # Errors
+    /// Fails if the server refuses.
+    fn unlock(&self, own: &LockInfo) -> Result<(), ServerError>;
 }
 
 /// The failure of a request. No text holds a login.
 #[derive(Debug)]
 pub enum ServerError {
-    /// Somebody holds the lock with this ID.
-    Locked(String),
     /// The login is missing, wrong, or lacks a right.
     Denied(String),
     /// Anything else.
@@ -69,7 +75,6 @@ pub enum ServerError {
 impl fmt::Display for ServerError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Locked(id) => write!(f, "the state is locked, with the ID {id}"),
             Self::Denied(text) | Self::Failed(text) => f.write_str(text),
         }
     }

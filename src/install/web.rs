@@ -127,6 +127,8 @@ pub(crate) fn innermost(error: &(dyn Error + 'static)) -> String {
 #[derive(Default)]
 struct Patience {
     tries: u32,
+    /// The maximum, unless the kind of failure decides that.
+    most: Option<u32>,
 }
 
 impl<'a> Web<'a> {
@@ -349,7 +351,7 @@ impl<'a> Web<'a> {
 
     /// Waits before the next try, or gives the fault back where there should be none.
     fn wait(&self, patience: &mut Patience, fault: Fault) -> Result<(), Fault> {
-        let doubled = self.pause * 2u32.pow(patience.tries);
+        let doubled = self.pause * 2u32.pow(patience.tries.min(TRIES.1));
         let (tries, pause) = match fault.again {
             Again::Never => return Err(fault),
             Again::Broken => (TRIES.0, doubled),
@@ -359,7 +361,7 @@ impl<'a> Web<'a> {
             let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
             return Err(Fault { problem, ..fault });
         }
-        if patience.tries >= tries {
+        if patience.tries >= patience.most.unwrap_or(tries) {
             return Err(fault);
         }
         patience.tries += 1;

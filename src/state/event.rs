@@ -50,6 +50,10 @@ pub enum Event {
     RunStarted,
     /// The run ended, together with its provider processes.
     RunEnded,
+    /// The operation is about to take Terraform's lock. Ending the process now may leave that lock.
+    TfstateLockWanted,
+    /// The operation has ended its use of that lock.
+    TfstateLockLeft,
     /// Work that emits no other event is still going on.
     Busy {
         /// The work, such as `evaluating the specification`.

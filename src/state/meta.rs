@@ -3,20 +3,20 @@
 mod backends;
 mod cloud;
 mod dialect;
+mod link;
 mod location;
 
 pub use backends::{Purpose, Setting, SettingKind, settings_of};
 pub use cloud::{Cloud, CloudSettings};
 pub use dialect::Dialect;
+pub use link::{Publication, TakeOver};
 pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
 };
 
 use crate::json::{Fields, Writer};
-use crate::terraform::Stamp;
 use crate::{ClockAndRng, OutputNames, Time, holder};
-use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
@@ -52,74 +52,6 @@ pub struct Meta {
 
 /// The names of some outputs, by a digest of the place of their state.
 pub type StatesRead = BTreeMap<String, OutputNames>;
-
-/// The link between the state of a Terraform folder and Terraform's own.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct TakeOver {
-    /// The workspace that the state belongs to.
-    pub workspace: String,
-    /// The digest of the place in Terraform's backend that it belongs to. Earlier releases wrote
-    /// none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub place: Option<String>,
-    /// The tool that has made its objects. Earlier releases wrote none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub dialect: Option<Dialect>,
-    /// The version of the state file that was imported last. It has no digest while an import is
-    /// unfinished.
-    pub tfstate: Option<Stamp>,
-    /// True if pravo has begun an apply or an edit since then.
-    pub has_changes: bool,
-    /// The lineage and the serial number of an export that holds all these changes.
-    pub exported: Option<(String, u64)>,
-    /// The number of exports since the import.
-    pub exports: u64,
-    /// The versions of the state file that pravo has written since the import.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub published: Option<Publication>,
-}
-
-/// The versions of Terraform's state file that pravo has written.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Publication {
-    /// The serial number of the newest version.
-    pub serial: u64,
-    /// True if pravo has begun an apply or an edit since that version.
-    pub is_outdated: bool,
-    /// The digests of the last few versions. Each is noted before its version is written.
-    pub digests: Vec<String>,
-}
-
-impl TakeOver {
-    /// Returns true if pravo has imported or written the version of the file with this digest.
-    pub fn knows(&self, digest: &str) -> bool {
-        self.tfstate.as_ref().is_some_and(|it| it.sha256 == digest) || self.has_published(digest)
-    }
-
-    /// Returns true if a version of the file was imported, up to its last record.
-    pub fn has_finished_import(&self) -> bool {
-        self.tfstate
-            .as_ref()
-            .is_some_and(|it| !it.sha256.is_empty())
-    }
-
-    /// Returns true if pravo has written the version of the file with this digest.
-    pub fn has_published(&self, digest: &str) -> bool {
-        let mut digests = self.published.iter().flat_map(|it| &it.digests);
-        digests.any(|it| it == digest)
-    }
-
-    /// Notes that the records are about to change, so that no file written so far holds them all.
-    pub fn note_changes(&mut self) {
-        self.has_changes = true;
-        self.exported = None;
-        if let Some(published) = &mut self.published {
-            published.is_outdated = true;
-        }
-    }
-}
 
 impl Meta {
     /// Creates the metadata of a new state, with a new lineage.

@@ -3,10 +3,12 @@
 
 pub mod checks;
 pub mod configuration;
+mod lock;
 mod names;
 mod outputs;
 mod providers;
 
+pub use lock::LockInfo;
 pub(crate) use names::{END_OF_KEY, key_text};
 pub use names::{InstanceName, Names, module_calls, output_names, spelling, valid_label};
 pub use outputs::type_of;

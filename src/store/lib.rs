@@ -35,8 +35,8 @@ pub use edit::moves;
 pub use edit::take_over::TakenOver;
 pub use error::Error;
 pub use locks::{
-    CONFIRM_WITHIN, Ending, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,
-    RENEW_EVERY, Released, RunningApply, Survey, Unlocked,
+    CONFIRM_WITHIN, Ending, Entry, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,
+    RENEW_EVERY, Released, RunningApply, SharedLock, StoppedJobs, Survey, Unlocked,
 };
 pub use memory::{Fault, MemoryStore};
 pub use objects::{Answer, Durability, Indexed, Listed, Object, ObjectStore, Version, Written};

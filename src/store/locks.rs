@@ -21,6 +21,7 @@ mod of_plan;
 mod one;
 mod read;
 mod running;
+mod shared;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -29,6 +30,7 @@ pub use by_hand::{Released, Unlocked};
 pub use error::{LockError, LockLost};
 pub use intent::Intent;
 pub use running::RunningApply;
+pub use shared::{Entry, SharedLock, StoppedJobs};
 pub use survey::Survey;
 
 use crate::{Processes, State, Version, Versioned, mutex};

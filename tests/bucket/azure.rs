@@ -14,6 +14,9 @@ impl Store {
             return Some(error(404, "BlobNotFound"));
         }
 
+        if let Some(refusal) = self.lease_refusal(request) {
+            return Some(refusal);
+        }
         self.s3_refusal(request)?;
         Some(match request.header("if-none-match") {
             Some(_) => error(409, "BlobAlreadyExists"),
@@ -24,14 +27,55 @@ impl Store {
     pub(crate) fn azure_answer(&mut self, request: &Request) -> Response {
         let status = match &*request.method {
             "LIST" => return self.list_blobs(request),
+            "PUT" if request.query.contains_key("comp") => return self.change_blob(request),
             "PUT" => 201,
             "DELETE" => 202,
             _ => 200,
         };
-        Response {
+        let response = Response {
             status,
             ..self.s3_answer(request)
+        };
+        if self.leases.contains_key(&request.key) {
+            return response.with_header("x-ms-lease-status", "locked");
         }
+        response
+    }
+
+    fn lease_refusal(&self, request: &Request) -> Option<Response> {
+        let held = self.leases.get(&request.key).map(String::as_str);
+        if let Some(proposed) = request.header("x-ms-proposed-lease-id") {
+            return (held? != proposed).then(|| error(409, "LeaseAlreadyPresent"));
+        }
+
+        let code = match (held, request.header("x-ms-lease-id")) {
+            (Some(_), None) if request.method == "PUT" => "LeaseIdMissing",
+            (Some(held), Some(given)) if held != given => "LeaseIdMismatchWithBlobOperation",
+            (None, Some(_)) => "LeaseNotPresentWithBlobOperation",
+            _ => return None,
+        };
+        Some(error(412, code))
+    }
+
+    fn change_blob(&mut self, request: &Request) -> Response {
+        let Some(blob) = self.objects.get_mut(&request.key) else {
+            return error(404, "BlobNotFound");
+        };
+
+        match (
+            request.query["comp"].as_str(),
+            request.header("x-ms-proposed-lease-id"),
+        ) {
+            ("lease", Some(id)) => drop(self.leases.insert(request.key.clone(), id.to_owned())),
+            ("lease", None) => drop(self.leases.remove(&request.key)),
+            ("snapshot", _) => self.snapshots.push(blob.bytes.clone()),
+            ("metadata", _) => {
+                blob.metadata = request.metadata();
+                blob.tag.push('m');
+            }
+            _ => return error(400, "InvalidQueryParameterValue"),
+        }
+        Response::new(200)
     }
 
     fn list_blobs(&self, request: &Request) -> Response {

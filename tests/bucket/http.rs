@@ -96,6 +96,11 @@ impl Request {
         self.headers.get(name).map(String::as_str)
     }
 
+    pub(crate) fn metadata(&self) -> Vec<(String, String)> {
+        let all = self.headers.clone().into_iter();
+        all.filter(|(name, _)| name.contains("-meta-")).collect()
+    }
+
     /// Returns the whole request as text.
     pub fn text(&self) -> String {
         format!(

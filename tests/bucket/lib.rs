@@ -6,6 +6,7 @@ mod azure;
 mod dynamodb;
 mod google;
 mod http;
+mod kms;
 mod s3;
 mod states;
 
@@ -95,6 +96,10 @@ pub struct Store {
     pub objects: BTreeMap<String, Object>,
     /// The items of a table of DynamoDB, by their `LockID`.
     pub items: BTreeMap<String, serde_json::Value>,
+    /// The ID of each lease on Azure, by the name of its blob.
+    pub leases: BTreeMap<String, String>,
+    /// The bytes of the snapshots of blobs.
+    pub snapshots: Vec<Vec<u8>>,
     /// Its quirks.
     pub quirks: Vec<Quirk>,
     /// Its faults.
@@ -289,6 +294,7 @@ fn answer(shared: &Mutex<Store>, request: &Request) -> (Vec<u8>, Option<Fault>) 
         _ => store
             .page(request)
             .or_else(|| store.table_answer(request))
+            .or_else(|| kms::answer(request))
             .or_else(|| store.refusal(request)),
     };
     if store.quirks.contains(&Quirk::Racy) && request.is_conditional() {

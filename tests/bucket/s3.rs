@@ -77,12 +77,7 @@ impl Store {
             },
             "PUT" => {
                 let object = self.plant(&request.key, request.body.clone());
-                object.metadata = request
-                    .headers
-                    .clone()
-                    .into_iter()
-                    .filter(|(name, _)| name.contains("-meta-"))
-                    .collect();
+                object.metadata = request.metadata();
                 head(object)
             }
             "DELETE" => {

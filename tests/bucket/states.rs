@@ -2,6 +2,7 @@
 //!
 //! The real `tofu` and `terraform` apply through it in the tests, which is what vouches for it.
 
+use crate::Fault;
 use crate::http::{Request, Response};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
@@ -27,6 +28,8 @@ pub struct KeptState {
     pub variables: Vec<&'static str>,
     /// The status for each request whose path ends in a text.
     pub refusals: Vec<(&'static str, u16)>,
+    /// Each fault hits the next request whose line in the log ends in its text.
+    pub faults: Vec<(&'static str, Fault)>,
     /// Another server, to which each read of the file is sent on.
     pub downloads_from: Option<String>,
     /// The method and the path of each request, and true if it had a login.
@@ -89,13 +92,31 @@ impl Drop for StateServer {
 fn serve(mut stream: &TcpStream, state: &Mutex<KeptState>) -> io::Result<()> {
     let mut reader = BufReader::new(stream);
     while let Some(request) = Request::read(&mut reader)? {
-        let response = state.lock().unwrap().answer(&request);
+        let Some(response) = state.lock().unwrap().answer_or_fail(&request) else {
+            break;
+        };
         stream.write_all(&response.with_header("TFP-API-Version", "2.6").to_bytes(0))?;
     }
     Ok(())
 }
 
 impl KeptState {
+    /// Returns `None` to close the connection.
+    fn answer_or_fail(&mut self, request: &Request) -> Option<Response> {
+        let line = format!("{} {}", request.method, request.target.split('?').next()?);
+        let next = self.faults.iter().position(|(end, _)| line.ends_with(end));
+
+        match next.map(|it| self.faults.remove(it).1) {
+            None => Some(self.answer(request)),
+            Some(Fault::Refuse(status, _)) => Some(Response::new(status)),
+            Some(Fault::Reset) => None,
+            Some(fault) => {
+                self.answer(request);
+                (fault == Fault::FailAfter).then(|| Response::new(502))
+            }
+        }
+    }
+
     fn answer(&mut self, request: &Request) -> Response {
         let path = request.target.split('?').next().unwrap();
         let login = request.header("authorization");

@@ -63,7 +63,7 @@ pub(crate) fn things(count: usize, note: usize) -> String {
 }
 
 #[track_caller]
-pub(crate) fn wait_until(holds: impl Fn() -> bool) {
+pub(crate) fn wait_until(mut holds: impl FnMut() -> bool) {
     let timeout = Instant::now() + Duration::from_secs(60);
     while !holds() {
         assert!(Instant::now() < timeout, "it does not happen");

@@ -11,6 +11,7 @@ use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
 use bytes::Bytes;
 use futures_util::stream;
+use http::request::Builder;
 use http::{Method, Request, Response, StatusCode};
 use opendal_core::raw::{Operation, percent_encode_path};
 use opendal_core::{Buffer, Error, ErrorKind, HttpBody, HttpTransport};
@@ -88,24 +89,42 @@ impl Transport {
         method: Method,
         name: &str,
     ) -> Result<Option<Response<Bytes>>, Failure> {
+        let response = self
+            .send_own(self.blob_request(method, name, ""), &[], &["BlobNotFound"])
+            .await?;
+        Ok(response.status().is_success().then_some(response))
+    }
+
+    /// Starts a request for the blob with exactly this name. A query begins with `?`.
+    pub(super) fn blob_request(&self, method: Method, name: &str, query: &str) -> Builder {
         // With its slashes encoded, nothing on the way takes the name for a path to clean.
         let name = percent_encode_path(name).replace('/', "%2F");
         let container = &self.settings.location.bucket;
-        let request = Request::builder()
+        Request::builder()
             .method(method)
-            .uri(format!("{}/{container}/{name}", self.endpoint))
+            .uri(format!("{}/{container}/{name}{query}", self.endpoint))
             .header("x-ms-version", AZURE_VERSION)
-            .body(Buffer::new())
+    }
+
+    /// Sends such a request. A refusal is a failure, unless its code is one of those `expected`.
+    pub(super) async fn send_own(
+        &self,
+        request: Builder,
+        body: &[u8],
+        expected: &[&str],
+    ) -> Result<Response<Bytes>, Failure> {
+        let request = request
+            .header("content-length", body.len())
+            .body(Buffer::from(body.to_vec()))
             .map_err(|error| Failure::permanent(error.to_string()))?;
 
         let response = self.send(request).await?;
-        if response.status().is_success() {
-            return Ok(Some(response));
+        if response.status().is_success()
+            || expected.contains(&Refusal::read(&response).code.as_str())
+        {
+            return Ok(response);
         }
-        match self.error_of(&response, Some(Operation::Read)) {
-            error if error.kind() == ErrorKind::NotFound => Ok(None),
-            error => Err(error.into()),
-        }
+        Err(self.error_of(&response, None).into())
     }
 
     async fn send(&self, request: Request<Buffer>) -> Result<Response<Bytes>, Failure> {

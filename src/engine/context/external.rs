@@ -1,7 +1,7 @@
 //! Provides the variables and the outputs of other roots that a specification reads.
 
 use super::{Context, Upstream};
-use crate::kind::folder::server;
+use crate::kind::folder::{local_file, server};
 use crate::platform;
 use pravo_spec::{ExternalValues, RemoteRead};
 use pravo_state::{Meta, OutputNames, Outputs, Published, StateLocation};
@@ -80,7 +80,7 @@ impl Context {
             return Ok(wait(self.new_bucket(bucket, None)?.get(&place.path))?.map(|it| it.bytes));
         }
 
-        Ok(self.read_optional(&place.path)?)
+        Ok(local_file::read(self, place)?)
     }
 
     /// Returns true if the root is planned together with others.

@@ -21,6 +21,8 @@ type Used = Vec<(BucketLocation, Arc<Bucket>)>;
 #[derive(Clone, Default)]
 pub(super) struct Buckets {
     used: Arc<Mutex<Used>>,
+    /// The buckets of Terraform's files, which have no local copy.
+    of_files: Arc<Mutex<Used>>,
     logins: Logins,
 }
 
@@ -58,6 +60,22 @@ impl Context {
             location,
             self.platform.cache_dir().map(|dir| dir.join("buckets")),
         )?;
+        used.push((location.clone(), Arc::clone(&bucket)));
+        Ok(bucket)
+    }
+
+    /// Returns the bucket of a file of Terraform, the same one for the whole command.
+    pub(crate) fn file_bucket(&self, location: &BucketLocation) -> Result<Arc<Bucket>, String> {
+        let mut used = self
+            .buckets
+            .of_files
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, bucket)) = used.iter().find(|(known, _)| known == location) {
+            return Ok(Arc::clone(bucket));
+        }
+
+        let bucket = self.new_bucket(location, None)?;
         used.push((location.clone(), Arc::clone(&bucket)));
         Ok(bucket)
     }

@@ -1,15 +1,20 @@
 //! Runs a plain Terraform folder: its options, its installed parts, and its link to Terraform's own
 //! state.
 
+mod changes;
 mod cloud;
 pub(crate) mod compare;
 mod describe;
 mod dialect;
+pub(crate) mod digest;
 mod encryption;
+pub(crate) mod hold;
 mod host;
 pub(crate) mod init;
 mod initialised;
 pub(crate) mod installation;
+pub(crate) mod local_file;
+pub(crate) mod lock;
 mod plugins;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;

@@ -87,31 +87,6 @@ impl Project {
         earlier: &mut Earlier,
         mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
-        let mut has_applied = false;
-        let result = self.run_rounds(options, earlier, |planned| {
-            let is_approved = approve(planned)?;
-            has_applied |= is_approved;
-            Ok(is_approved)
-        });
-        if !has_applied {
-            return result;
-        }
-
-        let context = Context::begin(self).with_inputs_of(earlier.limit.as_deref());
-        match result.transpose() {
-            Some(applied) => context
-                .publish_after_apply(applied, options.lock_timeout)
-                .map(Some),
-            None => context.publish(options.lock_timeout).map(|()| None),
-        }
-    }
-
-    fn run_rounds(
-        &self,
-        options: &PlanOptions,
-        earlier: &mut Earlier,
-        mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
-    ) -> Result<Option<Applied>, Error> {
         let mut total = Applied::default();
         let mut is_first = true;
         let mut timeout = options.lock_timeout;

@@ -5,6 +5,7 @@ use super::start::Start;
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
+use crate::kind::folder::take_over::link;
 use crate::providers::{installer, sources};
 use pravo_actors::{Installed, RunError};
 use pravo_plan::Plan;
@@ -123,7 +124,17 @@ fn why_stale(
         versions: versions.collect(),
         spelling: &specification.declarations().spelling(),
     };
-    root.stale(plan, |address| {
+    let mut reasons = root.stale(plan, |address| {
         records.get(address).map(|stored| &stored.value)
-    })
+    });
+
+    // Terraform's work has no revisions, so nothing tells which part of the plan it has done.
+    let imported = link(state).and_then(|it| it.tfstate.as_ref());
+    if imported
+        .zip(plan.seen.imported_tfstate.as_ref())
+        .is_some_and(|(now, then)| now.sha256 != *then)
+    {
+        reasons.push("Terraform's state file changed since the plan was made".to_owned());
+    }
+    reasons
 }

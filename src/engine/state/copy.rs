@@ -1,6 +1,7 @@
 //! Copies the state to a directory and back.
 
 use super::StateEditor;
+use crate::cancel::CancelToken;
 use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
@@ -85,29 +86,7 @@ impl StateEditor {
                 return Err(state.unfit(problem).into());
             }
 
-            let before = link(&state).cloned().unwrap_or_default();
-            let locker = context.writer(state)?;
-            let copied = context.wait(locker.push(&source, overwrite))?;
-            if let Some(theirs) = link(&source) {
-                // The records now stand in the same relation to Terraform's state as those of the
-                // copy.
-                context.wait(locker.state().change_link(|own| {
-                    *own = TakeOver {
-                        place: own.place.clone().or(theirs.place.clone()),
-                        ..theirs.clone()
-                    };
-
-                    // A state that publishes has read the present file, which may be newer than the
-                    // copy.
-                    if before.published.is_some() {
-                        own.tfstate.clone_from(&before.tfstate);
-                        own.published.clone_from(&before.published);
-                    }
-                    own.note_changes();
-                    true
-                }))?;
-            }
-            copied
+            push_into(context, &source, state, overwrite)
         } else {
             if !source.is_sealed() {
                 context.refuse_clear(objects.location())?;
@@ -121,10 +100,45 @@ impl StateEditor {
                     context.command("protect rekey")
                 ));
             }
-            copied
+            Ok(copied)
         };
-        context.publish_after(report(context, &source, &target, copied))
+        context.publish_after(copied.and_then(|it| report(context, &source, &target, it)))
     }
+}
+
+/// Copies a state into one that exists.
+fn push_into(
+    context: &Context,
+    source: &State,
+    state: State,
+    overwrite: Overwrite,
+) -> Result<Copied, Error> {
+    let settings = context.settings()?;
+    let backend = settings.backend.filter(|it| it.is_published);
+    if let Some((folder, backend)) = context.folder().zip(backend) {
+        folder.keep_terraform_out(&backend, &state, &CancelToken::default())?;
+    }
+
+    let before = context.open(&settings.state)?;
+    let publisher = link(&before).filter(|it| it.published.is_some());
+    let locker = context.writer(state)?;
+    let copied = context.wait(locker.push(source, overwrite))?;
+    let Some(theirs) = link(source) else {
+        return Ok(copied);
+    };
+
+    // The records now stand in the same relation to Terraform's state as those of the copy. But a
+    // state that publishes has read the present file, which may be newer than the copy.
+    context.wait(locker.state().change_link(|own| {
+        *own = TakeOver {
+            place: own.place.clone().or(theirs.place.clone()),
+            dialect: theirs.dialect,
+            ..publisher.unwrap_or(theirs).clone()
+        };
+        own.note_changes();
+        true
+    }))?;
+    Ok(copied)
 }
 
 fn overwrite(force: bool) -> Overwrite {

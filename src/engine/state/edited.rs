@@ -1,6 +1,7 @@
 //! Runs an edit by hand on the state that it is meant for: the stored one, or a state file.
 
 use super::StateFile;
+use crate::cancel::CancelToken;
 use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::Access;
@@ -85,7 +86,7 @@ impl Edited<'_> {
 
         let locker = context.writer(Context::existing(self.state.clone())?)?;
         if let Some((folder, backend)) = context.folder().zip(context.settings()?.backend) {
-            folder.begin_changes(&backend, locker.state())?;
+            folder.begin_changes(&backend, locker.state(), &CancelToken::default())?;
         }
         Ok(locker)
     }
@@ -109,7 +110,10 @@ impl Edited<'_> {
                 "a command was interrupted while it moved {}; cleaning up after it",
                 record.addr
             ));
-            self.context.wait(self.locker()?.finish_moves(&records))?;
+            let finished = self
+                .locker()
+                .and_then(|it| self.context.wait(it.finish_moves(&records)));
+            self.context.publish_after(finished)?;
         }
         Ok(())
     }

@@ -3,13 +3,16 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::compare::{read_text, refuse_if_locked, supersedes};
+use crate::kind::folder::compare::read_text;
+use crate::kind::folder::local_file::LockedFile;
+use crate::kind::folder::lock::refuse_if_locked;
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::tfstate::{self, Restored, Whole};
 use pravo_spec::terraform::Tfstate;
 use pravo_state::hash::sha256_hex;
-use pravo_state::terraform::Stamp;
+use pravo_state::meta::TakeOver;
+use pravo_state::terraform::{LockInfo, Stamp};
 use pravo_state::{TransactionId, json};
 use pravo_store::State;
 use std::collections::HashMap;
@@ -36,14 +39,14 @@ impl StateFile {
             return Ok(None);
         };
 
-        let mut file = match read_text(context, &place)? {
+        let mut file = match read_text(context, &place, &TakeOver::default())? {
             Some(text) => {
                 Whole::parse_as_written(&text).map_err(|problem| format!("{place} {problem}"))?
             }
             None => empty(context),
         };
         let beside = context.open_as_stored(&settings.state)?;
-        if link(&beside).is_some_and(|it| !supersedes(&file.stamp, it)) {
+        if link(&beside).is_some_and(|it| !it.is_superseded_by(&file.stamp)) {
             context.warn_once(format!(
                 "pravo has applied beside {place}, so that file is out of date and stays as it \
                  is; the records are in {}",
@@ -52,7 +55,7 @@ impl StateFile {
             return Ok(None);
         }
 
-        refuse_if_locked(context, Some(&place))?;
+        refuse_if_locked(context, Some(&place), None)?;
         folder.decide_dialect(&mut file);
         file.link(&HashMap::new());
         Ok(Some(Self {
@@ -85,10 +88,17 @@ impl StateFile {
         let export = tfstate::export(&records, &outputs, &self.restored, &context.commands())?;
 
         let place = &self.place;
+        let _lock = LockedFile::take(context, place)?
+            .ok_or_else(|| Error::locked(format!("Terraform is working on {place}")))?;
         let stored = StoredFile::read(context, place)?;
         let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));
         if digest.unwrap_or_default() == self.restored.stamp.sha256
-            && stored.replace(context, place, &json::pretty(&export.file))?
+            && stored.replace(
+                context,
+                place,
+                &LockInfo::default(),
+                &json::pretty(&export.file),
+            )?
         {
             return Ok(());
         }

@@ -129,6 +129,15 @@ impl StateEditor {
             ));
         }
         record(context, &locker, &released)?;
+        let of_applies = released
+            .iter()
+            .filter_map(|it| it.lock.as_ref())
+            .filter(|it| it.txn.is_some());
+        let mut holders = Vec::from_iter(of_applies.map(|it| &it.holder));
+        holders.dedup();
+        for holder in holders.into_iter().filter(|_| context.is_folder()) {
+            context.wait(locker.give_up_entries_of(holder))?;
+        }
 
         let described = released.into_iter().map(|it| ReleasedLock {
             address: it.addr,

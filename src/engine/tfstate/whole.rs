@@ -2,6 +2,7 @@
 //! address, declared or not, with its provider and its dependencies.
 
 use super::{File, Tfstate, check_format, path, repeats, unreadable};
+use pravo_plan::decide::same;
 use pravo_state::hash::sha256_hex;
 use pravo_state::meta::Dialect;
 use pravo_state::terraform::{ProviderName, Stamp, TAKEN_OVER, source};
@@ -27,6 +28,8 @@ pub(crate) struct Whole {
     pub(crate) dialect: Option<Dialect>,
     /// True if OpenTofu had encrypted it.
     pub(crate) is_encrypted: bool,
+    /// True if no file was seen in the backend for which it is imported.
+    pub(crate) is_from_elsewhere: bool,
     /// The blocks that each record depends on.
     used_blocks: HashMap<Address, Vec<String>>,
     /// The records of each block.
@@ -122,6 +125,38 @@ impl Whole {
         Ok(whole)
     }
 
+    /// Gives the records the protections that a state file has no place for, from the `stored`
+    /// records that they replace. An object keeps them at a new address.
+    pub(crate) fn keep_protections(&mut self, stored: &pravo_store::Records) {
+        let identity = |it: &Record| (it.mode, it.origin.type_name.clone(), same::key(it));
+        let has_left = |old: &&Record| {
+            self.records
+                .get(&old.addr)
+                .is_none_or(|it| identity(it) != identity(old))
+        };
+        let moved = stored.values().map(|it| &it.value).filter(has_left);
+        let moved = HashMap::<_, _>::from_iter(moved.map(|it| (identity(it), it)));
+
+        for record in self.records.values_mut() {
+            let own = identity(record);
+            let at_address = stored.get(&record.addr).map(|it| &it.value);
+            let same_object = at_address
+                .filter(|it| identity(it) == own)
+                .or(moved.get(&own).copied());
+            if let Some(old) = same_object.or(at_address) {
+                record.prevent_destroy = old.prevent_destroy;
+                record.forget = old.forget;
+            }
+
+            // This keeps a delete in the account in which the object was made.
+            if let Some(old) =
+                same_object.filter(|it| it.origin.provider_key == record.origin.provider_key)
+            {
+                record.extras.provider_config = old.extras.provider_config.clone();
+            }
+        }
+    }
+
     /// Returns the parts that go into a state.
     pub(crate) fn contents(&self) -> TakenOver<'_> {
         TakenOver {
@@ -129,6 +164,7 @@ impl Whole {
             records: &self.records,
             outputs: &self.outputs,
             dialect: self.dialect,
+            is_from_elsewhere: self.is_from_elsewhere,
         }
     }
 

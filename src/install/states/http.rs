@@ -1,16 +1,15 @@
 //! The protocol of the backend `http`, which GitLab and others serve.
 
-use super::{Client, LOCK_REASON, Lock, ServerError, StateServer, unexpected};
+use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
 use crate::tokens::Login;
-use crate::web::{Call, Reply};
+use crate::web::{Call, Reply, shown};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_provider::find::config::Config;
-use pravo_state::text::one_line;
+use pravo_state::terraform::LockInfo;
 use reqwest::Method;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use url::Url;
 
@@ -28,6 +27,8 @@ pub struct HttpSettings<'a> {
 pub struct HttpState {
     client: Client,
     headers: HeaderMap,
+    /// The setting `retry_max`.
+    retries: Option<u32>,
     update: Endpoint,
     /// The endpoints that take and release the lock, if the backend names both.
     locking: Option<[Endpoint; 2]>,
@@ -48,10 +49,14 @@ impl HttpState {
         let update = endpoint(settings, "address", "update_method")?;
         let lock = endpoint(settings, "lock_address", "lock_method")?;
         let unlock = endpoint(settings, "unlock_address", "unlock_method")?;
+        let retries = (settings.text)("retry_max").map(|it| it.parse());
 
         Ok(Self {
             client: Client::new(options, options.tokens(&Config::default()))?,
             headers: headers(settings)?,
+            retries: retries
+                .transpose()
+                .map_err(|_| wrong("retry_max", "a whole number"))?,
             update: update.ok_or_else(|| wrong("address", "a URL"))?,
             locking: lock.zip(unlock).map(Into::into),
         })
@@ -81,6 +86,7 @@ impl HttpState {
             login: Login::None,
             headers,
             body: body.into_bytes(),
+            retries: self.retries,
         };
         let reply = self.client.exchange(&call)?;
         if expected.contains(&reply.status) {
@@ -103,44 +109,45 @@ impl StateServer for HttpState {
             url: self.update.url.clone(),
         };
         let reply = self.send(from, String::new(), &[200, 204, 404])?;
+        if reply.status != 200 && reply.has_lost_login {
+            return Err(ServerError::Failed(format!(
+                "{} sends on to another host, which gets no login and shows no state; name that \
+                 host in address",
+                shown(&self.update.url)
+            )));
+        }
         Ok((reply.status == 200).then_some(reply.body))
     }
 
-    fn lock(&self, lock: &Lock) -> Result<(), ServerError> {
+    fn lock(&self, own: &LockInfo) -> Result<LockInfo, ServerError> {
         let [take, _] = self.locking()?;
-        let reply = self.send(take, lock_info(lock), &[200, 409, 423])?;
-        if reply.status == 200 {
-            return Ok(());
-        }
-
-        let held: Value = serde_json::from_slice(&reply.body).unwrap_or_default();
-        let id = held["ID"].as_str().unwrap_or("that the server shows");
-        Err(ServerError::Locked(one_line(id)))
+        let reply = self.send(take, own.to_text(), &[200, 409, 423])?;
+        Ok(match reply.status {
+            200 => own.clone(),
+            _ => LockInfo::parse(&reply.body),
+        })
     }
 
-    fn write(&self, lock: &Lock, text: &str) -> Result<(), ServerError> {
+    fn write(&self, own: &LockInfo, text: &str) -> Result<(), ServerError> {
         let mut to = self.update.clone();
-        to.url.query_pairs_mut().append_pair("ID", &lock.id);
+        to.url.query_pairs_mut().append_pair("ID", &own.id);
         self.send(to, text.to_owned(), &[200, 201, 204]).map(drop)
     }
 
-    fn unlock(&self, lock: &Lock) -> Result<(), ServerError> {
+    fn unlock(&self, own: &LockInfo) -> Result<(), ServerError> {
         let [_, release] = self.locking()?;
-        self.send(release, lock_info(lock), &[200]).map(drop)
-    }
-}
+        let release = || self.send(release.clone(), own.to_text(), &[200]).map(drop);
+        let Err(error) = release() else {
+            return Ok(());
+        };
 
-fn lock_info(lock: &Lock) -> String {
-    let info = json!({
-        "ID": lock.id,
-        "Operation": "OperationTypeApply",
-        "Info": LOCK_REASON,
-        "Who": lock.who,
-        "Version": "",
-        "Created": lock.created,
-        "Path": "",
-    });
-    info.to_string()
+        // The server may have refused to release the lock twice. Only taking it shows its holder.
+        match self.lock(own) {
+            Ok(holder) if holder.id == own.id => release(),
+            Ok(holder) if !holder.id.is_empty() => Ok(()),
+            _ => Err(error),
+        }
+    }
 }
 
 /// Reads the settings of an address and its method. Returns `None` if the address is not set.

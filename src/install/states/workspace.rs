@@ -3,7 +3,7 @@
 //! Such a server answers 404 also to a token that lacks a right. So only the workspace itself can
 //! say that it has no state.
 
-use super::{Client, LOCK_REASON, Lock, ServerError, StateServer, unexpected};
+use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
 use crate::registry::discover;
 use crate::tokens::{Login, normal};
@@ -11,6 +11,7 @@ use crate::web::{Call, Reply};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_provider::find::config;
+use pravo_state::terraform::LockInfo;
 use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
@@ -23,8 +24,12 @@ const SERVICE: &str = "tfe.v2";
 /// The maximum number of pages of one list.
 const MOST_PAGES: u64 = 1000;
 
-/// The number of times that a release is tried while the server still reads the new version.
-const RELEASE_ATTEMPTS: u32 = 8;
+/// The number of pauses for which a release waits while the server still reads the new version.
+/// They add up to ten minutes.
+const PENDING_PAUSES: u32 = 300;
+
+/// The number of times that a release is tried again after any other failure.
+const RELEASE_RETRIES: u32 = 4;
 
 /// A workspace on a server.
 pub struct Workspace {
@@ -38,10 +43,8 @@ pub struct Workspace {
 /// The facts about a workspace when it was opened.
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// True if somebody holds its lock.
-    pub is_locked: bool,
-    /// True if that is pravo, which holds it only while it publishes.
-    pub is_locked_by_pravo: bool,
+    /// The holder of its lock.
+    pub holder: Option<LockInfo>,
     /// Where its runs take place: `local`, `remote` or `agent`.
     pub execution_mode: String,
     has_state: bool,
@@ -81,8 +84,7 @@ impl Workspace {
             name: name.to_owned(),
             id: id.to_owned(),
             status: Status {
-                is_locked: attributes["locked"] == true,
-                is_locked_by_pravo: attributes["locked-reason"] == LOCK_REASON,
+                holder: holder_in(attributes),
                 execution_mode: attributes["execution-mode"]
                     .as_str()
                     .unwrap_or("remote")
@@ -125,6 +127,13 @@ impl Workspace {
         Ok(names.map(str::to_owned).collect())
     }
 
+    /// Asks who holds the lock now.
+    fn holder(&self) -> Result<Option<LockInfo>, ServerError> {
+        let found = self.api.get(self.api.url(&["workspaces", &self.id]))?;
+        let found = found.ok_or_else(|| self.api.odd_answer("a workspace"))?;
+        Ok(holder_in(&found["data"]["attributes"]))
+    }
+
     fn action(&self, name: &str, body: &Value) -> Call<'_> {
         let url = self.api.url(&["workspaces", &self.id, "actions", name]);
         self.api.call(Method::POST, url, body)
@@ -156,7 +165,9 @@ impl StateServer for Workspace {
         let failed = |how: String| format!("the download of the state of {} {how}", self.name);
         let download = api.call(Method::GET, url, &Value::Null);
         match api.client.exchange(&download) {
-            Ok(Reply { status: 200, body }) if !body.is_empty() => Ok(Some(body)),
+            Ok(Reply {
+                status: 200, body, ..
+            }) if !body.is_empty() => Ok(Some(body)),
             Ok(Reply {
                 status: 401 | 403 | 404,
                 ..
@@ -168,15 +179,15 @@ impl StateServer for Workspace {
         }
     }
 
-    fn lock(&self, _: &Lock) -> Result<(), ServerError> {
-        let call = self.action("lock", &json!({"reason": LOCK_REASON}));
-        match self.api.send(&call, &[200, 409])?.status {
-            200 => Ok(()),
-            _ => Err(ServerError::Locked(self.name.clone())),
-        }
+    fn lock(&self, own: &LockInfo) -> Result<LockInfo, ServerError> {
+        let call = self.action("lock", &json!({"reason": own.to_reason()}));
+        Ok(match self.api.send(&call, &[200, 409])?.status {
+            200 => own.clone(),
+            _ => self.holder()?.unwrap_or_default(),
+        })
     }
 
-    fn write(&self, _: &Lock, text: &str) -> Result<(), ServerError> {
+    fn write(&self, _: &LockInfo, text: &str) -> Result<(), ServerError> {
         let file: Value = serde_json::from_str(text).unwrap_or_default();
         let attributes = json!({
             "serial": file["serial"],
@@ -192,16 +203,39 @@ impl StateServer for Workspace {
         self.api.send(&call, &[200, 201]).map(drop)
     }
 
-    fn unlock(&self, _: &Lock) -> Result<(), ServerError> {
-        let call = self.action("unlock", &Value::Null);
-        for _ in 1..RELEASE_ATTEMPTS {
-            if self.api.send(&call, &[200, 400])?.status == 200 {
-                return Ok(());
+    /// The request names no lock, so the holder is looked up before each attempt.
+    fn unlock(&self, own: &LockInfo) -> Result<(), ServerError> {
+        let call = Call {
+            retries: Some(0),
+            ..self.action("unlock", &Value::Null)
+        };
+        let mut pauses = 0;
+        let mut retries = 0;
+        while self
+            .holder()?
+            .is_some_and(|it| it.id == own.id || it.id.is_empty())
+        {
+            let expected: &[u16] = if pauses < PENDING_PAUSES {
+                &[200, 400]
+            } else {
+                &[200]
+            };
+            match self.api.send(&call, expected) {
+                Ok(Reply { status: 200, .. }) => break,
+                Ok(_) => pauses += 1,
+                Err(ServerError::Failed(_)) if retries < RELEASE_RETRIES => retries += 1,
+                Err(error) => return Err(error),
             }
             std::thread::sleep(self.api.pause);
         }
-        self.api.send(&call, &[200]).map(drop)
+        Ok(())
     }
+}
+
+/// Returns the holder of the lock that the attributes of a workspace show.
+fn holder_in(attributes: &Value) -> Option<LockInfo> {
+    let reason = attributes["locked-reason"].as_str().unwrap_or_default();
+    (attributes["locked"] == true).then(|| LockInfo::of_reason(reason))
 }
 
 impl Api {
@@ -256,6 +290,7 @@ impl Api {
             },
             headers: HeaderMap::from_iter([(CONTENT_TYPE, kind)]),
             body: body.unwrap_or_default().into_bytes(),
+            retries: None,
         }
     }
 

@@ -6,10 +6,17 @@ use reqwest::Method;
 use reqwest::blocking::Response;
 use reqwest::header::{HeaderMap, LOCATION};
 use std::io::Read;
+use std::time::Duration;
 use url::Url;
 
 /// The largest reply that is read, in bytes.
 const LARGEST_REPLY: u64 = 1 << 30;
+
+/// The largest reply that does not state its length, and so may be endless.
+const LARGEST_STREAM: u64 = 256 << 20;
+
+/// The time that a server gets to receive and to store a body.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A request.
 pub(crate) struct Call<'a> {
@@ -19,25 +26,37 @@ pub(crate) struct Call<'a> {
     /// They may hold a login, so they are not sent on to another host.
     pub(crate) headers: HeaderMap,
     pub(crate) body: Vec<u8>,
+    /// The maximum number of retries, unless it is the usual one.
+    pub(crate) retries: Option<u32>,
+}
+
+impl Call<'_> {
+    /// Returns true if a URL is on the host of the call, at any port.
+    fn stays_on_host(&self, url: &Url) -> bool {
+        url.host() == self.url.host()
+    }
 }
 
 /// The answer of a server.
 pub(crate) struct Reply {
     pub(crate) status: u16,
     pub(crate) body: Vec<u8>,
+    /// True if a redirect has left the login of the call behind.
+    pub(crate) has_lost_login: bool,
 }
 
 impl Web<'_> {
-    /// Makes a call. Only a `GET` follows redirects, and is repeated after a failure that may pass.
-    /// Any other call is repeated only if the server has limited its rate.
+    /// Makes a call, and repeats it after a failure that may pass. A `GET` follows any redirect,
+    /// and another call only those that keep its method.
     pub(crate) fn exchange(&self, call: &Call<'_>) -> Result<Reply, Fault> {
-        let mut patience = Patience::default();
+        let mut patience = Patience {
+            tries: 0,
+            most: call.retries,
+        };
         loop {
             match self.exchange_once(call) {
-                Err(fault) if call.method == Method::GET || fault.status == Some(429) => {
-                    self.wait(&mut patience, fault)?;
-                }
-                result => return result,
+                Ok(reply) => return Ok(reply),
+                Err(fault) => self.wait(&mut patience, fault)?,
             }
         }
     }
@@ -47,9 +66,11 @@ impl Web<'_> {
         for _ in 0..=REDIRECTS {
             let response = self.send(call, &url)?;
             let location = response.headers().get(LOCATION);
-            let follows = call.method == Method::GET && response.status().is_redirection();
+            let status = response.status();
+            let follows = matches!(status.as_u16(), 307 | 308)
+                || call.method == Method::GET && status.is_redirection();
             let Some(next) = location.filter(|_| follows) else {
-                return read_reply(call, response);
+                return read_reply(call, &url, response);
             };
 
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
@@ -67,11 +88,11 @@ impl Web<'_> {
     /// be a secret, so errors have the first.
     fn send(&self, call: &Call<'_>, url: &Url) -> Result<Response, Fault> {
         let mut request = self.client.request(call.method.clone(), url.clone());
-        if url.origin() == call.url.origin() {
+        if call.stays_on_host(url) {
             request = request.headers(call.headers.clone());
         }
         if !call.body.is_empty() {
-            request = request.body(call.body.clone());
+            request = request.body(call.body.clone()).timeout(WRITE_TIMEOUT);
         }
 
         let credential = self.tokens.of(url, call.login);
@@ -90,18 +111,31 @@ impl Web<'_> {
     }
 }
 
-fn read_reply(call: &Call<'_>, response: Response) -> Result<Reply, Fault> {
+fn read_reply(call: &Call<'_>, url: &Url, response: Response) -> Result<Reply, Fault> {
     let refusal = refused(&call.url, &response, Login::None, false);
     if refusal.again != Again::Never {
         return Err(refusal);
     }
 
     let status = response.status().as_u16();
-    let mut body = Vec::new();
-    let read = response.take(LARGEST_REPLY + 1).read_to_end(&mut body);
-    read.map_err(|error| Fault::broken(&call.url, &error))?;
-    if body.len() as u64 > LARGEST_REPLY {
-        return Err(Fault::new(&call.url, "returned more than 1 GiB"));
+    let stated = response.content_length();
+    let limit = stated.map_or(LARGEST_STREAM, |_| LARGEST_REPLY);
+    let too_large = || Fault::new(&call.url, format!("returned more than {} MiB", limit >> 20));
+    if stated > Some(limit) {
+        return Err(too_large());
     }
-    Ok(Reply { status, body })
+
+    let mut body = Vec::new();
+    let read = response.take(limit).read_to_end(&mut body);
+    read.map_err(|error| Fault::broken(&call.url, &error))?;
+    if body.len() as u64 == limit {
+        return Err(too_large());
+    }
+
+    let has_lost_headers = !call.headers.is_empty() && !call.stays_on_host(url);
+    Ok(Reply {
+        status,
+        body,
+        has_lost_login: has_lost_headers || url.username() != call.url.username(),
+    })
 }

@@ -16,6 +16,10 @@ pub struct Seen {
     pub newest: Newest,
     /// A digest of the outputs, and of the resources that the plan does not change.
     pub digest: Option<String>,
+    /// The digest of the file that the state of a folder had imported last, which is empty if there
+    /// was none. Earlier releases have not saved it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub imported_tfstate: Option<String>,
     /// True if the mark was that of this job before anything else was read. No older job can have
     /// begun since.
     #[serde(skip)]

@@ -44,7 +44,10 @@ pub enum Purpose {
     Place,
     /// It says how to reach the state, and pravo obeys it.
     Access,
-    /// It concerns only Terraform's own locks, retries and checks.
+    /// The setting says how Terraform's file is locked or written, and pravo obeys it when it
+    /// publishes.
+    Publishing,
+    /// The setting guards nothing, and concerns only Terraform's own retries and checks.
     Unneeded,
     /// pravo refuses it, with this advice.
     Refused(&'static str),
@@ -141,10 +144,10 @@ const S3: &[Setting] = &[
     access("endpoints.dynamodb", Text),
     access("dynamodb_endpoint", Text).or(&["AWS_ENDPOINT_URL_DYNAMODB", "AWS_DYNAMODB_ENDPOINT"]),
     access("skip_metadata_api_check", Flag),
+    publishing("use_lockfile", Flag),
+    publishing("lock_tags", Map),
     unneeded("iam_endpoint"),
     unneeded("endpoints.iam"),
-    unneeded("use_lockfile"),
-    unneeded("lock_tags"),
     unneeded("max_retries"),
     unneeded("retry_mode"),
     unneeded("skip_credentials_validation"),
@@ -202,8 +205,8 @@ const AZURE: &[Setting] = &[
     access("use_msi", Flag).or(&["ARM_USE_MSI"]),
     access("msi_endpoint", Text).or(&["ARM_MSI_ENDPOINT", "MSI_ENDPOINT"]),
     access("use_cli", Flag).or(&["ARM_USE_CLI"]),
+    publishing("snapshot", Flag).or(&["ARM_SNAPSHOT"]),
     unneeded("endpoint"),
-    unneeded("snapshot"),
     unneeded("timeout_seconds"),
     refused("client_certificate", USE_SECRET),
     refused("client_certificate_password", USE_SECRET),
@@ -278,7 +281,7 @@ const HTTP: &[Setting] = &[
     access("username", Secret).or(&["TF_HTTP_USERNAME"]),
     access("password", Secret).or(&["TF_HTTP_PASSWORD"]),
     access("headers", Map),
-    unneeded("retry_max"),
+    access("retry_max", Text).or(&["TF_HTTP_RETRY_MAX"]),
     unneeded("retry_wait_min"),
     unneeded("retry_wait_max"),
     // pravo checks the certificate anyway.
@@ -335,6 +338,10 @@ const fn place(name: &'static str) -> Setting {
 
 const fn access(name: &'static str, kind: SettingKind) -> Setting {
     Setting::new(name, kind, Purpose::Access)
+}
+
+const fn publishing(name: &'static str, kind: SettingKind) -> Setting {
+    Setting::new(name, kind, Purpose::Publishing)
 }
 
 const fn unneeded(name: &'static str) -> Setting {

@@ -77,6 +77,19 @@ impl CloudSettings {
             .map(String::as_str)
     }
 
+    /// Returns true if a flag is set.
+    pub fn is_on(&self, name: &str) -> bool {
+        matches!(self.get(name), Some("true" | "1"))
+    }
+
+    /// Gives every written object the tags that are meant for a lock file.
+    pub fn use_lock_tags(&mut self) {
+        self.plain.remove("state_tags");
+        if let Some(tags) = self.plain.remove("lock_tags") {
+            self.plain.insert("state_tags".to_owned(), tags);
+        }
+    }
+
     /// Returns a list, which is empty if it is not set.
     pub fn list(&self, name: &str) -> Vec<String> {
         serde_json::from_str(self.get(name).unwrap_or_default()).unwrap_or_default()

@@ -29,6 +29,8 @@ pub struct TakenOver<'a> {
     pub outputs: &'a Outputs,
     /// The tool that has written it, if that is known.
     pub dialect: Option<Dialect>,
+    /// True if the backend has no file.
+    pub is_from_elsewhere: bool,
 }
 
 impl State {
@@ -144,6 +146,8 @@ impl Edit {
         state
             .change_link(|link| {
                 link.tfstate = Some(file.stamp.clone());
+                link.newer_after = Some(self.txn.clone());
+                link.may_lack_file = file.is_from_elsewhere;
                 true
             })
             .await?;

@@ -67,11 +67,11 @@ fn the_digest_follows_the_file_also_after_a_denied_write() {
     assert!(has_digest(&server));
 
     server.fail(|request| {
-        let action = request.header("x-amz-target");
-        action.map(|_| Fault::Refuse(403, "AccessDenied"))
+        let text = request.text();
+        let writes_digest = text.contains("PutItem") && text.contains("state-md5");
+        writes_digest.then_some(Fault::Refuse(403, "AccessDenied"))
     });
     let printed = estate.ends(1, "apply -auto-approve -var size=2");
-    has(&printed, "can't tell if Terraform is working");
     has(&printed, "pravo needs dynamodb:PutItem");
     assert!(!has_digest(&server));
 
@@ -81,4 +81,19 @@ fn the_digest_follows_the_file_also_after_a_denied_write() {
         "No changes",
     );
     assert!(has_digest(&server));
+}
+
+#[test]
+fn a_file_that_does_not_fit_its_digest_is_refused() {
+    let server = Server::start(&[]);
+    let estate = with_table(&server);
+    let item = json!({"Digest": {"S": "of another version"}});
+    server
+        .store()
+        .items
+        .insert(format!("{BUCKET}/{KEY}-md5"), item);
+
+    has(&estate.ends(1, APPLY), "is not the last version");
+    server.store().objects.clear();
+    has(&estate.ends(1, APPLY), "is missing");
 }

@@ -258,7 +258,7 @@ fn the_advice_leads_out_of_a_conflict_after_a_kill() {
 }
 
 #[test]
-fn nothing_is_written_while_terraform_holds_its_lock() {
+fn nothing_is_written_once_terraform_has_broken_the_lock() {
     let estate = folder();
     estate.world.write("_pravo.cue", SETTING);
     estate.apply();
@@ -267,7 +267,7 @@ fn nothing_is_written_while_terraform_holds_its_lock() {
     estate.world.write(
         "meanwhile.tf",
         r#"resource "terraform_data" "meanwhile" {
-  provisioner "local-exec" { command = "touch .terraform.tfstate.lock.info" }
+  provisioner "local-exec" { command = "echo theirs > .terraform.tfstate.lock.info" }
 }"#,
     );
     has(
@@ -376,4 +376,90 @@ resource "terraform_data" "failing" {
     estate.ends(1, "apply -auto-approve -allow-local-exec");
     has(&on_disk(&estate).to_string(), "tainted");
     assert_eq!(on_disk(&estate), pulled(&estate));
+}
+
+#[test]
+fn a_restored_file_is_a_conflict() {
+    let server = Server::start(&[]);
+    let (estate, imported) = with_tfstate_in(&server);
+    estate.world.write("_pravo.cue", SETTING);
+    estate.ends(0, "state rm test_thing.part[0]");
+    let published = server.store().objects[KEY].bytes.clone();
+    estate.ends(0, "state rm test_thing.part[1]");
+
+    for earlier in [imported, published] {
+        server.store().plant(KEY, earlier);
+        has(
+            &estate.ends(1, APPLY),
+            "test_thing.part[1] is only in the file",
+        );
+    }
+    assert_eq!(estate.deeds(), [""; 0]);
+}
+
+#[test]
+fn a_deleted_file_is_written_again_only_on_request() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+
+    for (loss, side, plan) in [
+        ("rm", "pravo", "No changes"),
+        (": >", "tfstate", "3 to add"),
+    ] {
+        shell(&estate, &format!("{loss} terraform.tfstate"));
+        has(&estate.ends(1, APPLY), "is missing or empty");
+
+        estate.ends(0, &format!("state import-tfstate -prefer={side}"));
+        assert_eq!(on_disk(&estate), pulled(&estate));
+        has(&estate.ends(0, "plan"), plan);
+    }
+}
+
+#[test]
+fn an_import_keeps_protections_and_makes_saved_plans_stale() {
+    let estate = folder();
+    let write = |body: &str| {
+        estate
+            .world
+            .write("more.tf", format!("resource \"terraform_data\" {body}"))
+    };
+    estate.world.write("_pravo.cue", SETTING);
+    write("\"kept\" {\nlifecycle { prevent_destroy = true }\n}");
+    estate.apply();
+    estate.ends(0, "plan -var size=3 -out=saved");
+
+    let mut theirs = on_disk(&estate);
+    theirs["serial"] = json!(theirs["serial"].as_u64().unwrap() + 1);
+    estate.world.write(
+        "terraform.tfstate",
+        theirs.to_string().replace("kept", "renamed"),
+    );
+    has(
+        &estate.ends(3, "apply saved"),
+        "Terraform's state file changed",
+    );
+
+    write("\"other\" {}");
+    has(&estate.ends(1, APPLY), "prevent_destroy");
+}
+
+#[test]
+fn the_serial_grows_and_stays_within_32_bits() {
+    let estate = folder();
+    estate.world.write("_pravo.cue", SETTING);
+    estate.apply();
+    let mut last = i32::MAX - 500;
+    estate
+        .world
+        .alter("terraform.tfstate", |it| it["serial"] = json!(last));
+
+    for round in 0..3 {
+        estate.ends(0, &format!("{APPLY} -var note=n{round}"));
+        estate.ends(0, &format!("state export-tfstate backup{round}"));
+
+        let serial = i32::try_from(on_disk(&estate)["serial"].as_u64().unwrap()).unwrap();
+        assert!(serial > last);
+        last = serial;
+    }
 }

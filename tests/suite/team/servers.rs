@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 const KINDS: [&str; 3] = ["http", "cloud", "remote"];
 
-const NAMED_STATE: &str = "$settings: state: path: \"records\"\n";
+pub(super) const NAMED_STATE: &str = "$settings: state: path: \"records\"\n";
 
 /// Returns the settings of a backend on the server, as arguments in HCL.
 fn settings(kind: &str, server: &StateServer) -> String {
@@ -27,7 +27,7 @@ fn settings(kind: &str, server: &StateServer) -> String {
     }
 }
 
-fn backend(kind: &str, server: &StateServer) -> String {
+pub(super) fn backend(kind: &str, server: &StateServer) -> String {
     let (block, workspaces) = match kind {
         "http" => ("backend \"http\"", ""),
         "cloud" => ("cloud", "workspaces { name = \"prod\" }"),
@@ -40,7 +40,7 @@ fn backend(kind: &str, server: &StateServer) -> String {
 }
 
 /// Returns the CLI configuration that names the server's API and its token.
-fn configuration(server: &StateServer) -> String {
+pub(super) fn configuration(server: &StateServer) -> String {
     let (host, api) = (server.hostname(), server.url() + "/api/v2/");
     format!(
         "host \"{host}\" {{\nservices = {{\n\"tfe.v2\" = \"{api}\"\n\"tfe.v2.1\" = \
@@ -134,7 +134,7 @@ fn a_login_does_not_follow_a_redirect_to_another_host() {
         let (server, other) = (StateServer::start(), StateServer::start());
         let estate = on_server(kind, &server);
         other.state().file = server.state().file.clone();
-        server.state().downloads_from = Some(other.url());
+        server.state().downloads_from = Some(format!("http://{}", other.hostname()));
 
         estate.ends(0, "plan -detailed-exitcode");
         let log = other.state().log.clone();
@@ -142,6 +142,9 @@ fn a_login_does_not_follow_a_redirect_to_another_host() {
             !log.is_empty() && log.iter().all(|(_, has_login)| !has_login),
             "{log:?}"
         );
+
+        other.state().file = None;
+        estate.ends(1, "plan");
     }
 }
 
@@ -206,7 +209,7 @@ fn a_held_lock_is_waited_for_and_never_broken() {
 
     let theirs = Some(json!({"ID": "theirs"}));
     server.state().lock = theirs.clone();
-    let mut apply = estate.start("apply -auto-approve -var note=new");
+    let mut apply = estate.start("apply -auto-approve -var note=new -lock-timeout=2m");
     let refused = || {
         server
             .state()
@@ -218,6 +221,7 @@ fn a_held_lock_is_waited_for_and_never_broken() {
     crate::plans::wait_until(|| refused() >= 2);
     assert_eq!(server.state().lock, theirs);
     assert_eq!(file_on(&server), before);
+    assert_eq!(estate.deeds(), [""; 0]);
 
     server.state().lock = None;
     assert!(apply.wait().unwrap().success());

@@ -70,13 +70,27 @@ impl JsonCall {
         }
     }
 
-    /// Writes the item in which Terraform keeps the MD5 of its state file.
-    pub(crate) fn put_digest(table: &str, id: &str, md5: &str) -> Self {
-        let item = json!({"LockID": {"S": id}, "Digest": {"S": md5}});
+    /// Writes an item with one attribute besides its key.
+    pub(crate) fn put_item(table: &str, id: &str, attribute: &str, value: &str) -> Self {
+        let item = json!({"LockID": {"S": id}, attribute: {"S": value}});
         Self {
             service: &DYNAMODB,
             action: "PutItem",
             question: json!({"TableName": table, "Item": item}),
+        }
+    }
+
+    /// Lets such a write leave an existing item alone.
+    pub(crate) fn if_absent(mut self) -> Self {
+        self.question["ConditionExpression"] = "attribute_not_exists(LockID)".into();
+        self
+    }
+
+    pub(crate) fn delete_item(table: &str, id: &str) -> Self {
+        Self {
+            service: &DYNAMODB,
+            action: "DeleteItem",
+            question: json!({"TableName": table, "Key": {"LockID": {"S": id}}}),
         }
     }
 }
@@ -100,7 +114,11 @@ impl Setup {
         let body = body.map_err(|error| unreachable(&error))?.to_vec();
 
         match serde_json::from_slice::<Value>(&body) {
-            Ok(answer) if status == 200 => Ok(answer),
+            Ok(answer)
+                if status == 200 || code_of(&answer) == "ConditionalCheckFailedException" =>
+            {
+                Ok(answer)
+            }
             answer => Err(refusal(call, status, &answer.unwrap_or_default())),
         }
     }
@@ -161,8 +179,7 @@ impl Setup {
 
 /// A service answers 400 if a right, a table or a key is missing, and also if it limits the rate.
 fn refusal(call: &JsonCall, status: u16, answer: &Value) -> Failure {
-    let code = answer["__type"].as_str().unwrap_or_default();
-    let code = code.rsplit('#').next().unwrap_or(code);
+    let code = code_of(answer);
     let message = answer["message"].as_str().or(answer["Message"].as_str());
     let text = describe(
         call.service.title,
@@ -182,4 +199,9 @@ fn refusal(call: &JsonCall, status: u16, answer: &Value) -> Failure {
             text,
         },
     }
+}
+
+fn code_of(answer: &Value) -> &str {
+    let code = answer["__type"].as_str().unwrap_or_default();
+    code.rsplit('#').next().unwrap_or(code)
 }

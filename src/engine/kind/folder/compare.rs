@@ -1,6 +1,7 @@
-//! Reads Terraform's state file and its lock, and compares the file with pravo's state.
+//! Compares Terraform's state file with pravo's state. Any file but the last one that pravo has
+//! seen is news, and so is no file.
 
-use super::stored_file::{has_file_beside, read_tfstate};
+use super::stored_file::read_tfstate;
 use super::{Folder, server};
 use crate::context::Context;
 use crate::error::Error;
@@ -18,16 +19,29 @@ use std::path::Path;
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
 
+/// The state file, compared with a link.
+pub(super) enum Found {
+    /// The last version that pravo has imported or written.
+    Known,
+    /// No file, or one without bytes.
+    Missing,
+    New(Box<Whole>),
+}
+
 /// Returns the text of the state file, unless it is absent or has no bytes.
-pub(crate) fn read_text(context: &Context, place: &Tfstate) -> Result<Option<String>, Error> {
+pub(crate) fn read_text(
+    context: &Context,
+    place: &Tfstate,
+    link: &TakeOver,
+) -> Result<Option<String>, Error> {
     let mut bytes = read_tfstate(context, place)?;
-    if bytes.take_if(|it| it.is_empty()).is_some() {
+    // Once pravo has a state, such a file may be there only to be locked.
+    if bytes.take_if(|it| it.is_empty()).is_some() && link.workspace.is_empty() {
         context.warn_once(format!(
             "{place} has no bytes, so it counts as an empty state; if it held resources, put its \
              backup in its place"
         ));
     }
-
     match bytes.map(pravo_spec::decode) {
         Some(decoded) if decoded.bad.is_some() => Err(Error::failed(format!(
             "{place} is neither UTF-8 nor UTF-16"
@@ -42,12 +56,20 @@ pub(super) fn read_if_changed(
     place: &Tfstate,
     link: &TakeOver,
 ) -> Result<Option<Whole>, Error> {
-    let text = match read_text(context, place) {
+    Ok(match compare(context, place, link)? {
+        Found::New(file) => Some(*file),
+        Found::Known | Found::Missing => None,
+    })
+}
+
+/// Reads the state file, and parses it unless the link knows its version.
+pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Result<Found, Error> {
+    let text = match read_text(context, place, link) {
         Err(error) if server::is_of_copy(place, link) => {
             context.warn_once(format!(
                 "pravo can't tell if Terraform has applied since the import: {error}"
             ));
-            return Ok(None);
+            return Ok(Found::Known);
         }
         other => other?,
     };
@@ -57,11 +79,11 @@ pub(super) fn read_if_changed(
                 "{place} is missing, and its import was not finished; put it back"
             )));
         }
-        return Ok(None);
+        return Ok(Found::Missing);
     };
 
     if is_known(place, &text, link) {
-        return Ok(None);
+        return Ok(Found::Known);
     }
 
     let decrypted = Folder::of(context).decrypt(place, &text, Encrypted::OwnState)?;
@@ -73,7 +95,7 @@ pub(super) fn read_if_changed(
     }
     file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
-    Ok(Some(file))
+    Ok(Found::New(file.into()))
 }
 
 /// Returns true if pravo has imported or written a text of the state file. A pull writes the file
@@ -90,15 +112,11 @@ pub(super) fn read_named(
     context: &Context,
     backend: &Backend,
     copy: Option<&Path>,
-) -> Result<Whole, Error> {
+) -> Result<Option<Whole>, Error> {
     let Some(path) = copy else {
-        let own = backend
-            .place
-            .tfstate
-            .as_ref()
-            .map(|place| read_if_changed(context, place, &TakeOver::default()));
-        return own.transpose()?.flatten().ok_or_else(|| {
-            Error::failed("pravo finds no state file in the backend; name a copy of it")
+        let place = backend.place.tfstate.as_ref();
+        return place.map_or(Ok(None), |it| {
+            read_if_changed(context, it, &TakeOver::default())
         });
     };
 
@@ -106,72 +124,39 @@ pub(super) fn read_named(
     let mut file =
         Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
     Folder::of(context).decide_dialect(&mut file);
-    if let Some(place) = &backend.place.tfstate
-        && place.server.is_none()
-        && let Some(bytes) = read_tfstate(context, place)?
-    {
-        file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes());
+    let place = backend
+        .place
+        .tfstate
+        .as_ref()
+        .filter(|it| it.server.is_none());
+    let bytes = place
+        .map(|it| read_tfstate(context, it))
+        .transpose()?
+        .flatten();
+    match bytes.filter(|it| !it.is_empty()) {
+        Some(bytes) => file.stamp.sha256 = sha256_hex(pravo_spec::decode(bytes).text.as_bytes()),
+        None => file.is_from_elsewhere = true,
     }
-    Ok(file)
+    Ok(Some(file))
 }
 
-/// Fails while Terraform holds its lock.
-pub(crate) fn refuse_if_locked(context: &Context, place: Option<&Tfstate>) -> Result<(), Error> {
-    let Some(place) = place else {
-        return Ok(());
-    };
-
-    if let Some(host) = &place.server {
-        return server::refuse_if_locked(context, place, host);
-    }
-
-    let way_out = if let Some(path) = place.lock_path() {
-        has_file_beside(context, place, &path)?.then(|| format!("delete {path}"))
-    } else if let Some(bucket) = &place.bucket {
-        let bucket = context.new_bucket(bucket, None)?;
-        let is_leased = context.wait(bucket.is_leased(&place.path))?;
-        is_leased.then(|| "break its lease".to_owned())
-    } else {
-        None
-    };
-
-    match way_out.map_or_else(|| lock_in_table(context, place), |it| Ok(Some(it)))? {
-        None => Ok(()),
-        Some(way_out) => Err(Error::locked(format!(
-            "Terraform is working on {place}; wait for it, or {way_out} if it was killed"
-        ))),
-    }
+/// Returns true if it is news that a backend has no file. The file of a root that does not publish
+/// may be deleted, but on a server "no file" may also mean another login.
+pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, link: &TakeOver) -> bool {
+    let is_on_server = place.server.is_some() && !server::is_of_copy(place, link);
+    link.expects_file() && (backend.is_published || is_on_server)
 }
 
-/// Returns the way to release Terraform's lock, if it has one in the backend's DynamoDB table.
-fn lock_in_table(context: &Context, place: &Tfstate) -> Result<Option<String>, Error> {
-    let Some(location) = &place.bucket else {
-        return Ok(None);
-    };
-    let Some(table) = location.settings.get("dynamodb_table") else {
-        return Ok(None);
-    };
-
-    let id = format!("{}/{}", location.bucket, place.path);
-    let bucket = context.new_bucket(location, None)?;
-    let found = context.wait(async { Ok::<_, Error>(bucket.has_lock_item(table, &id).await) })?;
-    match found {
-        Ok(is_held) => Ok(is_held.then(|| format!("delete the item {id} of the table {table}"))),
-        Err(error) if error.is_denial() => {
-            context.warn_once(format!(
-                "pravo can't tell if Terraform is working on {place}: {error}"
-            ));
-            Ok(None)
-        }
-        Err(error) => Err(error.into()),
-    }
-}
-
-/// Returns true if importing a version of the file loses nothing that pravo has done.
-pub(crate) fn supersedes(file: &Stamp, link: &TakeOver) -> bool {
-    let is_from_export =
-        |(lineage, serial): &(String, u64)| file.lineage == *lineage && file.serial >= *serial;
-    !link.has_changes || link.exported.as_ref().is_some_and(is_from_export)
+/// Returns the error for such a backend.
+pub(crate) fn missing(place: &Tfstate, commands: &Commands) -> Diagnostic {
+    Diagnostic::error(format!(
+        "{place} is missing or empty, although pravo has seen a state there; its objects may have \
+         been destroyed, or the login may be for another state"
+    ))
+    .with_help(format!(
+        "put the file back, or keep pravo's records with {}, or drop them with -prefer=tfstate",
+        commands.quote("state import-tfstate -prefer=pravo")
+    ))
 }
 
 /// Returns the error for a file that has changed and can't be imported unasked, with what differs.

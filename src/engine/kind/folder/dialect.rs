@@ -7,7 +7,7 @@
 //! reads it in the dialect that this machine knows.
 
 use super::Folder;
-use super::compare::{read_if_changed, supersedes};
+use super::compare::read_if_changed;
 use super::initialised::Initialised;
 use super::take_over::link;
 use super::workspace;
@@ -99,7 +99,7 @@ impl Folder<'_> {
         // A file that is about to be taken over has a say before the link.
         if let Some(tfstate) = tfstate.filter(|_| !link.has_changes || link.exported.is_some())
             && let Some(file) = read_if_changed(self, tfstate, &link)?
-            && supersedes(&file.stamp, &link)
+            && link.is_superseded_by(&file.stamp)
             && file.dialect.is_some()
         {
             return Ok(file.dialect);

@@ -3,7 +3,6 @@
 //! They come from pravo's state beside the state file if pravo has applied there, and else from the
 //! file.
 
-use super::compare::supersedes;
 use crate::context::{Context, Unreadable, Upstream};
 use crate::tfstate::version_of;
 use pravo_spec::terraform::{Place, Tfstate};
@@ -177,7 +176,7 @@ fn manager_of(
     let Some(file) = file else {
         return Ok(Manager::Folder);
     };
-    if supersedes(file, &link) {
+    if link.is_superseded_by(file) {
         Ok(Manager::Terraform)
     } else if link.knows(&file.sha256) {
         Ok(Manager::Folder)

@@ -7,17 +7,12 @@ use super::Folder;
 use crate::context::{Context, Unreadable};
 use crate::error::Error;
 use crate::init::{InitOptions, options};
-use pravo_install::states::{HttpSettings, HttpState, Lock, ServerError, StateServer, Workspace};
+use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
+use pravo_state::Diagnostic;
 use pravo_state::meta::TakeOver;
-use pravo_state::{Diagnostic, TransactionId};
-use std::time::{Duration, Instant};
-
-/// The time to wait for a lock that another job may hold while it publishes.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-
-const PAUSE: Duration = Duration::from_millis(500);
+use pravo_state::terraform::LockInfo;
 
 /// The execution mode in which a server starts no run.
 const LOCAL: &str = "local";
@@ -26,7 +21,7 @@ impl From<ServerError> for Unreadable {
     fn from(error: ServerError) -> Self {
         match error {
             ServerError::Denied(text) => Self::Denied(text),
-            other => Self::Failed(other.to_string()),
+            ServerError::Failed(text) => Self::Failed(text),
         }
     }
 }
@@ -40,75 +35,37 @@ pub(crate) fn read(
     connect(context, place, server)?.read()
 }
 
-/// Writes a text under the server's lock, if the file still has the `old` bytes. Returns false if
-/// it has others.
-pub(super) fn replace(
+/// Connects to the server, and makes some requests.
+pub(super) fn ask<T>(
     context: &Context,
     place: &Tfstate,
     server: &Server,
-    old: Option<&[u8]>,
-    text: &str,
-) -> Result<bool, Error> {
-    let holder = context.holder();
-    let lock = Lock {
-        id: TransactionId::make(&*context.clock()).to_string(),
-        who: format!("{}@{}", holder.user, holder.host),
-        created: context.now().to_string(),
-    };
-
-    let locked = || {
-        let connection = connect(context, place, server)?;
-        connection.lock(&lock)?;
-
-        let written = connection.read().and_then(|present| {
-            let is_same = present.as_deref() == old;
-            if is_same {
-                connection.write(&lock, text)?;
-            }
-            Ok(is_same)
-        });
-        let released = connection.unlock(&lock);
-        written.and_then(|it| released.map(|()| it))
-    };
-    locked().map_err(|error| failure(place, error))
+    requests: impl FnOnce(&dyn StateServer) -> Result<T, ServerError>,
+) -> Result<T, Error> {
+    let answer = connect(context, place, server).and_then(|it| requests(&*it));
+    answer.map_err(|error| failure(place, &error))
 }
 
-/// Fails while Terraform holds the lock of a workspace. The lock of `http` can't be seen without
-/// taking it. A server that can't be asked is reported by whatever reads the file.
-pub(super) fn refuse_if_locked(
-    context: &Context,
-    place: &Tfstate,
-    server: &Server,
-) -> Result<(), Error> {
-    let started = Instant::now();
-    while let Ok(Some(workspace)) = workspace(context, place, server)
-        && workspace.status().is_locked
-    {
-        if !workspace.status().is_locked_by_pravo || started.elapsed() > PATIENCE {
-            let id = place.path.split_once('/').map_or("", |it| it.1);
-            return Err(failure(place, ServerError::Locked(id.to_owned())));
-        }
-        std::thread::sleep(PAUSE);
-    }
-    Ok(())
+/// Returns the holder of a workspace's lock. The lock of `http` can't be seen without taking it. A
+/// server that can't be asked is reported by whatever reads the file.
+pub(super) fn holder(context: &Context, place: &Tfstate, server: &Server) -> Option<LockInfo> {
+    workspace(context, place, server)
+        .ok()??
+        .status()
+        .holder
+        .clone()
 }
 
-/// Returns true if a state was taken over from a pulled copy of a server's file. pravo then does
-/// not insist on reaching the server.
+/// Returns true if a state was taken over from a pulled copy of a server's file, and was never
+/// published. pravo then does not insist on reaching the server.
 pub(super) fn is_of_copy(place: &Tfstate, link: &TakeOver) -> bool {
     let is_from_server = link.tfstate.as_ref().is_some_and(|it| it.is_from_server);
-    place.server.is_some() && link.has_finished_import() && !is_from_server
+    place.server.is_some() && link.has_finished_import() && !is_from_server && !link.has_written()
 }
 
 /// Turns the error of a server into that of a command.
-pub(super) fn failure(place: &Tfstate, error: ServerError) -> Error {
-    match error {
-        ServerError::Locked(id) => Error::locked(format!(
-            "{place} is locked; wait for its holder, or run \"tofu force-unlock {id}\" if that \
-             was killed"
-        )),
-        other => Error::failed(format!("cannot use {place}: {other}")),
-    }
+pub(super) fn failure(place: &Tfstate, error: &ServerError) -> Error {
+    Error::failed(format!("cannot use {place}: {error}"))
 }
 
 impl Folder<'_> {
@@ -176,7 +133,7 @@ impl Folder<'_> {
 
         let on_server = workspace
             .variables()
-            .map_err(|error| failure(place, error))?;
+            .map_err(|error| failure(place, &error))?;
         missing.retain(|name| on_server.contains(*name));
         if missing.is_empty() {
             return Ok(());
@@ -219,7 +176,7 @@ impl Folder<'_> {
         else {
             return Ok(None);
         };
-        let found = workspace(self, place, server).map_err(|error| failure(place, error))?;
+        let found = workspace(self, place, server).map_err(|error| failure(place, &error))?;
         Ok(found.map(|it| (place, it)))
     }
 }

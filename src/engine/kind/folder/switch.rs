@@ -4,11 +4,12 @@
 //! last, so the folder keeps its old place until every state has been copied.
 
 use super::Folder;
-use super::compare::{read_if_changed, refuse_if_locked};
+use super::compare::read_if_changed;
 use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };
+use super::lock::refuse_if_locked;
 use super::stored_file::read_tfstate;
 use super::take_over::link;
 use super::workspace::in_backend;
@@ -187,6 +188,7 @@ impl Switch<'_> {
         let locker = self.context.writer(state)?;
         self.context.wait(locker.state().change_link(|link| {
             link.place = Some(to.digest());
+            link.may_lack_file |= from.is_some_and(|it| !it.has_same_backend(to));
             true
         }))?;
         Ok(())
@@ -228,7 +230,7 @@ impl Switch<'_> {
         let (target, Some(backend)) = (settings.state, settings.backend) else {
             return Ok(None);
         };
-        refuse_if_locked(context, old.tfstate.as_ref())?;
+        refuse_if_locked(context, old.tfstate.as_ref(), None)?;
 
         let mut source = None;
         for location in self.before.locations_of(context, &old) {
@@ -294,6 +296,7 @@ impl Switch<'_> {
 
                 folder.require_seal(&backend, &state, file.is_encrypted)?;
                 file.link(&HashMap::new());
+                file.is_from_elsewhere = true;
                 let locker = folder.claim(&backend, state)?;
                 context.wait(locker.import_tfstate(file.contents(), |_| true))?;
                 context.warn(&format!(

@@ -5,16 +5,20 @@
 //! has changed, it is imported again, unless pravo has changed something too.
 
 use super::Folder;
-use super::compare::{conflict, read_if_changed, read_named, refuse_if_locked, supersedes};
+use super::compare::{Found, compare, conflict, missing, needs_file, read_if_changed, read_named};
+use super::digest::DigestItem;
 use super::initialised::Initialised;
+use super::lock::refuse_if_locked;
 use crate::context::Door;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
 use crate::tfstate::Whole;
-use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE, Tfstate};
+use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
 use pravo_spec::{Declarations, Settings};
+use pravo_state::hash::sha256_hex;
 use pravo_state::meta::{Dialect, TakeOver};
-use pravo_state::{Address, Commands, Diagnostic, Severity, StateLocation};
+use pravo_state::terraform::Stamp;
+use pravo_state::{Address, Commands, Diagnostic, Mode, Severity, StateLocation};
 use pravo_store::{Locker, MemoryStore, State};
 use std::collections::HashMap;
 use std::path::Path;
@@ -47,7 +51,12 @@ impl Folder<'_> {
             self.settle_in(backend, &settings.state, self.dialect_of_link(link));
         }
 
-        let mut file = match self.due_import(backend, settings, &stored.state) {
+        let due = self.due_import(backend, settings, &stored.state, access);
+        if !matches!(due, Ok(None)) && self.has_new_link(&stored.state)? {
+            return self.open_root(settings, access, declared);
+        }
+
+        let mut file = match due {
             Err(Error::Stale(reasons)) if access == Access::Look => {
                 for mut reason in reasons {
                     reason.severity = Severity::Warning;
@@ -69,10 +78,10 @@ impl Folder<'_> {
             return Ok(stored);
         }
         if let Some(file) = &mut file {
-            if access != Access::Look {
-                refuse_if_locked(self, backend.place.tfstate.as_ref())?;
-            }
             file.link(&edges(declared));
+            if link(&stored.state).is_some() {
+                self.carry_over(backend, file, &stored.state)?;
+            }
         }
 
         if access != Access::Write {
@@ -96,8 +105,9 @@ impl Folder<'_> {
         }
         let locker = self.claim(backend, stored.state)?;
         if let Some(file) = file {
-            let is_due =
-                |link: &TakeOver| !link.knows(&file.stamp.sha256) && supersedes(&file.stamp, link);
+            let is_due = |link: &TakeOver| {
+                !link.knows(&file.stamp.sha256) && link.is_superseded_by(&file.stamp)
+            };
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
                 let fate = if backend.is_published {
                     "is kept up to date"
@@ -147,6 +157,7 @@ impl Folder<'_> {
         backend: &Backend,
         settings: &Settings,
         state: &State,
+        access: Access,
     ) -> Result<Option<Whole>, Error> {
         let link = self.checked_link(backend, state)?;
         if link.workspace.is_empty() {
@@ -163,8 +174,19 @@ impl Folder<'_> {
                 self.command("state import-tfstate")
             )));
         };
-        let Some(file) = self.read_unknown(backend, place, &link, state)? else {
-            return Ok(None);
+        let check_digest = || match DigestItem::of(self, place)? {
+            Some(item) if access != Access::Look => item.refuse_other_file(),
+            _ => Ok(()),
+        };
+        let file = match compare(self, place, &link)? {
+            Found::New(file) => *file,
+            Found::Missing if needs_file(backend, place, &link) => {
+                return Err(Error::Stale(vec![missing(place, &self.commands())]));
+            }
+            Found::Missing if link.tfstate.is_none() && !link.has_changes => {
+                return check_digest().map(|()| None);
+            }
+            Found::Missing | Found::Known => return Ok(None),
         };
 
         if !file.is_encrypted {
@@ -172,8 +194,11 @@ impl Folder<'_> {
         }
 
         // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
-        if supersedes(&file.stamp, &link) && !(state.is_sealed() && self.has_records(state)?) {
-            return Ok(Some(file));
+        if link.is_superseded_by(&file.stamp) && !(state.is_sealed() && self.has_records(state)?) {
+            if access != Access::Look {
+                refuse_if_locked(self, Some(place), Some(state))?;
+            }
+            return check_digest().map(|()| Some(file));
         }
         Err(Error::Stale(vec![conflict(
             &place.to_string(),
@@ -183,47 +208,38 @@ impl Folder<'_> {
         )]))
     }
 
-    /// Returns the state file, unless pravo has imported or written it. Another job may have
-    /// published it since `state` was opened, so an unknown file is also looked for in the present
-    /// link.
-    fn read_unknown(
-        &self,
-        backend: &Backend,
-        place: &Tfstate,
-        opened: &TakeOver,
-        state: &State,
-    ) -> Result<Option<Whole>, Error> {
-        let Some(file) = read_if_changed(self, place, opened)? else {
-            return Ok(None);
-        };
-        if !backend.is_published && opened.published.is_none() {
-            return Ok(Some(file));
-        }
-
+    /// Returns the link that a state has now.
+    pub(crate) fn present_link(&self, state: &State) -> Result<TakeOver, Error> {
         let present = self.wait(State::open_read(Arc::clone(state.objects())))?;
-        let is_own = link(&present).is_some_and(|it| it.has_published(&file.stamp.sha256));
-        Ok((!is_own).then_some(file))
+        Ok(link(&present).cloned().unwrap_or_default())
     }
 
-    /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
-    pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
-        let obstacle = if state.is_sealed() || self.wants_seal() {
-            "the state is sealed, and Terraform's file would hold its secrets in the clear"
-                .to_owned()
-        } else if self.has_encryption(backend) {
-            "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
-        } else if backend.place.tfstate.is_none() {
-            format!("pravo can't write to {}", backend.place)
-        } else if self.lacks_lock(backend) {
-            "the backend has no lock_address and unlock_address, so pravo could overwrite the \
-             work of others"
-                .to_owned()
-        } else {
-            return Ok(());
-        };
-        Err(Error::failed(format!(
-            "publish_tfstate is set, but {obstacle}; take the setting out of {SETTINGS_FILE}"
-        )))
+    /// Returns true if another job has imported or published a file since a state was opened.
+    fn has_new_link(&self, state: &State) -> Result<bool, Error> {
+        let opened = link(state).cloned().unwrap_or_default();
+        Ok(!self.present_link(state)?.has_seen_same_files(&opened))
+    }
+
+    /// Prepares a file for replacing the records of a state. Nothing proves that Terraform has
+    /// dropped an object on purpose, so those are named.
+    fn carry_over(&self, backend: &Backend, file: &mut Whole, state: &State) -> Result<(), Error> {
+        let records = self.wait(state.records())?;
+        file.keep_protections(&records);
+
+        let dropped = records.values().filter(|it| {
+            it.mode == Mode::Managed
+                && !it.extras.is_planned_import
+                && !file.records.contains_key(&it.addr)
+        });
+        let names = Vec::from_iter(dropped.map(|it| it.terraform_address()));
+        if !names.is_empty() && link(state).is_some_and(|it| it.has_changes) {
+            self.warn_once(format!(
+                "{} has changed since pravo's last apply, and no longer has {}",
+                name_of(backend),
+                pravo_plan::some_of(&Vec::from_iter(names.iter().map(String::as_str)))
+            ));
+        }
+        Ok(())
     }
 
     /// Fails if pravo has the records of a place in another location than `empty`, as it has after
@@ -339,58 +355,6 @@ impl Folder<'_> {
         Ok(())
     }
 
-    /// Has to be called before pravo changes the objects or records of a folder. It checks that
-    /// Terraform has not worked since `state` was opened, and from then on keeps the state file
-    /// from replacing these changes.
-    pub(crate) fn begin_changes(&self, backend: &Backend, state: &State) -> Result<(), Error> {
-        let opened =
-            link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
-        let outdated = || {
-            Error::stale(format!(
-                "{} has changed in the meantime; run the command again",
-                name_of(backend)
-            ))
-        };
-
-        self.refuse_runs_on_server(backend, opened)?;
-        refuse_if_locked(self, backend.place.tfstate.as_ref())?;
-        if let Some(place) = &backend.place.tfstate
-            && self.read_unknown(backend, place, opened, state)?.is_some()
-        {
-            return Err(outdated());
-        }
-        let dialect = self
-            .dialect_of_link(opened)
-            .unwrap_or_else(|| self.dialect());
-        let is_current = self.wait(state.change_link(|link| {
-            link.dialect.get_or_insert(dialect);
-            link.note_changes();
-            link.tfstate == opened.tfstate
-        }))?;
-        if !is_current {
-            return Err(outdated());
-        }
-
-        let was_current = match &opened.published {
-            Some(published) => !published.is_outdated,
-            None => opened.tfstate.is_some() && !opened.has_changes,
-        };
-        if was_current && !backend.is_published {
-            let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
-                ", or keep it current with $settings: publish_tfstate: true"
-            } else {
-                ""
-            };
-            self.warn_once(format!(
-                "{} is out of date from now on, also for any terraform_remote_state that reads \
-                 it; before you use Terraform here again, run {}{or_publish}",
-                name_of(backend),
-                self.command("state export-tfstate")
-            ));
-        }
-        Ok(())
-    }
-
     /// Takes over a state file on request: that of the backend, or the copy at `path`. Returns its
     /// number of records.
     pub(crate) fn take_over_by_hand(
@@ -404,9 +368,25 @@ impl Folder<'_> {
         let state = self.open(&settings.state)?;
         let link = self.checked_link(backend, &state)?;
 
-        let mut file = read_named(self, backend, path)?;
+        let mut file = match read_named(self, backend, path)? {
+            Some(file) => file,
+            None if prefer.is_some()
+                && backend
+                    .place
+                    .tfstate
+                    .as_ref()
+                    .is_some_and(|it| needs_file(backend, it, &link)) =>
+            {
+                no_file(&state, &link)
+            }
+            None => {
+                return Err(Error::failed(
+                    "pravo finds no state file in the backend; name a copy of it",
+                ));
+            }
+        };
         self.require_seal(backend, &state, file.is_encrypted)?;
-        if prefer.is_none() && !supersedes(&file.stamp, &link) {
+        if prefer.is_none() && !link.is_superseded_by(&file.stamp) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",
                 &file,
@@ -422,13 +402,19 @@ impl Folder<'_> {
             self.require_choice_to_publish(backend, settings)?;
         }
         self.admit(Door::ImportTfstate)?;
-        refuse_if_locked(self, backend.place.tfstate.as_ref())?;
+        // A team that leaves a server may have locked it for good.
+        let place = backend.place.tfstate.as_ref();
+        refuse_if_locked(
+            self,
+            place.filter(|it| it.server.is_none() || path.is_none()),
+            Some(&state),
+        )?;
         let locker = self.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
             self.wait(locker.state().change_link(|link| {
-                link.tfstate = Some(file.stamp.clone());
+                link.pass_over(&file.stamp);
+                link.may_lack_file = file.is_from_elsewhere;
                 link.dialect = self.dialect_of_link(link).or(file.dialect);
-                link.note_changes();
                 true
             }))?;
         } else {
@@ -440,11 +426,34 @@ impl Folder<'_> {
                     .map(|it| it.declarations())
                     .as_ref(),
             ));
+            file.keep_protections(&self.wait(locker.state().records())?);
             self.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }
         self.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
         Ok(file.records.len())
     }
+}
+
+/// Returns the empty state that a missing file stands for.
+fn no_file(state: &State, link: &TakeOver) -> Whole {
+    let mut file = Whole::default();
+    file.stamp = last_version(state);
+    file.stamp.sha256 = sha256_hex(&[]);
+    file.dialect = link.dialect;
+    file.is_from_elsewhere = true;
+    file
+}
+
+/// Returns the newest version of the state file that a folder's state has imported or published.
+/// Without any, it has the lineage of the state and the serial number 0.
+pub(crate) fn last_version(state: &State) -> Stamp {
+    let imported = link(state).and_then(|it| it.tfstate.clone());
+    let mut stamp = imported.unwrap_or_else(|| Stamp {
+        lineage: state.lineage().unwrap_or_default().to_owned(),
+        ..Stamp::default()
+    });
+    stamp.serial = link(state).map_or(0, TakeOver::last_serial);
+    stamp
 }
 
 fn belongs_elsewhere(location: &str, backend: &Backend, commands: &Commands) -> Error {
@@ -465,7 +474,7 @@ pub(crate) fn link(state: &State) -> Option<&TakeOver> {
     state.meta()?.terraform.as_ref()
 }
 
-fn name_of(backend: &Backend) -> String {
+pub(super) fn name_of(backend: &Backend) -> String {
     match &backend.place.tfstate {
         Some(tfstate) => tfstate.to_string(),
         None => format!("the state in {}", backend.place),

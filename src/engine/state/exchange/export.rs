@@ -1,10 +1,11 @@
 //! Writes the state as a file for OpenTofu or Terraform.
 
 use super::confirmed::Confirmed;
+use super::transfer;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Access;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::{last_version, link};
 use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 
@@ -15,11 +16,6 @@ use pravo_store::State;
 use std::io::{self, Write};
 use std::path::Path;
 use tempfile::NamedTempFile;
-
-/// The distance between the serial numbers of two exports, and between the first and the imported
-/// file. Terraform does not get that far by itself, so a file with such a number descends from that
-/// export.
-pub(super) const SERIAL_GAP: u64 = 1_000_000;
 
 /// The names that [`StateEditor::export_tfstate`] has given. No two things share one.
 #[derive(Clone, Debug)]
@@ -52,7 +48,7 @@ impl StateEditor {
             records,
             outputs,
             restored,
-        } = Contents::read(context, &state, next_stamp(context, &state))?;
+        } = Contents::read(context, &state, next_stamp(context, &state)?)?;
         context.refuse_during_apply(&state, "apply")?;
 
         let records = Vec::from_iter(&records);
@@ -131,6 +127,12 @@ impl Contents {
         })
     }
 
+    /// Returns the text of the state file, with another serial number.
+    pub(super) fn text_at(&mut self, context: &Context, serial: u64) -> Result<String, Error> {
+        self.restored.stamp.serial = serial;
+        self.text(context)
+    }
+
     /// Returns the text of the state file.
     pub(super) fn text(&self, context: &Context) -> Result<String, Error> {
         let records = Vec::from_iter(&self.records);
@@ -187,47 +189,29 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
     }
 }
 
-/// Returns the newest version of the state file that a folder's state has imported or published.
-/// Without any, it has the lineage of the state and the serial number 0.
-pub(super) fn last_version(state: &State) -> Stamp {
-    let imported = link(state).and_then(|it| it.tfstate.clone());
-    let mut stamp = imported.unwrap_or_else(|| Stamp {
-        lineage: state.lineage().unwrap_or_default().to_owned(),
-        ..Stamp::default()
-    });
-
-    if let Some(published) = link(state).and_then(|it| it.published.as_ref()) {
-        stamp.serial = stamp.serial.max(published.serial);
-    }
-    stamp
-}
-
 /// Returns the version that the export gets. That of a folder follows the file that it has taken
 /// over, and is noted before any record is read, so that an apply in the meantime withdraws the
 /// note.
-fn next_stamp(context: &Context, state: &State) -> Stamp {
-    let mut stamp = last_version(state);
-    stamp.serial = stamp.serial.max(1);
+fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
     let Some(before) = link(state) else {
-        return stamp;
+        return Ok(Stamp {
+            serial: 1,
+            ..last_version(state)
+        });
     };
 
-    let exports = before.exports.saturating_add(1);
-    stamp.serial = stamp
-        .serial
-        .saturating_add(SERIAL_GAP.saturating_mul(exports));
-
+    let pulled = transfer::stamp(context, state)?;
+    let mut serial = before.clone().note_export(&pulled);
     let noted = context.writer(state.clone()).and_then(|locker| {
         context.wait(locker.state().change_link(|link| {
-            link.exported = Some((stamp.lineage.clone(), stamp.serial));
-            link.exports = exports;
+            serial = link.note_export(&pulled);
             true
         }))
     });
     if let Err(error) = noted {
         context.warn_of_errors("the export is not noted in the state", error.diagnostics());
     }
-    stamp
+    Ok(Stamp { serial, ..pulled })
 }
 
 /// Finds the types that an earlier release has not recorded. Like

@@ -1,38 +1,32 @@
 //! Keeps Terraform's state file up to date, for a folder with `publish_tfstate`.
 //!
-//! Jobs publish side by side, and none waits for another. Each reads the file, then the records,
-//! and writes on the condition that the file is unchanged. So the last write has the newest
-//! records.
+//! A job publishes under Terraform's lock, and then ends its hold of that lock. In a bucket, jobs
+//! do so side by side. Each reads the file, then the records, and writes on the condition that the
+//! file is unchanged. So the last write has the newest records.
 //!
 //! A file that pravo has neither imported nor written holds the work of somebody else, and is never
 //! overwritten.
 
-use super::export::{Contents, SERIAL_GAP, last_version};
+use super::export::Contents;
 use super::transfer::stamp;
 use crate::applied::Applied;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::compare::{is_known, refuse_if_locked, supersedes};
-use crate::kind::folder::stored_file::{StoredFile, write_digest};
+use crate::kind::folder::Folder;
+use crate::kind::folder::compare::{is_known, missing};
+use crate::kind::folder::digest::DigestItem;
+use crate::kind::folder::hold::{Hold, takes_turns};
+use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
-use crate::kind::folder::{Folder, server};
 use crate::retry::{self, Attempt};
 use crate::tfstate::{is_encrypted, version_of};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_state::hash::sha256_hex;
 use pravo_state::meta::TakeOver;
-use pravo_state::terraform::Stamp;
-use pravo_state::{Diagnostic, StateLocation};
-use pravo_store::State;
+use pravo_state::terraform::{LockInfo, Stamp};
+use pravo_state::{Diagnostic, Severity, StateLocation, TransactionId};
+use pravo_store::{State, StoppedJobs};
 use std::time::Duration;
-
-/// The number of digests that a state remembers. Many jobs may note theirs before one has written.
-const KEPT_DIGESTS: usize = 64;
-
-/// The distance between two serial numbers on a server, which may keep them in 32 bits. Terraform
-/// writes there only every 20 seconds, so it does not get that far in one apply.
-const SERIAL_GAP_ON_SERVER: u64 = 2_000;
 
 /// The number of times that a job starts again because others were faster.
 const MOST_ATTEMPTS: usize = 100;
@@ -60,11 +54,18 @@ impl Context {
         patience: Duration,
         spoil: impl FnOnce(T, Error) -> Error,
     ) -> Result<T, Error> {
+        // A command that has failed before it got the lock has changed nothing.
+        if result.is_err() && self.hold().is_none() {
+            return result;
+        }
         let Err(failure) = self.publish(patience) else {
             return result;
         };
         if result.is_err() {
-            self.warn_of_errors("the state was not published", failure.diagnostics());
+            for mut warning in failure.diagnostics().iter().cloned() {
+                warning.severity = Severity::Warning;
+                self.report(warning);
+            }
         }
         Err(spoil(result?, failure))
     }
@@ -75,25 +76,51 @@ impl Context {
             return Ok(());
         };
 
-        publish(folder, patience).map_err(|cause| {
-            let error = Diagnostic::error(
-                "the changes are recorded, but Terraform's state file is not up to date",
-            );
-            let help = format!(
-                "once that is mended, any {} writes the file",
-                self.command("apply")
-            );
-            Error::Failed(vec![error.with_causes(cause.diagnostics()).with_help(help)])
-        })
+        let mut hold = self.hold().take();
+        let mut stopped = StoppedJobs::default();
+        let cause = match publish(folder, &mut hold, &mut stopped, patience) {
+            Ok(()) => return hold.map_or(Ok(()), |it| it.end(self, &stopped)),
+            Err(cause) => cause,
+        };
+
+        let mut error = Diagnostic::error(
+            "the changes are recorded, but Terraform's state file is not up to date",
+        )
+        .with_causes(cause.diagnostics());
+        let is_ahead = || {
+            self.read_state()
+                .map_or(true, |it| link(&it).is_some_and(TakeOver::is_ahead))
+        };
+        let help = match hold {
+            Some(hold) if is_ahead() => hold.give_up(self),
+            other => {
+                if let Some(Err(failure)) = other.map(|it| it.end(self, &stopped)) {
+                    error = error.with_causes(failure.diagnostics());
+                }
+                format!(
+                    "once that is mended, any {} writes the file",
+                    self.command("apply")
+                )
+            }
+        };
+        Err(Error::Failed(vec![error.with_help(help)]))
     }
 }
 
-fn publish(folder: Folder<'_>, patience: Duration) -> Result<(), Error> {
+/// Writes the file under a hold, which is begun here if the command has none. `stopped` gets the
+/// jobs whose work goes into the file too.
+fn publish(
+    folder: Folder<'_>,
+    hold: &mut Option<Hold>,
+    stopped: &mut StoppedJobs,
+    patience: Duration,
+) -> Result<(), Error> {
     let settings = folder.settings()?;
     let Some(backend) = settings.backend.as_ref().filter(|it| !it.is_bypassed) else {
         return Ok(());
     };
-    folder.refuse_to_publish(backend, &folder.open(&settings.state)?)?;
+    let state = folder.open(&settings.state)?;
+    folder.refuse_to_publish(backend, &state)?;
     let Some(place) = &backend.place.tfstate else {
         return Ok(());
     };
@@ -104,14 +131,18 @@ fn publish(folder: Folder<'_>, patience: Duration) -> Result<(), Error> {
         place,
         location: &settings.state,
     };
+    let cancel = CancelToken::default();
+    retry::within(patience, &cancel, Attempt::OneStep, |_| {
+        let hold = match hold {
+            Some(hold) => hold.renew(&folder).map(|()| hold)?,
+            None if publisher.is_due(&state)? => {
+                hold.insert(Hold::begin(&folder, place, state.clone(), &cancel)?)
+            }
+            None => return Ok(()),
+        };
 
-    // The lock of a server is also taken by other jobs, while they publish.
-    let patience = match place.server {
-        Some(_) => patience.max(server::PATIENCE),
-        None => patience,
-    };
-    retry::within(patience, &CancelToken::default(), Attempt::OneStep, |_| {
-        publisher.run()
+        *stopped = hold.stopped_jobs(&folder)?;
+        publisher.run(&hold.own)
     })
 }
 
@@ -123,69 +154,103 @@ struct Publisher<'a> {
     location: &'a StateLocation,
 }
 
-/// The result of one attempt.
-enum Outcome {
-    /// The file is one that pravo has written, and has its newest records.
-    Published,
-    /// Terraform has written the file, and it lacks no change of pravo.
-    NotNeeded,
-    /// Somebody else has written in between.
-    Overtaken,
+/// A file that pravo may replace, and the state as it was opened afterwards.
+struct Present {
+    file: StoredFile,
+    /// The version of the file, unless it is missing.
+    version: Option<Stamp>,
+    state: State,
 }
 
 impl Publisher<'_> {
-    fn run(&self) -> Result<(), Error> {
+    /// Returns true if a command without changes has to publish, or to release the lock of a
+    /// stopped job.
+    fn is_due(&self, state: &State) -> Result<bool, Error> {
+        let context = &*self.folder;
+        if let Some(list) = context.wait(state.shared_lock())? {
+            let stopped = context.wait(context.locker(state.clone()).stopped_jobs())?;
+            return Ok(!(takes_turns(self.place) && list.has_running_job(&stopped)));
+        }
+        let Some(Present { file, state, .. }) = self.read()? else {
+            return Ok(false);
+        };
+
+        let is_confirmed = |link: &TakeOver| {
+            let is_only_version = link
+                .published
+                .as_ref()
+                .is_some_and(|it| it.has_replaced_import);
+            !link.is_ahead() && (is_only_version || self.is_in_each_checkout())
+        };
+        let pulled = || Contents::read(context, &state, stamp(context, &state)?)?.text(context);
+        if !link(&state).is_some_and(is_confirmed) || file.text() != Some(pulled()?) {
+            return Ok(true);
+        }
+        DigestItem::of(context, self.place)?.map_or(Ok(false), |it| Ok(!it.is_current()?))
+    }
+
+    fn run(&self, lock: &LockInfo) -> Result<(), Error> {
         for _ in 0..MOST_ATTEMPTS {
-            match self.attempt()? {
-                Outcome::Published => return write_digest(&self.folder, self.place),
-                Outcome::NotNeeded => return Ok(()),
-                Outcome::Overtaken => {}
+            let Some(present) = self.read()? else {
+                return Ok(());
+            };
+            if self.write(present, lock)? {
+                return DigestItem::of(&self.folder, self.place)?.map_or(Ok(()), |it| it.update());
             }
         }
         Err(Error::failed(format!("others keep writing {}", self.place)))
     }
 
-    fn attempt(&self) -> Result<Outcome, Error> {
+    /// Reads the file, and then the link. Returns `None` if Terraform has written the file, and it
+    /// lacks no change of pravo.
+    fn read(&self) -> Result<Option<Present>, Error> {
         let context = &*self.folder;
+        let mut file = StoredFile::read(context, self.place)?;
+        loop {
+            let state = context.open(self.location)?;
+            self.folder.refuse_to_publish(self.backend, &state)?;
 
-        // The link is read after the file, so it has the digest of any file that pravo has written.
-        let stored = StoredFile::read(context, self.place)?;
-        let state = context.open(self.location)?;
-        self.folder.refuse_to_publish(self.backend, &state)?;
+            let text = file.text();
+            let refusal =
+                match link(&state).map_or(Ok(false), |it| self.may_replace(text.as_deref(), it)) {
+                    Ok(may_replace) => {
+                        let version = text.as_deref().map(version_of);
+                        return Ok(may_replace.then_some(Present {
+                            file,
+                            version,
+                            state,
+                        }));
+                    }
+                    Err(refusal) => refusal,
+                };
 
-        // Without changes, only a file that is missing needs a write, as after a migration.
-        let old_text = stored.text();
-        let is_due =
-            |link: &&TakeOver| link.has_changes || old_text.is_none() && link.has_finished_import();
-        let Some(opened) = link(&state).filter(is_due) else {
-            return Ok(Outcome::NotNeeded);
-        };
-
-        let old = old_text.as_deref().map(version_of);
-        if let Some((text, old)) = old_text.as_ref().zip(old.as_ref()) {
-            if !is_known(self.place, text, opened) && supersedes(old, opened) {
-                return Ok(Outcome::NotNeeded);
+            // Another job may have replaced the file in between, and the link has forgotten it.
+            let again = StoredFile::read(context, self.place)?;
+            if again == file {
+                return Err(refusal);
             }
-            self.refuse_unread(text, old, opened)?;
-            if self.is_current(text, old, &state)? {
-                return Ok(Outcome::Published);
-            }
+            file = again;
         }
-
-        refuse_if_locked(context, Some(self.place))?;
-        let Some(text) = self.next_text(state, old.as_ref())? else {
-            return Ok(Outcome::Overtaken);
-        };
-        Ok(if stored.replace(context, self.place, &text)? {
-            Outcome::Published
-        } else {
-            Outcome::Overtaken
-        })
     }
 
-    /// Fails unless pravo has imported or written this very version of the file.
-    fn refuse_unread(&self, text: &str, old: &Stamp, link: &TakeOver) -> Result<(), Error> {
+    /// Returns false if a file needs no write. Fails if it needs one, and is news to pravo.
+    fn may_replace(&self, text: Option<&str>, link: &TakeOver) -> Result<bool, Error> {
         let place = self.place;
+        let Some(text) = text else {
+            if link.expects_file() {
+                return Err(Error::Failed(vec![missing(place, &self.folder.commands())]));
+            }
+            return Ok(link.has_changes || link.has_finished_import());
+        };
+
+        let version = version_of(text);
+        let is_known = is_known(place, text, link);
+        if link.has_published(&version.sha256) {
+            return Ok(true);
+        }
+        if !link.has_changes || !is_known && link.is_superseded_by(&version) {
+            return Ok(false);
+        }
         if is_encrypted(text) {
             return Err(Error::failed(format!(
                 "{place} is encrypted, and pravo writes no encrypted file"
@@ -193,11 +258,13 @@ impl Publisher<'_> {
         }
 
         // The import of a pulled copy notes the digest of the file, although the copy may be older.
-        let is_same_version = |it: &Stamp| it.is_same_version(old);
-        let is_imported =
-            is_known(place, text, link) && link.tfstate.as_ref().is_some_and(is_same_version);
-        if is_imported || link.has_published(&old.sha256) {
-            return Ok(());
+        if is_known
+            && link
+                .tfstate
+                .as_ref()
+                .is_some_and(|it| it.is_same_version(&version))
+        {
+            return Ok(true);
         }
         Err(Error::failed(format!(
             "{place} has changes that pravo has not read; choose a side with {} or -prefer=pravo",
@@ -205,82 +272,62 @@ impl Publisher<'_> {
         )))
     }
 
-    /// Returns true if the file holds what a pull would print, and Terraform may go on from it.
-    fn is_current(&self, text: &str, old: &Stamp, state: &State) -> Result<bool, Error> {
+    /// Writes the next version, unless the present one has the same contents. Returns false if
+    /// somebody else has written or imported the file in between.
+    ///
+    /// The version counts as complete, so that Terraform may go on from it, only if no apply was at
+    /// work. An apply disturbs the link once it has its locks, and one that had them before is
+    /// found by them.
+    fn write(&self, present: Present, lock: &LockInfo) -> Result<bool, Error> {
         let context = &*self.folder;
-        let version = Some((old.lineage.clone(), old.serial));
-        if link(state).is_none_or(|it| it.exported != version) {
+        let locker = context.writer(present.state)?;
+        let state = locker.state();
+        let opened = link(state).cloned().unwrap_or_default();
+        let change_link = |change: &mut dyn FnMut(&mut TakeOver)| {
+            context.wait(state.change_link(|link| {
+                change(link);
+                link.tfstate == opened.tfstate
+            }))
+        };
+
+        let pulled = stamp(context, state)?;
+        let mut serial = 0;
+        if !change_link(&mut |link| serial = link.begin_version(&pulled))? {
             return Ok(false);
         }
-        Ok(Contents::read(context, state, stamp(context, state)?)?.text(context)? == text)
-    }
+        let read_at = TransactionId::make(&*context.clock());
+        let is_quiet = context.running_apply(state)?.is_none();
+        let mut contents = Contents::read(context, state, pulled)?;
 
-    /// Returns the text of the next version, after noting it in the link. Returns `None` if
-    /// Terraform's file was imported again in the meantime.
-    ///
-    /// The link says if the version holds all changes of pravo, so that Terraform may go on from
-    /// it. That is noted first, and an apply takes it back once it has its locks. An apply that had
-    /// its locks before is found by them.
-    fn next_text(&self, state: State, old: Option<&Stamp>) -> Result<Option<String>, Error> {
-        let context = &*self.folder;
-        let locker = context.writer(state)?;
-        let state = locker.state();
-
-        let Some(next) = self.reserve_version(state)? else {
-            return Ok(None);
-        };
-        let may_lack_changes = context.running_apply(state)?.is_some();
-        let text = Contents::read(context, state, next.clone())?.text(context)?;
-
-        let version = Some((next.lineage, next.serial));
-        let is_noted = context.wait(state.change_link(|link| {
-            if may_lack_changes && link.exported == version {
-                link.exported = None;
+        let version = match present.version {
+            Some(old)
+                if opened.has_published(&old.sha256)
+                    && present.file.text() == Some(contents.text_at(context, old.serial)?) =>
+            {
+                old
             }
-            let Some(published) = &mut link.published else {
-                return false;
-            };
+            old => {
+                let text = contents.text_at(context, serial)?;
+                let new = version_of(&text);
+                let is_noted = change_link(&mut |link| link.announce(&new, old.as_ref()))?;
+                if !is_noted || !present.file.replace(context, self.place, lock, &text)? {
+                    return Ok(false);
+                }
+                new
+            }
+        };
 
-            // The digest of the present file stays among the newest, in case this write fails.
-            let digests = &mut published.digests;
-            let present = digests
-                .iter()
-                .position(|it| old.is_some_and(|old| *it == old.sha256));
-            let present = present.map(|at| digests.remove(at));
-            digests.extend(present);
-            digests.push(sha256_hex(text.as_bytes()));
-            digests.drain(..digests.len().saturating_sub(KEPT_DIGESTS));
-            true
-        }))?;
-        Ok(is_noted.then_some(text))
+        change_link(&mut |link| {
+            let is_newest = link.confirm(&version, self.is_in_each_checkout());
+            if is_newest && is_quiet && link.is_undisturbed_since(serial) {
+                link.exported = Some((version.lineage.clone(), version.serial));
+                link.newer_after = Some(read_at.clone());
+            }
+        })
     }
 
-    /// Takes the next serial number. It is far above the last, so that a file which Terraform has
-    /// made from an earlier version is never taken for a successor of this version.
-    fn reserve_version(&self, state: &State) -> Result<Option<Stamp>, Error> {
-        let imported = link(state).and_then(|it| it.tfstate.as_ref());
-        let mut next = last_version(state);
-        let last = next.serial;
-        let gap = self
-            .place
-            .server
-            .as_ref()
-            .map_or(SERIAL_GAP, |_| SERIAL_GAP_ON_SERVER);
-
-        let is_reserved = self.folder.wait(state.change_link(|link| {
-            let exported = SERIAL_GAP.saturating_mul(link.exports);
-            let published = link.published.get_or_insert_default();
-            next.serial = last
-                .max(published.serial)
-                .saturating_add(exported)
-                .saturating_add(gap);
-
-            published.serial = next.serial;
-            published.is_outdated = false;
-            link.exported = Some((next.lineage.clone(), next.serial));
-            link.exports = 0;
-            link.tfstate.as_ref() == imported
-        }))?;
-        Ok(is_reserved.then_some(next))
+    /// Returns true if checkouts share the state, and each has a file of its own.
+    fn is_in_each_checkout(&self) -> bool {
+        self.place.is_local() && matches!(self.location, StateLocation::Bucket(_))
     }
 }

@@ -1,15 +1,15 @@
 //! Pulls and pushes the state of a Terraform folder as a state file.
 //!
 //! Unlike an export, a pull leaves no trace in the state. Its serial is that of the file that was
-//! taken over or published, plus the number of transactions once pravo has changed anything since.
-//! So a push notices whatever was written in between.
+//! taken over or published, plus the number of transactions that have ended since. So a push
+//! notices whatever was written in between.
 
 use super::confirmed::Confirmed;
-use super::export::{Contents, last_version};
+use super::export::Contents;
 use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::Variables;
-use crate::kind::folder::take_over::{edges, link};
+use crate::kind::folder::take_over::{edges, last_version, link};
 use crate::state::edited::Edited;
 use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
@@ -18,7 +18,7 @@ use pravo_state::meta::TakeOver;
 use pravo_state::terraform::Stamp;
 use pravo_state::{OutputChanges, Record, TransactionId};
 use serde_json::Value;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 impl State {
     /// Returns the text that `terraform state pull` prints, or `None` if there is no state.
@@ -161,14 +161,24 @@ fn parse(text: &str) -> Result<Whole, Error> {
 pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
     let mut stamp = last_version(state);
 
-    let is_ahead = |link: &TakeOver| match &link.published {
-        Some(published) => published.is_outdated,
-        None => link.has_changes,
-    };
-    if link(state).is_none_or(is_ahead) {
-        let transactions = context.wait(state.keys("txn/", ".json"))?;
-        stamp.serial = stamp.serial.saturating_add(transactions.len() as u64);
+    if !link(state).is_none_or(TakeOver::is_ahead) {
+        return Ok(stamp);
     }
+
+    let start = link(state)
+        .and_then(|it| it.newer_after.as_ref())
+        .map_or("", TransactionId::as_str);
+    let begun = context.wait(state.transaction_ids_after(start))?;
+    let locks = context.wait(state.list_locks())?.found;
+    let running = HashSet::<_>::from_iter(
+        locks
+            .iter()
+            .filter_map(|it| it.txn.as_ref())
+            .map(TransactionId::as_str),
+    );
+
+    let ended = begun.iter().filter(|id| !running.contains(id.as_str()));
+    stamp.serial = stamp.serial.saturating_add(ended.count() as u64);
     Ok(stamp)
 }
 

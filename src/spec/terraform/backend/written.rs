@@ -66,11 +66,16 @@ impl<'a> Written<'a> {
         texts.ok_or_else(|| format!("{name}: want a map of strings"))
     }
 
-    /// Returns all settings that say how to reach the state.
+    /// Returns all settings that say how to reach and to write the state.
     pub(super) fn for_access(&self) -> Result<CloudSettings, String> {
         let mut all = CloudSettings::default();
-        for row in self.rows.iter().filter(|it| it.purpose == Purpose::Access) {
+        let is_obeyed =
+            |row: &&Setting| matches!(row.purpose, Purpose::Access | Purpose::Publishing);
+        for row in self.rows.iter().filter(is_obeyed) {
             let text = match row.kind {
+                SettingKind::Flag if row.purpose == Purpose::Publishing => {
+                    self.text_or_variable(row.name)?.map(|it| it.to_lowercase())
+                }
                 _ if !self.values.contains_key(row.name) => None,
                 SettingKind::List => Some(json!(self.list(row.name)?).to_string()),
                 SettingKind::Map => Some(json!(self.map(row.name)?).to_string()),
@@ -197,8 +202,8 @@ fn check_written_names(written: &Written<'_>) -> Result<(), String> {
         let row = written.rows.iter().find(|row| row.name == name);
         let advice = match row.map(|row| row.purpose) {
             _ if changes_nothing => continue,
-            Some(Purpose::Place | Purpose::Access | Purpose::Unneeded) => continue,
             Some(Purpose::Refused(advice)) => advice,
+            Some(_) => continue,
             None => "check its spelling, or leave it out",
         };
         return Err(format!(

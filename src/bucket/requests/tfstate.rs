@@ -1,0 +1,244 @@
+//! The requests for what Terraform keeps around its state file: the lock, and the digest.
+//!
+//! The ID in a lock tells who holds it, so each request here can be repeated after a lost answer.
+
+use super::Requests;
+use crate::Bucket;
+use crate::blobs::Lease;
+use crate::failure::Failure;
+use crate::s3::JsonCall;
+use crate::service::{Guard, Service};
+use pravo_state::terraform::LockInfo;
+use pravo_store::{Error, Version};
+
+/// The attribute of an item that describes a lock.
+const INFO: &str = "Info";
+
+/// The attribute of an item that holds the MD5 of the state file.
+const DIGEST: &str = "Digest";
+
+/// The number of times that a lock is asked for while others take and release it.
+const ROUNDS: usize = 8;
+
+/// The place of Terraform's lock.
+#[derive(Clone, Debug)]
+pub enum LockPlace {
+    /// The object with this key.
+    File(String),
+    /// The lease of the blob with this name, on Azure.
+    Lease(String),
+    /// An item in DynamoDB.
+    Item {
+        /// The name of the table.
+        table: String,
+        /// The `LockID` of the item.
+        key: String,
+    },
+}
+
+impl LockPlace {
+    /// Returns the verb and the key for the error of a request.
+    fn words(&self, verb: &str) -> (String, &str) {
+        match self {
+            Self::File(key) => (verb.to_owned(), key),
+            Self::Lease(key) => (format!("{verb} the lease of"), key),
+            Self::Item { table, .. } => (format!("{verb} the lock in the table {table} for"), ""),
+        }
+    }
+}
+
+impl Bucket {
+    /// Returns the holder of Terraform's lock, if it has one.
+    ///
+    /// # Errors
+    /// Fails if the lock can't be read. A missing table counts as a denial.
+    pub async fn lock_holder(&self, place: LockPlace) -> Result<Option<LockInfo>, Error> {
+        self.run(async move |store| {
+            let requests = &store.requests;
+            let (verb, key) = place.words("read");
+            requests
+                .repeat(&verb, key, |_| requests.holder(&place))
+                .await
+        })
+        .await
+    }
+
+    /// Takes Terraform's lock if it is free, and returns its holder.
+    ///
+    /// # Errors
+    /// Fails if the lock can't be read or written.
+    pub async fn take_lock(&self, place: LockPlace, own: LockInfo) -> Result<LockInfo, Error> {
+        self.run(async move |store| {
+            let requests = &store.requests;
+            let (verb, key) = place.words("write");
+            requests
+                .repeat(&verb, key, |_| requests.take(&place, &own))
+                .await
+        })
+        .await
+    }
+
+    /// Releases Terraform's lock if it has this ID.
+    ///
+    /// # Errors
+    /// Fails if the lock can't be read or deleted.
+    pub async fn release_lock(&self, place: LockPlace, id: String) -> Result<(), Error> {
+        self.run(async move |store| {
+            let requests = &store.requests;
+            let (verb, key) = place.words("delete");
+            requests
+                .repeat(&verb, key, |_| requests.release(&place, &id))
+                .await
+        })
+        .await
+    }
+
+    /// Replaces a blob on Azure under its lease. Returns false unless it had this version.
+    ///
+    /// # Errors
+    /// Fails if the blob can't be written, or the lease was broken.
+    pub async fn replace_leased(
+        &self,
+        key: String,
+        text: String,
+        over: Version,
+        id: String,
+    ) -> Result<bool, Error> {
+        self.run(async move |store| {
+            let requests = &store.requests;
+            let has_snapshots = requests.location.settings.is_on("snapshot");
+            let replace = |_| async {
+                let lease = requests.lease(&key)?;
+                if has_snapshots {
+                    lease.snapshot(&id).await?;
+                }
+                lease.replace(&id, text.as_bytes(), over.as_str()).await
+            };
+            requests.repeat("write", &key, replace).await
+        })
+        .await
+    }
+
+    /// Returns the MD5 that an item of a table has for Terraform's state file.
+    ///
+    /// # Errors
+    /// Fails if the table can't be read. A missing table counts as a denial.
+    pub async fn digest(&self, table: String, key: String) -> Result<Option<String>, Error> {
+        self.run(async move |store| {
+            let requests = &store.requests;
+            let verb = format!("read the table {table} for");
+            requests
+                .repeat(&verb, "", |_| requests.attribute(&table, &key, DIGEST))
+                .await
+        })
+        .await
+    }
+
+    /// Writes that item.
+    ///
+    /// # Errors
+    /// Fails if the table can't be written.
+    pub async fn put_digest(&self, table: &str, key: &str, md5: &str) -> Result<(), Error> {
+        let verb = format!("write the table {table} for");
+        let call = JsonCall::put_item(table, key, DIGEST, md5);
+        self.run(async move |store| {
+            let requests = &store.requests;
+            requests
+                .repeat(&verb, "", |_| requests.call(&call))
+                .await
+                .map(drop)
+        })
+        .await
+    }
+}
+
+impl Requests {
+    async fn holder(&self, place: &LockPlace) -> Result<Option<LockInfo>, Failure> {
+        let description = match place {
+            LockPlace::Lease(key) => return self.lease(key)?.holder().await,
+            LockPlace::File(key) => self.service.get(key).await?.map(|it| it.bytes),
+            LockPlace::Item { table, key } => self
+                .attribute(table, key, INFO)
+                .await?
+                .map(String::into_bytes),
+        };
+        Ok(description.as_deref().map(LockInfo::parse))
+    }
+
+    async fn take(&self, place: &LockPlace, own: &LockInfo) -> Result<LockInfo, Failure> {
+        let text = own.to_text();
+        let mut holder = self.holder(place).await?;
+
+        // A lease gets its description in a second request, so an unknown holder may be this state.
+        holder.take_if(|it| it.id.is_empty());
+        for _ in 0..ROUNDS {
+            if holder.is_some() {
+                break;
+            }
+
+            match place {
+                LockPlace::Lease(key) => self.lease(key)?.take(own).await?,
+                LockPlace::File(key) => {
+                    let guard = Guard {
+                        over: None,
+                        nonce: &own.id,
+                    };
+                    self.service.put(key, text.as_bytes(), Some(guard)).await?;
+                }
+                LockPlace::Item { table, key } => {
+                    self.call(&JsonCall::put_item(table, key, INFO, &text).if_absent())
+                        .await?;
+                }
+            }
+            holder = self.holder(place).await?;
+        }
+        Ok(holder.unwrap_or_default())
+    }
+
+    /// Nobody else replaces a lock that is held, so the delete needs no condition.
+    async fn release(&self, place: &LockPlace, id: &str) -> Result<(), Failure> {
+        let Some(holder) = self.holder(place).await? else {
+            return Ok(());
+        };
+
+        match place {
+            LockPlace::Lease(key) if holder.id == id || holder.id.is_empty() => {
+                self.lease(key)?.release(id).await
+            }
+            LockPlace::File(key) if holder.id == id => {
+                self.service.delete(key, None).await.map(drop)
+            }
+            LockPlace::Item { table, key } if holder.id == id => self
+                .call(&JsonCall::delete_item(table, key))
+                .await
+                .map(drop),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns an attribute of an item, or `None` if there is no such item.
+    async fn attribute(
+        &self,
+        table: &str,
+        key: &str,
+        name: &str,
+    ) -> Result<Option<String>, Failure> {
+        let answer = self.call(&JsonCall::get_item(table, key)).await?;
+        let item = answer.get("Item");
+        Ok(item.map(|it| it[name]["S"].as_str().unwrap_or_default().to_owned()))
+    }
+
+    async fn call(&self, call: &JsonCall) -> Result<serde_json::Value, Failure> {
+        match &self.service {
+            Service::S3(s3) => Box::pin(s3.call(call)).await,
+            Service::Blobs(_) => Err(Failure::permanent("only AWS has tables")),
+        }
+    }
+
+    fn lease<'a>(&'a self, key: &'a str) -> Result<Lease<'a>, Failure> {
+        match &self.service {
+            Service::Blobs(blobs) => Ok(blobs.lease(key)),
+            Service::S3(_) => Err(Failure::permanent("only Azure has leases")),
+        }
+    }
+}

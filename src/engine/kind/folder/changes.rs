@@ -1,0 +1,134 @@
+//! The checks before pravo changes the objects or the records of a folder.
+
+use super::compare::{Found, compare, needs_file};
+use super::hold::Hold;
+use super::lock::refuse_if_locked;
+use super::take_over::{link, name_of};
+use super::{Folder, server};
+use crate::cancel::CancelToken;
+use crate::error::Error;
+use pravo_spec::terraform::{Backend, SETTINGS_FILE, Tfstate};
+use pravo_store::State;
+
+impl Folder<'_> {
+    /// Has to be called before pravo changes the objects or records of a folder. It checks that
+    /// Terraform has not worked since `state` was opened, and from then on keeps the state file
+    /// from replacing these changes. The caller has to publish afterwards, even after an error.
+    pub(crate) fn begin_changes(
+        &self,
+        backend: &Backend,
+        state: &State,
+        cancel: &CancelToken,
+    ) -> Result<(), Error> {
+        let opened =
+            link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
+        let outdated = || {
+            Error::stale(format!(
+                "{} has changed in the meantime; run the command again",
+                name_of(backend)
+            ))
+        };
+
+        self.refuse_runs_on_server(backend, opened)?;
+        self.keep_terraform_out(backend, state, cancel)?;
+        if let Some(place) = &backend.place.tfstate
+            && self.has_news(backend, place, state)?
+        {
+            return Err(outdated());
+        }
+        let dialect = self
+            .dialect_of_link(opened)
+            .unwrap_or_else(|| self.dialect());
+        let is_current = self.wait(state.change_link(|link| {
+            link.dialect.get_or_insert(dialect);
+            link.note_changes();
+            link.tfstate == opened.tfstate
+        }))?;
+        if !is_current {
+            return Err(outdated());
+        }
+
+        let was_current = match &opened.published {
+            Some(published) => !published.is_outdated,
+            None => opened.tfstate.is_some() && !opened.has_changes,
+        };
+        if was_current && !backend.is_published {
+            let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
+                ", or keep it current with $settings: publish_tfstate: true"
+            } else {
+                ""
+            };
+            self.warn_once(format!(
+                "{} is out of date from now on, also for any terraform_remote_state that reads \
+                 it; before you use Terraform here again, run {}{or_publish}",
+                name_of(backend),
+                self.command("state export-tfstate")
+            ));
+        }
+        Ok(())
+    }
+
+    /// Takes Terraform's lock if the root publishes, and else checks that the lock is free.
+    pub(crate) fn keep_terraform_out(
+        &self,
+        backend: &Backend,
+        state: &State,
+        cancel: &CancelToken,
+    ) -> Result<(), Error> {
+        let Some(place) = &backend.place.tfstate else {
+            return Ok(());
+        };
+        if !backend.is_published || backend.is_bypassed {
+            let has_left = link(state).is_some_and(|it| server::is_of_copy(place, it));
+            return refuse_if_locked(self, Some(place).filter(|_| !has_left), Some(state));
+        }
+
+        self.refuse_to_publish(backend, state)?;
+        let mut hold = self.hold();
+        match &mut *hold {
+            Some(hold) => hold.renew(self)?,
+            None => *hold = Some(Hold::begin(self, place, state.clone(), cancel)?),
+        }
+        Ok(())
+    }
+
+    /// Returns true unless the file is the last one that pravo has seen. Other jobs may publish
+    /// meanwhile, so news count only if the link is the same before and after the read.
+    fn has_news(&self, backend: &Backend, place: &Tfstate, state: &State) -> Result<bool, Error> {
+        let mut before = self.present_link(state)?;
+        loop {
+            match compare(self, place, &before)? {
+                Found::Known => return Ok(false),
+                Found::Missing => return Ok(needs_file(backend, place, &before)),
+                Found::New(_) => {}
+            }
+
+            let after = self.present_link(state)?;
+            if after.has_seen_same_files(&before) {
+                return Ok(true);
+            }
+            before = after;
+        }
+    }
+
+    /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
+    pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
+        let obstacle = if state.is_sealed() || self.wants_seal() {
+            "the state is sealed, and Terraform's file would hold its secrets in the clear"
+                .to_owned()
+        } else if self.has_encryption(backend) {
+            "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
+        } else if backend.place.tfstate.is_none() {
+            format!("pravo can't write to {}", backend.place)
+        } else if self.lacks_lock(backend) {
+            "the backend has no lock_address and unlock_address, so pravo could overwrite the \
+             work of others"
+                .to_owned()
+        } else {
+            return Ok(());
+        };
+        Err(Error::failed(format!(
+            "publish_tfstate is set, but {obstacle}; take the setting out of {SETTINGS_FILE}"
+        )))
+    }
+}

@@ -1,0 +1,198 @@
+//! Holds Terraform's lock for a root that publishes, from before its first change until the file is
+//! written. Decision 18 says how jobs share the lock, and what a kill leaves.
+//!
+//! `changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context keeps it in
+//! between.
+
+use super::lock::Lock;
+use crate::cancel::CancelToken;
+use crate::context::Context;
+use crate::error::Error;
+use crate::retry;
+use pravo_spec::terraform::Tfstate;
+use pravo_state::holder::random_id;
+use pravo_state::terraform::LockInfo;
+use pravo_state::text::one_line;
+use pravo_state::{Diagnostic, Event};
+use pravo_store::{Entry, Locker, State, StoppedJobs};
+use std::time::{Duration, Instant};
+
+/// The time to wait for another job of the same state, whatever `-lock-timeout` says.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The share of one job in Terraform's lock.
+pub(crate) struct Hold {
+    place: Tfstate,
+    locks: Vec<Lock>,
+    locker: Locker,
+    /// The name of the job in the list of the state.
+    name: String,
+    /// The description of the lock. Its ID is empty until the job is in the list.
+    pub(crate) own: LockInfo,
+    cancel: CancelToken,
+}
+
+/// Returns true if jobs can't share the lock of a file.
+pub(crate) fn takes_turns(place: &Tfstate) -> bool {
+    place.bucket.is_none()
+}
+
+impl Hold {
+    /// Takes the lock, or joins the jobs that have it.
+    pub(crate) fn begin(
+        context: &Context,
+        place: &Tfstate,
+        state: State,
+        cancel: &CancelToken,
+    ) -> Result<Self, Error> {
+        let mut hold = Self {
+            place: place.clone(),
+            locks: Lock::all_of(place),
+            locker: context.writer(state)?,
+            name: random_id(&*context.clock()),
+            own: LockInfo::default(),
+            cancel: cancel.clone(),
+        };
+        if !hold.locks.iter().any(Lock::is_used) {
+            context.warn_once(format!(
+                "{place} has no lock, so nothing keeps Terraform from applying beside pravo; set \
+                 use_lockfile in the backend"
+            ));
+        }
+
+        context.emit(&Event::TfstateLockWanted);
+        match hold.renew(context) {
+            Ok(()) => Ok(hold),
+            Err(error) => Err(hold.back_out(context, error)),
+        }
+    }
+
+    /// Makes sure that the job has the lock. Others may have taken a slow job for stopped.
+    pub(crate) fn renew(&mut self, context: &Context) -> Result<(), Error> {
+        let id = self.enter(context)?;
+        if id != self.own.id {
+            self.own = LockInfo::new(&id, self.locker.holder(), context.now());
+        }
+
+        for lock in &mut self.locks {
+            lock.take(context, &self.own)?;
+        }
+        Ok(())
+    }
+
+    /// Enters the list of jobs, and returns the ID of the lock.
+    fn enter(&self, context: &Context) -> Result<String, Error> {
+        let place = &self.place;
+        let started = Instant::now();
+        let mut has_said_so = false;
+        loop {
+            let other =
+                match context.wait(self.locker.enter_list(&self.name, takes_turns(place)))? {
+                    Entry::Admitted(id) => return Ok(id),
+                    Entry::Closed => None,
+                    Entry::Occupied(other) => Some(one_line(&other)),
+                };
+
+            if started.elapsed() > PATIENCE {
+                return Err(Error::locked(format!(
+                    "{} holds the lock of {place}; wait for it with -lock-timeout",
+                    other.as_deref().unwrap_or("another job")
+                )));
+            }
+            if let Some(other) = other.filter(|_| !has_said_so) {
+                let message = format!("Waiting for {other}, who holds the lock of {place}.");
+                context.emit(&Event::Waiting { message });
+                has_said_so = true;
+            }
+            retry::sleep(PAUSE, &self.cancel)?;
+        }
+    }
+
+    /// Ends a hold that has not got the whole lock, and returns the error for that.
+    fn back_out(mut self, context: &Context, error: Error) -> Error {
+        // The lock of a stopped job has to stay, so those jobs are left in the list.
+        let left = self.leave(context, &StoppedJobs::default());
+        if left.is_err() {
+            context.wait(self.locker.give_up_entry(&self.name)).ok();
+        }
+        context.emit(&Event::TfstateLockLeft);
+        if self.own.id.is_empty() || matches!(error, Error::Locked(_)) && left.is_ok() {
+            return error;
+        }
+
+        let summary = format!(
+            "cannot take Terraform's lock on {}, which a root with publish_tfstate has to hold",
+            self.place
+        );
+        let mut failure = Diagnostic::error(summary).with_causes(error.diagnostics());
+        if left.is_err() || self.place.server.is_some() {
+            failure = failure.with_help(format!(
+                "if the lock was taken all the same, {}",
+                self.way_out()
+            ));
+        }
+        Error::Failed(vec![failure])
+    }
+
+    /// Finds the jobs that will change nothing more.
+    pub(crate) fn stopped_jobs(&self, context: &Context) -> Result<StoppedJobs, Error> {
+        context.wait(self.locker.stopped_jobs())
+    }
+
+    /// Ends the hold, once the file has the work of this job and of the `published` ones. The last
+    /// job releases the lock.
+    pub(crate) fn end(mut self, context: &Context, published: &StoppedJobs) -> Result<(), Error> {
+        let Err(cause) = self.leave(context, published) else {
+            context.emit(&Event::TfstateLockLeft);
+            return Ok(());
+        };
+
+        let error = Diagnostic::error(format!(
+            "{} is up to date, but its lock may not be released",
+            self.place
+        ));
+        let help = self.give_up(context);
+        Err(Error::Failed(vec![
+            error.with_causes(cause.diagnostics()).with_help(help),
+        ]))
+    }
+
+    /// Leaves the lock to the next apply. Returns a sentence that says so.
+    pub(crate) fn give_up(self, context: &Context) -> String {
+        // Without this mark, others find out later that the process has ended.
+        context.wait(self.locker.give_up_entry(&self.name)).ok();
+        context.emit(&Event::TfstateLockLeft);
+
+        let next = format!(
+            "the next {} brings {} up to date",
+            context.command("apply"),
+            self.place
+        );
+        if self.place.is_local() || !self.locks.iter().any(Lock::is_used) {
+            return format!("{next}; do not run Terraform before that");
+        }
+        format!(
+            "the lock {} stays until {next}; to break it, {}",
+            self.own.id,
+            self.way_out()
+        )
+    }
+
+    fn leave(&mut self, context: &Context, published: &StoppedJobs) -> Result<(), Error> {
+        if !context.wait(self.locker.leave_list(&self.name, published))? {
+            return Ok(());
+        }
+
+        for lock in self.locks.iter_mut().rev() {
+            lock.release(context, &self.own)?;
+        }
+        context.wait(self.locker.delete_list(&self.name))
+    }
+
+    fn way_out(&self) -> String {
+        let used = self.locks.iter().filter(|it| it.is_used());
+        Vec::from_iter(used.map(|it| it.way_out(&self.own.id))).join(" and ")
+    }
+}

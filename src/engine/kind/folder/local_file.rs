@@ -1,0 +1,175 @@
+//! Reads, locks and writes a state file on a disk.
+//!
+//! The file is written in place, because a Terraform that waits for the lock keeps it open. A
+//! complete copy lies beside it during the write, and pravo's readers wait on a lock of the
+//! directory.
+
+use crate::context::Context;
+use crate::error::Error;
+use pravo_spec::terraform::Tfstate;
+use serde::de::IgnoredAny;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// A state file on which this process holds the lock of the operating system.
+pub(crate) struct LockedFile {
+    path: PathBuf,
+    file: File,
+    /// True if the file was created only to be locked.
+    is_new: bool,
+}
+
+impl LockedFile {
+    /// Locks the file, or returns `None` if somebody else has.
+    pub(crate) fn take(context: &Context, place: &Tfstate) -> Result<Option<Self>, Error> {
+        let path = real_path(context, place);
+        let is_new = !path.exists();
+
+        match open(&path).and_then(|file| lock(&file).map(|()| file)) {
+            Ok(file) => Ok(Some(Self { path, file, is_new })),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
+            Err(error) => Err(Error::failed(format!(
+                "cannot lock {place} for writing: {error}"
+            ))),
+        }
+    }
+}
+
+impl Drop for LockedFile {
+    fn drop(&mut self) {
+        let sizes = [self.file.metadata(), self.path.metadata()];
+        if self.is_new
+            && sizes
+                .iter()
+                .all(|it| it.as_ref().is_ok_and(|it| it.len() == 0))
+        {
+            fs::remove_file(&self.path).ok();
+        }
+    }
+}
+
+/// Returns the bytes of the file, unless it is absent.
+pub(crate) fn read(
+    context: &Context,
+    place: &Tfstate,
+) -> Result<Option<Vec<u8>>, pravo_store::Error> {
+    let path = real_path(context, place);
+    // Where the directory can't be locked, pravo does not write either.
+    let _turn = File::open(directory_of(&path)).inspect(|it| drop(it.lock_shared()));
+
+    let bytes = context.read_optional(&place.path)?;
+    let is_torn =
+        |bytes: &Vec<u8>| !bytes.is_empty() && serde_json::from_slice::<IgnoredAny>(bytes).is_err();
+    let copy = copy_of(&path);
+    if copy.exists() && bytes.as_ref().is_some_and(is_torn) {
+        return Err(pravo_store::Error::Broken {
+            file: place.to_string(),
+            problem: format!(
+                "was cut off during a write; move {} over it",
+                copy.display()
+            ),
+        });
+    }
+    Ok(bytes)
+}
+
+/// Writes a text if the file has the `old` bytes, and returns false otherwise. The caller holds the
+/// lock.
+pub(super) fn replace(
+    context: &Context,
+    place: &Tfstate,
+    old: &[u8],
+    text: &str,
+) -> Result<bool, Error> {
+    replace_at(&real_path(context, place), old, text.as_bytes())
+        .map_err(|error| Error::failed(format!("cannot write {place}: {error}")))
+}
+
+fn replace_at(path: &Path, old: &[u8], new: &[u8]) -> io::Result<bool> {
+    let mut file = open(path)?;
+    let directory = File::open(directory_of(path))?;
+    directory.lock()?;
+
+    let mut present = Vec::new();
+    file.read_to_end(&mut present)?;
+    if present != old {
+        return Ok(false);
+    }
+
+    let copy_path = copy_of(path);
+    let mut copy = NamedTempFile::with_prefix_in(
+        copy_path.file_name().unwrap_or_default(),
+        directory_of(path),
+    )?;
+    copy.write_all(new)?;
+    copy.as_file().sync_all()?;
+    copy.persist(&copy_path)?;
+    directory.sync_all()?;
+
+    let written = overwrite(&file, new);
+    if written.is_ok() || overwrite(&file, old).is_ok() {
+        fs::remove_file(copy_path)?;
+    }
+    written.map(|()| true)
+}
+
+fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
+    file.write_all_at(bytes, 0)?;
+    file.set_len(bytes.len() as u64)?;
+    file.sync_all()
+}
+
+/// Opens the file for writing. Only the owner can read a new one.
+fn open(path: &Path) -> io::Result<File> {
+    fs::create_dir_all(directory_of(path))?;
+    File::options()
+        .read(true)
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .mode(0o600)
+        .open(path)
+}
+
+/// Takes a lock that conflicts with Terraform's. A plain lock of `fcntl` would end whenever this
+/// process has read the file.
+#[cfg(target_os = "linux")]
+fn lock(file: &File) -> io::Result<()> {
+    use nix::fcntl::{FcntlArg, fcntl};
+    use nix::libc::{F_WRLCK, flock};
+
+    let whole_file = flock {
+        l_type: F_WRLCK.try_into().map_err(io::Error::other)?,
+        l_whence: 0,
+        l_start: 0,
+        l_len: 0,
+        l_pid: 0,
+    };
+    fcntl(file, FcntlArg::F_OFD_SETLK(&whole_file))?;
+    Ok(())
+}
+
+/// On macOS and the BSDs, a lock of `flock` conflicts with Terraform's lock of `fcntl`.
+#[cfg(not(target_os = "linux"))]
+fn lock(file: &File) -> io::Result<()> {
+    Ok(file.try_lock()?)
+}
+
+fn real_path(context: &Context, place: &Tfstate) -> PathBuf {
+    let path = context.provider_dir.join(&place.path);
+    path.canonicalize().unwrap_or(path)
+}
+
+fn directory_of(path: &Path) -> &Path {
+    path.parent().unwrap_or(path)
+}
+
+/// If a kill leaves the copy behind, the usual rule `*.tfstate.*` keeps it out of git.
+fn copy_of(path: &Path) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(".pravo-new");
+    name.into()
+}

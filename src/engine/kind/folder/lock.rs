@@ -1,0 +1,222 @@
+//! Looks at, takes and releases Terraform's lock, in each form that the backends give it.
+//!
+//! Read next: `hold.rs` says when a job does so.
+
+use super::init::write;
+use super::local_file::LockedFile;
+use super::server;
+use crate::context::Context;
+use crate::error::Error;
+use pravo_bucket::LockPlace;
+use pravo_spec::terraform::{Server, Tfstate};
+use pravo_state::BucketLocation;
+use pravo_state::meta::Cloud;
+use pravo_state::terraform::LockInfo;
+use pravo_state::text::one_line;
+use pravo_store::State;
+
+/// One lock of a state file. The backend `s3` may have two, or none.
+pub(super) struct Lock {
+    place: Tfstate,
+    form: Form,
+    /// True once this job has seen that its state holds the lock.
+    is_taken: bool,
+}
+
+enum Form {
+    /// A lock of the operating system, and the file with this path that describes it.
+    Disk(String, Option<LockedFile>),
+    Bucket(Box<BucketLocation>, LockPlace),
+    Server(Server),
+}
+
+/// Fails while Terraform holds its lock. A lock of the state `own` does not count.
+pub(crate) fn refuse_if_locked(
+    context: &Context,
+    place: Option<&Tfstate>,
+    own: Option<&State>,
+) -> Result<(), Error> {
+    for lock in place.map(Lock::all_of).unwrap_or_default() {
+        let Some(holder) = lock.holder(context)? else {
+            continue;
+        };
+
+        let list = own
+            .map(|it| context.wait(it.shared_lock()))
+            .transpose()?
+            .flatten();
+        let is_own = list.is_some_and(|it| it.id == holder.id || holder.id.is_empty());
+        // The last job of that state may have released the lock and deleted its list in between.
+        if !is_own && lock.holder(context)?.as_ref() == Some(&holder) {
+            return Err(lock.refusal(&holder));
+        }
+    }
+    Ok(())
+}
+
+impl Lock {
+    /// Returns the locks that a Terraform may hold on a file, in the order in which it takes them.
+    pub(super) fn all_of(place: &Tfstate) -> Vec<Self> {
+        let mut forms = Vec::new();
+        if let Some(server) = &place.server {
+            forms.push(Form::Server(server.clone()));
+        } else if let Some(bucket) = &place.bucket {
+            let mut tagged = Box::new(bucket.clone());
+            tagged.settings.use_lock_tags();
+            let lease = || LockPlace::Lease(place.path.clone());
+            forms.push(Form::Bucket(
+                tagged,
+                place.lock_path().map_or_else(lease, LockPlace::File),
+            ));
+
+            if let Some(table) = bucket.settings.get("dynamodb_table") {
+                let item = LockPlace::Item {
+                    table: table.to_owned(),
+                    key: format!("{}/{}", bucket.bucket, place.path),
+                };
+                forms.push(Form::Bucket(bucket.clone().into(), item));
+            }
+        } else {
+            forms.extend(place.lock_path().map(|it| Form::Disk(it, None)));
+        }
+
+        let lock = |form| Self {
+            place: place.clone(),
+            form,
+            is_taken: false,
+        };
+        forms.into_iter().map(lock).collect()
+    }
+
+    /// Returns false for the lock file of an `s3` backend that does not ask for one. Another
+    /// commit may ask for it, so pravo still looks there.
+    pub(super) fn is_used(&self) -> bool {
+        match &self.form {
+            Form::Bucket(bucket, LockPlace::File(_)) if bucket.cloud == Cloud::Aws => {
+                bucket.settings.is_on("use_lockfile")
+            }
+            _ => true,
+        }
+    }
+
+    /// Takes the lock, or checks that it still has the ID of `own`.
+    pub(super) fn take(&mut self, context: &Context, own: &LockInfo) -> Result<(), Error> {
+        let is_used = self.is_used();
+        let holder = match &mut self.form {
+            _ if !is_used => self.holder(context)?.unwrap_or_else(|| own.clone()),
+            Form::Disk(path, file) => {
+                if file.is_none() {
+                    *file = LockedFile::take(context, &self.place)?;
+                }
+                match (file, context.read_optional(path)?) {
+                    (Some(_), None) => {
+                        write(
+                            &context.provider_dir.join(path),
+                            own.to_text().as_bytes(),
+                            0o600,
+                        )?;
+                        own.clone()
+                    }
+                    (Some(_), Some(description)) => LockInfo::parse(&description),
+                    (None, _) => return Err(self.refusal(&LockInfo::default())),
+                }
+            }
+            Form::Bucket(bucket, place) => context.wait(
+                context
+                    .file_bucket(bucket)?
+                    .take_lock(place.clone(), own.clone()),
+            )?,
+            Form::Server(host) => match server::ask(context, &self.place, host, |it| it.lock(own))?
+            {
+                // Some servers do not say who holds their lock.
+                holder if holder.id.is_empty() && self.is_taken => own.clone(),
+                holder => holder,
+            },
+        };
+
+        self.is_taken = holder.id == own.id;
+        if self.is_taken {
+            Ok(())
+        } else {
+            Err(self.refusal(&holder))
+        }
+    }
+
+    /// Releases the lock if it has the ID of `own`.
+    pub(super) fn release(&mut self, context: &Context, own: &LockInfo) -> Result<(), Error> {
+        match &mut self.form {
+            Form::Bucket(bucket, place) => context.wait(
+                context
+                    .file_bucket(bucket)?
+                    .release_lock(place.clone(), own.id.clone()),
+            ),
+            // A server may release its lock for any ID.
+            _ if !self.is_taken => Ok(()),
+            Form::Server(host) => server::ask(context, &self.place, host, |it| it.unlock(own)),
+            Form::Disk(path, file) => {
+                let removed = std::fs::remove_file(context.provider_dir.join(&path));
+                *file = None;
+                removed.map_err(|error| Error::failed(format!("cannot remove {path}: {error}")))
+            }
+        }
+    }
+
+    /// Returns the holder, as far as that can be seen without taking the lock.
+    fn holder(&self, context: &Context) -> Result<Option<LockInfo>, Error> {
+        match &self.form {
+            Form::Disk(path, _) => Ok(context.read_optional(path)?.as_deref().map(LockInfo::parse)),
+            Form::Server(host) => Ok(server::holder(context, &self.place, host)),
+            Form::Bucket(bucket, place) => {
+                let bucket = context.file_bucket(bucket)?;
+                context.wait(async {
+                    match bucket.lock_holder(place.clone()).await {
+                        Err(error)
+                            if error.is_denial() && matches!(place, LockPlace::Item { .. }) =>
+                        {
+                            context.warn_once(format!(
+                                "pravo can't tell if Terraform is working on {}: {error}",
+                                self.place
+                            ));
+                            Ok(None)
+                        }
+                        other => other,
+                    }
+                })
+            }
+        }
+    }
+
+    fn refusal(&self, holder: &LockInfo) -> Error {
+        let place = &self.place;
+        let way_out = self.way_out(&holder.id);
+        Error::locked(if holder.is_of_pravo() {
+            format!(
+                "pravo has locked {place} for changes that are not in that file yet; let it apply \
+                 where its records are, or {way_out} if those are lost"
+            )
+        } else {
+            format!("Terraform is working on {place}; wait for it, or {way_out} if it was killed")
+        })
+    }
+
+    /// Says how a person releases the lock with this ID.
+    pub(super) fn way_out(&self, id: &str) -> String {
+        match &self.form {
+            Form::Disk(path, _) | Form::Bucket(_, LockPlace::File(path)) => {
+                format!("delete {path}")
+            }
+            Form::Bucket(_, LockPlace::Lease(_)) => "break its lease".to_owned(),
+            Form::Bucket(_, LockPlace::Item { table, key }) => {
+                format!("delete the item {key} of the table {table}")
+            }
+            Form::Server(server) => {
+                let id = match self.place.path.split_once('/') {
+                    Some((_, workspace)) if server.kind != "http" => workspace,
+                    _ if id.is_empty() => "ID",
+                    _ => id,
+                };
+                format!("run \"tofu force-unlock {}\"", one_line(id))
+            }
+        }
+    }
+}

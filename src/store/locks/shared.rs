@@ -1,0 +1,240 @@
+//! The list of the jobs that rely on Terraform's lock. The engine takes and releases that lock, and
+//! this list says when. Decision 18 has the steps.
+
+use super::{Locker, RENEW_EVERY};
+use crate::{Error, State, Version, Written};
+use pravo_state::holder::{random_id, standing};
+use pravo_state::{Holder, Host, LockKind, Standing, Time, json};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+const KEY: &str = "tfstate-lock.json";
+
+/// The maximum number of attempts to change the list while others change it too.
+const ROUNDS: usize = 200;
+
+/// The jobs that rely on Terraform's lock. The list is stored only while it has any.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SharedLock {
+    /// The ID of the lock.
+    pub id: String,
+    /// True while the last job releases the lock.
+    is_closed: bool,
+    /// The jobs, by their random names.
+    jobs: BTreeMap<String, Job>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Job {
+    who: String,
+    host: Host,
+    pid: u32,
+    pid_start: Option<String>,
+    /// The time of its last entry, or `None` if the job has given up.
+    entered_at: Option<Time>,
+}
+
+/// The jobs that had stopped at one moment. Records that are read later have all their work.
+#[derive(Default)]
+pub struct StoppedJobs(BTreeMap<String, Job>);
+
+/// The answer to a job that wants to enter the list.
+pub enum Entry {
+    /// The job may take the lock with this ID.
+    Admitted(String),
+    /// Another job is releasing the lock.
+    Closed,
+    /// The job with this description has its turn.
+    Occupied(String),
+}
+
+impl SharedLock {
+    /// Returns true if a job has not stopped.
+    pub fn has_running_job(&self, stopped: &StoppedJobs) -> bool {
+        self.jobs.iter().any(|(name, job)| !stopped.has(name, job))
+    }
+}
+
+impl StoppedJobs {
+    /// A job that has entered again since is running after all.
+    fn has(&self, name: &str, job: &Job) -> bool {
+        self.0.get(name) == Some(job)
+    }
+}
+
+impl Job {
+    fn is_process_of(&self, holder: &Holder) -> bool {
+        self.pid == holder.pid && self.host.is_same(&holder.host)
+    }
+}
+
+impl State {
+    /// Returns the list of the jobs that rely on Terraform's lock, unless there are none.
+    ///
+    /// # Errors
+    /// Fails if the list can't be read.
+    pub async fn shared_lock(&self) -> Result<Option<SharedLock>, Error> {
+        Ok(self.stored_list().await?.map(|(list, _)| list))
+    }
+
+    async fn stored_list(&self) -> Result<Option<(SharedLock, Version)>, Error> {
+        let Some(object) = self.objects().get(KEY).await? else {
+            return Ok(None);
+        };
+
+        let list = serde_json::from_slice(&object.bytes)
+            .map_err(|_| self.broken(KEY, "is damaged; delete it while no apply runs"))?;
+        Ok(Some((list, object.version)))
+    }
+}
+
+impl Locker {
+    /// Adds a job to the list, or renews its entry. With `takes_turns`, no other job may be
+    /// running.
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn enter_list(&self, name: &str, takes_turns: bool) -> Result<Entry, Error> {
+        let own = Job {
+            who: self.holder.who().to_owned(),
+            host: self.holder.host.clone(),
+            pid: self.holder.pid,
+            pid_start: self.holder.pid_start.clone(),
+            entered_at: Some(self.clock.now()),
+        };
+        let stopped = self.stopped_jobs().await?;
+
+        self.change_list(|list| {
+            let mut others = list.jobs.iter().filter(|(other, _)| *other != name);
+            match others.find(|(other, job)| !stopped.has(other, job)) {
+                Some(_) if list.is_closed => return Entry::Closed,
+                Some((_, job)) if takes_turns => {
+                    return Entry::Occupied(format!(
+                        "{} (pid {} on {})",
+                        job.who,
+                        job.pid,
+                        job.host.name()
+                    ));
+                }
+                _ => {}
+            }
+
+            if list.jobs.is_empty() {
+                list.id = random_id(self.clock.as_ref());
+            }
+            list.is_closed = false;
+            let entered_at = list.jobs.get(name).and_then(|it| it.entered_at);
+            if entered_at.is_none_or(|it| self.clock.now().since(it) > RENEW_EVERY) {
+                list.jobs.insert(name.to_owned(), own.clone());
+            }
+            Entry::Admitted(list.id.clone())
+        })
+        .await
+    }
+
+    /// Finds the jobs of the list that will change nothing more.
+    ///
+    /// # Errors
+    /// Fails if the list or the locks can't be read.
+    pub async fn stopped_jobs(&self) -> Result<StoppedJobs, Error> {
+        let mut jobs = self.state.shared_lock().await?.unwrap_or_default().jobs;
+        jobs.retain(|_, job| {
+            let liveness = self
+                .processes
+                .liveness(&job.host, job.pid, job.pid_start.as_deref());
+            job.entered_at.is_none()
+                || standing(job.entered_at, liveness, self.clock.now()) == Standing::Stale
+        });
+
+        // A long apply renews the locks of its nodes, and not its entry.
+        if !jobs.is_empty() {
+            for lock in self.state.list_locks().await?.found {
+                if lock.kind == LockKind::Lock && self.standing(&lock) != Standing::Stale {
+                    jobs.retain(|_, job| {
+                        job.entered_at.is_none() || !job.is_process_of(&lock.holder)
+                    });
+                }
+            }
+        }
+        Ok(StoppedJobs(jobs))
+    }
+
+    /// Takes a job off the list, with the stopped jobs whose work it has published. The last job
+    /// closes the list instead, and gets true: it has to release the lock, and then to call
+    /// [`Locker::delete_list`].
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn leave_list(&self, name: &str, published: &StoppedJobs) -> Result<bool, Error> {
+        self.change_list(|list| {
+            if !list.jobs.contains_key(name) {
+                return false;
+            }
+
+            list.jobs
+                .retain(|other, job| other == name || !published.has(other, job));
+            list.is_closed = list.jobs.len() == 1;
+            if !list.is_closed {
+                list.jobs.remove(name);
+            }
+            list.is_closed
+        })
+        .await
+    }
+
+    /// Deletes the list that a job has closed.
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn delete_list(&self, name: &str) -> Result<(), Error> {
+        self.change_list(|list| drop(list.jobs.remove(name))).await
+    }
+
+    /// Marks a job as stopped, so that the next one finishes its work.
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn give_up_entry(&self, name: &str) -> Result<(), Error> {
+        self.mark_stopped(|other, _| other == name).await
+    }
+
+    /// Marks the jobs of a process as stopped, because somebody has broken its lock on a node.
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn give_up_entries_of(&self, holder: &Holder) -> Result<(), Error> {
+        self.mark_stopped(|_, job| job.is_process_of(holder)).await
+    }
+
+    async fn mark_stopped(&self, is_meant: impl Fn(&str, &Job) -> bool) -> Result<(), Error> {
+        self.change_list(|list| {
+            for (name, job) in &mut list.jobs {
+                if is_meant(name, job) {
+                    job.entered_at = None;
+                }
+            }
+        })
+        .await
+    }
+
+    async fn change_list<T>(&self, change: impl Fn(&mut SharedLock) -> T) -> Result<T, Error> {
+        for _ in 0..ROUNDS {
+            let (before, version) = self.state.stored_list().await?.unzip();
+            let before = before.unwrap_or_default();
+            let mut list = before.clone();
+            let result = change(&mut list);
+
+            let is_stored = match version.as_ref() {
+                _ if list == before => true,
+                Some(version) if list.jobs.is_empty() => self.state.delete(KEY, version).await?,
+                over => self.state.put(KEY, json::pretty(&list), over).await? != Written::Refused,
+            };
+            if is_stored {
+                return Ok(result);
+            }
+        }
+        Err(Error::Busy {
+            file: self.state.shown(KEY),
+        })
+    }
+}
