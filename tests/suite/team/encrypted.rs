@@ -187,10 +187,6 @@ fn fallbacks_and_the_variable_count_as_with_opentofu() {
 #[ignore = "needs tofu"]
 fn a_key_in_kms_works_as_with_opentofu() {
     let kms = Server::start(&[]);
-    let key = "aHVzaC1kYXRhLWtleS1vZi0zMi1ieXRlcy0wMTIzNDU=";
-    let answer = json!({"Plaintext": key, "CiphertextBlob": "d3JhcHBlZA=="});
-    kms.store().pages.insert("/", (200, answer.to_string()));
-
     let mut folder = Folder::new();
     folder.variables.push(("AWS_ENDPOINT_URL", kms.endpoint()));
     let blocks = r#"key_provider "aws_kms" "main" {
