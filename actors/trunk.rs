@@ -64,7 +64,7 @@ pub struct Trunk {
 
 impl Trunk {
     /// Returns the last finished job, if a commit may lie between that and the job of `holder`.
-    /// It has neither a commit nor a number if no job has finished.
+    /// The result has neither a commit nor a number if no job has finished.
     pub fn skipped_since(&self, holder: &Holder, newest: &Newest) -> Option<Finished> {
         let finished = newest.last_finished().unwrap_or_default();
         let rank = Rank {

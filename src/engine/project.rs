@@ -100,6 +100,17 @@ impl Project {
             .is_some_and(|it| it.asks_to_publish())
     }
 
+    /// Fails if a flag would write an encrypted state into a clear file.
+    ///
+    /// # Errors
+    /// Also fails if the folder can't be read.
+    #[doc(hidden)]
+    pub fn refuse_clear_copy(&self, flag: &str) -> Result<(), Error> {
+        Context::begin(self)
+            .folder()
+            .map_or(Ok(()), |it| it.refuse_clear_copy(flag))
+    }
+
     /// Returns true if the root has a `.cue` file that is part of a specification. A directory
     /// without any configuration is neither this nor a Terraform folder.
     pub fn is_cue(&self) -> bool {

@@ -1,6 +1,6 @@
 //! Builds the proposed new state, from which a provider starts its plan.
 //!
-//! It is a copy of the configuration, in which each computed attribute that was left null inherits
+//! The value copies the configuration, and each computed attribute that was left null inherits
 //! its prior value. Nothing else changes, so the blocks, their keys and their order are always the
 //! configured ones.
 //!

@@ -48,6 +48,8 @@ pub struct Configuration {
     /// The value that each variable of the root was given. A wrong one is an error only where it
     /// is needed.
     pub(crate) values: Vec<Option<Result<Value>>>,
+    /// The variables whose values come from a file that is read without a flag.
+    from_automatic_files: Vec<String>,
     /// The root and one module for each path of calls. Each comes after its caller.
     pub(crate) modules: Vec<Called>,
     pub(crate) warnings: Vec<Diagnostic>,
@@ -155,6 +157,7 @@ impl Configuration {
             host,
             inputs,
             values: Vec::new(),
+            from_automatic_files: Vec::new(),
             modules: vec![root],
             warnings: Vec::new(),
             called_as: None,

@@ -47,7 +47,7 @@ pub(crate) struct Module {
     pub(crate) removed: Vec<Removed>,
     /// The `backend` or `cloud` block.
     pub(crate) backend: Option<Block>,
-    pub(crate) encryption: Option<Block>,
+    pub(crate) encryption: Vec<Block>,
     pub(crate) required_versions: Vec<(String, Span)>,
 }
 
@@ -182,9 +182,7 @@ impl Module {
         self.require_version(body.take("required_version"))?;
         check_edition(body.take("language"), "TF2021")?;
         refuse_experiments(&mut body)?;
-        if let Some(encryption) = body.take_block("encryption")? {
-            self.encryption = Some(encryption);
-        }
+        self.encryption.extend(body.take_block("encryption")?);
 
         for required in body.take_blocks("required_providers", 0)? {
             for argument in required.body.into_arguments()? {

@@ -24,6 +24,8 @@ pub struct KeptState {
     pub lock: Option<Value>,
     /// True if the workspace runs on the server.
     pub runs_remotely: bool,
+    /// True if the server has neither runs nor variables.
+    pub only_stores: bool,
     /// The variables of a variable set.
     pub variables: Vec<&'static str>,
     /// The status for each request whose path ends in a text.
@@ -170,14 +172,21 @@ impl KeptState {
         let data = match (request.method.as_str(), path) {
             ("GET", "ping") => return Response::new(204),
             ("GET", "download") => return self.file(),
-            ("GET", "organizations/acme/entitlement-set") => {
-                resource("entitlement-sets", "acme", json!({"operations": true}))
-            }
+            ("GET", "organizations/acme/entitlement-set") => resource(
+                "entitlement-sets",
+                "acme",
+                json!({"operations": !self.only_stores}),
+            ),
             ("GET", "organizations/acme/workspaces") => json!([self.workspace()]),
             ("GET", "organizations/acme/workspaces/prod" | "workspaces/ws-1") => self.workspace(),
             ("GET", "current-state-version") if self.file.is_some() => version(request),
             ("GET", "current-state-version-outputs") => self.outputs(),
-            ("GET", "vars") => json!([]),
+            ("GET", "tag-bindings") => json!([resource(
+                "tag-bindings",
+                "1",
+                json!({"key": "team", "value": "shop"})
+            )]),
+            ("GET", "vars") if !self.only_stores => json!([]),
             ("GET", "varsets") => json!([resource("varsets", "set-1", json!({}))]),
             ("GET", "varsets/set-1/relationships/vars") => {
                 let variable = |key: &&str| {
@@ -207,6 +216,7 @@ impl KeptState {
     fn workspace(&self) -> Value {
         let attributes = json!({
             "name": "prod",
+            "tag-names": ["web"],
             "locked": self.lock.is_some(),
             "locked-reason": self.lock.as_ref().map(|it| &it["reason"]),
             "execution-mode": if self.runs_remotely { "remote" } else { "local" },

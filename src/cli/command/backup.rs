@@ -9,6 +9,11 @@ use tempfile::NamedTempFile;
 
 /// Writes a file that only its owner can read, unless there is no state yet.
 pub(super) fn write(context: &Context, path: &Path) -> Result<(), Failure> {
+    let target = context.project.root().join(path);
+    if target != Path::new("/dev/null") {
+        context.project.refuse_clear_copy("-backup")?;
+    }
+
     let state = context.project.state()?;
     let Some(text) = state.to_tfstate_with_secrets()? else {
         return Ok(());
@@ -17,7 +22,6 @@ pub(super) fn write(context: &Context, path: &Path) -> Result<(), Failure> {
         context.warn(&format!("{} is not encrypted", path.display()));
     }
 
-    let target = context.project.root().join(path);
     let attempt = || -> io::Result<()> {
         // A device such as /dev/null must not be replaced.
         if target.exists() && !target.is_file() {

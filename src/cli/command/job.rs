@@ -13,7 +13,7 @@ const SEQUENCE: &str = "PRAVO_SEQUENCE";
 pub(super) enum Extent {
     /// The command is no step of a trunk's job, as with `-base`.
     Outside,
-    /// It gives way to a newer job, and supersedes none.
+    /// The command gives way to a newer job, and supersedes none.
     Part,
     Whole,
 }

@@ -4,7 +4,7 @@ use super::{Context, Upstream};
 use crate::kind::folder::{local_file, server};
 use crate::platform;
 use pravo_spec::{ExternalValues, RemoteRead};
-use pravo_state::{Meta, OutputNames, Outputs, Published, StateLocation};
+use pravo_state::{BucketLocation, Meta, OutputNames, Outputs, Published, StateLocation};
 use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
 use std::env::VarError;
 use std::sync::Arc;
@@ -77,10 +77,19 @@ impl Context {
             return Ok(server::read(self, place, host)?);
         }
         if let Some(bucket) = &place.bucket {
-            return Ok(wait(self.new_bucket(bucket, None)?.get(&place.path))?.map(|it| it.bytes));
+            return self.foreign_object(bucket, &place.path);
         }
 
         Ok(local_file::read(self, place)?)
+    }
+
+    /// Reads an object that is not part of the root's own state.
+    pub(crate) fn foreign_object(
+        &self,
+        bucket: &BucketLocation,
+        key: &str,
+    ) -> Result<Option<Vec<u8>>, Unreadable> {
+        Ok(wait(self.file_bucket(bucket)?.get(key))?.map(|it| it.bytes))
     }
 
     /// Returns true if the root is planned together with others.
@@ -105,7 +114,7 @@ impl Context {
     fn foreign_objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, String> {
         Ok(match location {
             StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
-            StateLocation::Bucket(bucket) => self.new_bucket(bucket, None)?,
+            StateLocation::Bucket(bucket) => self.file_bucket(bucket)?,
         })
     }
 

@@ -21,7 +21,7 @@ type Used = Vec<(BucketLocation, Arc<Bucket>)>;
 #[derive(Clone, Default)]
 pub(super) struct Buckets {
     used: Arc<Mutex<Used>>,
-    /// The buckets of Terraform's files, which have no local copy.
+    /// The buckets for single files, which need no local copy.
     of_files: Arc<Mutex<Used>>,
     logins: Logins,
 }
@@ -64,7 +64,7 @@ impl Context {
         Ok(bucket)
     }
 
-    /// Returns the bucket of a file of Terraform, the same one for the whole command.
+    /// Returns a bucket for single files, such as Terraform's, the same one for the whole command.
     pub(crate) fn file_bucket(&self, location: &BucketLocation) -> Result<Arc<Bucket>, String> {
         let mut used = self
             .buckets
@@ -75,7 +75,13 @@ impl Context {
             return Ok(Arc::clone(bucket));
         }
 
-        let bucket = self.new_bucket(location, None)?;
+        // A second connection to the state's own prefix would log in once more.
+        let own = self
+            .used_buckets()
+            .iter()
+            .find(|(known, _)| known == location)
+            .map(|it| Arc::clone(&it.1));
+        let bucket = own.map_or_else(|| self.new_bucket(location, None), Ok)?;
         used.push((location.clone(), Arc::clone(&bucket)));
         Ok(bucket)
     }

@@ -61,6 +61,16 @@ impl Upstream {
 
     /// Returns its name in a saved plan.
     fn key(&self) -> String {
+        if let Self::File(place) = self
+            && let Some(server) = &place.server
+        {
+            return format!("{} {}", self.address(), server.settings_digest);
+        }
+        self.address()
+    }
+
+    /// Returns its name without the settings of a server, as earlier releases have saved it.
+    fn address(&self) -> String {
         match self {
             Self::State(location) => location.full_name(),
             Self::File(place) => {
@@ -147,6 +157,11 @@ impl Context {
     }
 
     fn read_first(&self, upstream: &Upstream) -> Result<(), String> {
+        let saved_earlier = self.reads().outputs.remove(&upstream.address());
+        self.reads()
+            .outputs
+            .extend(saved_earlier.map(|it| (upstream.key(), it)));
+
         if !self.reads().outputs.contains_key(&upstream.key()) {
             let published = self
                 .read_with_planned(upstream)

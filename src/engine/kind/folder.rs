@@ -16,6 +16,7 @@ pub(crate) mod installation;
 pub(crate) mod local_file;
 pub(crate) mod lock;
 mod plugins;
+mod pointer;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
 pub(crate) mod server;
@@ -50,6 +51,7 @@ use pravo_terraform::{Configuration, Inputs};
 use std::collections::HashMap;
 use std::ops::{Deref, RangeInclusive};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
@@ -194,6 +196,10 @@ pub(crate) struct Facts {
     settings: OnceLock<Option<Settings>>,
     /// The server that keeps the workspaces, if there is one.
     server: OnceLock<Option<Server>>,
+    /// True once a server that the team may have left has failed to answer.
+    is_old_server_down: AtomicBool,
+    /// True if OpenTofu would encrypt the state.
+    is_encrypted: OnceLock<bool>,
     /// The texts of the state files that were decrypted, by the digests of those files.
     decrypted: Mutex<HashMap<String, String>>,
 }

@@ -17,6 +17,8 @@ pub(super) struct Written {
     pub(super) id: StateId,
     /// Its settings. If they do not load, `id` is only a guess.
     pub(super) settings: Option<Settings>,
+    /// The state by which readers of its state file know it, if its own lies elsewhere.
+    alias: Option<StateId>,
     /// The paths that a reader may have meant this root by. One may hold [`ANY_WORKSPACE`].
     similar: Vec<String>,
 }
@@ -51,7 +53,11 @@ impl Written {
         }
 
         let similar = locations.iter().map(|it| context.state_id(it).path);
+        let file = settings
+            .as_ref()
+            .and_then(|it| it.backend.as_ref()?.place.tfstate.as_ref());
         Self {
+            alias: file.map(|it| context.state_id(&it.state_beside(&*context))),
             similar: similar.chain([id.path.clone()]).collect(),
             id,
             settings,
@@ -109,6 +115,11 @@ impl Roots {
 
         for (index, guessed) in written.iter().enumerate() {
             writers.entry(guessed.id.clone()).or_insert(index);
+        }
+        for (index, own) in written.iter().enumerate() {
+            if let Some(alias) = &own.alias {
+                writers.entry(alias.clone()).or_insert(index);
+            }
         }
         Error::failed_if_any(errors).map(|()| writers)
     }

@@ -145,6 +145,7 @@ impl StateEditor {
         dry_run: bool,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let context = &Context::begin(&self.project);
+        self.project.refuse_clear_copy("-state-out")?;
         let other = self
             .project
             .with_options(|options| options.state_file = Some(file.to_owned()));

@@ -15,7 +15,7 @@ use pravo_state::terraform::LockInfo;
 use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use url::Url;
 
@@ -38,6 +38,10 @@ pub struct Workspace {
     name: String,
     id: String,
     status: Status,
+    /// False if the server only stores states, and so has no variables.
+    has_runs: bool,
+    /// The workspace as the server has described it.
+    description: Value,
 }
 
 /// The facts about a workspace when it was opened.
@@ -80,15 +84,21 @@ impl Workspace {
         let id = data["id"]
             .as_str()
             .ok_or_else(|| api.odd_answer("a workspace"))?;
+        let stated_mode = attributes["execution-mode"].as_str();
+        let has_runs = api.has_runs(organization);
+        let execution_mode = match stated_mode {
+            Some(mode) if has_runs => mode,
+            None if has_runs && attributes["operations"] != false => "remote",
+            _ => "local",
+        };
         Ok(Self {
+            has_runs,
+            description: data.clone(),
             name: name.to_owned(),
             id: id.to_owned(),
             status: Status {
                 holder: holder_in(attributes),
-                execution_mode: attributes["execution-mode"]
-                    .as_str()
-                    .unwrap_or("remote")
-                    .to_owned(),
+                execution_mode: execution_mode.to_owned(),
                 has_state: !data["relationships"]["current-state-version"]["data"].is_null(),
             },
             api,
@@ -106,6 +116,10 @@ impl Workspace {
     /// # Errors
     /// Fails if a list can't be read.
     pub fn variables(&self) -> Result<BTreeSet<String>, ServerError> {
+        if !self.has_runs {
+            return Ok(BTreeSet::new());
+        }
+
         let api = &self.api;
         let mut all = api.list(&["workspaces", &self.id, "vars"])?;
         for set in api.list(&["workspaces", &self.id, "varsets"])? {
@@ -125,6 +139,54 @@ impl Workspace {
             }
         });
         Ok(names.map(str::to_owned).collect())
+    }
+
+    /// Checks that the workspace has some tags, each with its value if one is given.
+    ///
+    /// # Errors
+    /// Names a tag that is missing.
+    pub fn require_tags(&self, tags: &BTreeMap<String, Option<String>>) -> Result<(), ServerError> {
+        let names = self.description["attributes"]["tag-names"].as_array();
+        let mut missing = Vec::from_iter(tags);
+        missing.retain(|(key, value)| {
+            value.is_some() || !names.is_some_and(|it| it.contains(&json!(key)))
+        });
+
+        // The second list has the tags of the project too. An older server has neither.
+        for list in ["tag-bindings", "effective-tag-bindings"] {
+            if missing.is_empty() {
+                break;
+            }
+            let bindings = match self.api.list(&["workspaces", &self.id, list]) {
+                Err(ServerError::Denied(_)) => continue,
+                other => other?,
+            };
+            for bound in bindings.iter().map(|it| &it["attributes"]) {
+                missing.retain(|(key, value)| {
+                    bound["key"] != **key || value.as_ref().is_some_and(|it| bound["value"] != *it)
+                });
+            }
+        }
+        missing.first().map_or(Ok(()), |(key, _)| {
+            Err(of_another_root(&format!("lacks the tag {key}")))
+        })
+    }
+
+    /// Checks that the workspace is in a project, if the server has projects.
+    ///
+    /// # Errors
+    /// Fails if it is in another, or the token may not see its project.
+    pub fn require_project(&self, name: &str) -> Result<(), ServerError> {
+        let Some(id) = self.description["relationships"]["project"]["data"]["id"].as_str() else {
+            return Ok(());
+        };
+
+        match self.api.get(self.api.url(&["projects", id]))? {
+            Some(project) if project["data"]["attributes"]["name"] == name => Ok(()),
+            _ => Err(of_another_root(&format!(
+                "is not shown in the project {name}"
+            ))),
+        }
     }
 
     /// Asks who holds the lock now.
@@ -232,6 +294,13 @@ impl StateServer for Workspace {
     }
 }
 
+fn of_another_root(difference: &str) -> ServerError {
+    ServerError::Failed(format!(
+        "the workspace {difference} that the cloud block names, so it may belong to another root; \
+         select another workspace"
+    ))
+}
+
 /// Returns the holder of the lock that the attributes of a workspace show.
 fn holder_in(attributes: &Value) -> Option<LockInfo> {
     let reason = attributes["locked-reason"].as_str().unwrap_or_default();
@@ -267,6 +336,12 @@ impl Api {
             client,
             host,
         })
+    }
+
+    /// Returns true unless the server says that it starts no runs for an organization.
+    fn has_runs(&self, organization: &str) -> bool {
+        let rights = self.get(self.url(&["organizations", organization, "entitlement-set"]));
+        !matches!(rights, Ok(Some(it)) if it["data"]["attributes"]["operations"] == false)
     }
 
     fn url(&self, segments: &[&str]) -> Url {

@@ -25,7 +25,7 @@ pub struct Backend {
     pub place: Place,
     /// The position of its block.
     pub position: Option<Position>,
-    /// The position of an `encryption` block, which asks for a sealed state.
+    /// The position of an `encryption` block.
     pub encryption: Option<Position>,
     /// True if `$settings.state` says where pravo's state is, so that it does not follow the place.
     pub is_state_named: bool,

@@ -60,7 +60,8 @@ pub fn settings_of(backend: &str) -> Option<&'static [Setting]> {
         "s3" => S3,
         "azurerm" => AZURE,
         "gcs" => GOOGLE,
-        "cloud" | "remote" => CLOUD,
+        "cloud" => CLOUD,
+        "remote" => REMOTE,
         "consul" => CONSUL,
         "cos" => COS,
         "http" => HTTP,
@@ -247,8 +248,18 @@ const CLOUD: &[Setting] = &[
     place("workspaces.name"),
     place("workspaces.prefix"),
     access("token", Secret),
-    unneeded("workspaces.project"),
-    unneeded("workspaces.tags"),
+    access("workspaces.project", Text).or(&["TF_CLOUD_PROJECT"]),
+    // Terraform also takes a map of keys and values.
+    access("workspaces.tags", List),
+];
+
+/// This backend reads none of the variables of `cloud`.
+const REMOTE: &[Setting] = &[
+    place("hostname").unless_set("app.terraform.io"),
+    place("organization"),
+    place("workspaces.name"),
+    place("workspaces.prefix"),
+    access("token", Secret),
 ];
 
 const CONSUL: &[Setting] = &[

@@ -65,7 +65,7 @@ impl Configuration {
 
     /// Returns the position of the root's `encryption` block.
     pub fn encryption(&self) -> Option<Position> {
-        Some(self.text(ROOT).encryption.as_ref()?.span.start())
+        Some(self.text(ROOT).encryption.first()?.span.start())
     }
 }
 

@@ -5,6 +5,7 @@
 use super::backend::settings;
 use super::constants::Constants;
 use super::{Configuration, ROOT};
+use crate::data::to_plain;
 use crate::error::{Error, Result};
 use crate::source::Source;
 use crate::syntax::{Block, Body, Expression};
@@ -38,12 +39,14 @@ pub struct StateKey {
     pub aad: Vec<u8>,
 }
 
-/// The root's block, with that of the variable laid over it.
+/// The root's block, with those of override files and of the variable laid over it.
 #[derive(Default)]
 struct Merged {
     /// The key providers and the methods, by their addresses.
     blocks: BTreeMap<String, Body>,
     state: Option<Body>,
+    /// Each `enforced` of the state. A later block can't lift an earlier one.
+    enforced: Vec<Expression>,
     remote_states: Vec<Body>,
 }
 
@@ -53,31 +56,60 @@ impl Configuration {
     /// # Errors
     /// Fails if the blocks are wrong.
     pub fn allows_clear_state(&self) -> Result<bool, Vec<Diagnostic>> {
-        let methods = self.merged_encryption()?.methods(Encrypted::OwnState)?;
-        Ok(methods.is_empty() || methods.iter().any(|it| it.starts_with(UNENCRYPTED)))
+        let merged = self.merged_encryption()?;
+        let methods = merged.methods(Encrypted::OwnState)?;
+        let has_clear_method =
+            methods.is_empty() || methods.iter().any(|it| it.starts_with(UNENCRYPTED));
+        Ok(has_clear_method && !self.is_enforced(&merged)?)
+    }
+
+    /// Returns true if OpenTofu would not write the root's own state in the clear.
+    ///
+    /// # Errors
+    /// Fails if the blocks are wrong.
+    pub fn encrypts_state(&self) -> Result<bool, Vec<Diagnostic>> {
+        let merged = self.merged_encryption()?;
+        let methods = merged.methods(Encrypted::OwnState)?;
+        Ok(methods
+            .first()
+            .is_some_and(|it| !it.starts_with(UNENCRYPTED))
+            || self.is_enforced(&merged)?)
     }
 
     /// Returns the keys that may open some state files: that of each method, and then those of its
-    /// fallbacks.
+    /// fallbacks. A key that is wrong or unsupported matters only if no other opens a file.
     ///
     /// # Errors
-    /// Fails if a block is wrong or unsupported, or if a variable that it reads has no value.
-    pub fn state_keys(&self, files: Encrypted) -> Result<Vec<StateKey>, Vec<Diagnostic>> {
+    /// Fails if the blocks are wrong.
+    pub fn state_keys(
+        &self,
+        files: Encrypted,
+    ) -> Result<Vec<Result<StateKey, Vec<Diagnostic>>>, Vec<Diagnostic>> {
         let merged = self.merged_encryption()?;
         let constants = Constants::new(self, ROOT);
 
-        let mut keys = Vec::new();
-        for method in merged.methods(files)? {
-            if !method.starts_with(UNENCRYPTED) {
-                keys.push(merged.key_of(&method, &constants)?);
+        let mut methods = merged.methods(files)?;
+        methods.retain(|it| !it.starts_with(UNENCRYPTED));
+        Ok(methods
+            .iter()
+            .map(|it| Ok(merged.key_of(it, &constants)?))
+            .collect())
+    }
+
+    fn is_enforced(&self, merged: &Merged) -> Result<bool> {
+        let constants = Constants::new(self, ROOT);
+        for expression in &merged.enforced {
+            let value = to_plain(&constants.known(&expression.clone().with_templates()?)?)?;
+            if !matches!(value, Data::Bool(false) | Data::Null) && value.as_str() != Some("false") {
+                return Ok(true);
             }
         }
-        Ok(keys)
+        Ok(false)
     }
 
     fn merged_encryption(&self) -> Result<Merged> {
         let mut merged = Merged::default();
-        if let Some(block) = &self.text(ROOT).encryption {
+        for block in &self.text(ROOT).encryption {
             merged.add(block.body.clone())?;
         }
 
@@ -108,6 +140,7 @@ impl Merged {
 
         if let Some(mut state) = body.take_block("state")? {
             state.body.recognize_blocks("fallback", 0)?;
+            self.enforced.extend(state.body.take("enforced"));
             lay_over(self.state.get_or_insert_default(), state.body);
         }
 

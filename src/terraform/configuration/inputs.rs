@@ -81,6 +81,9 @@ impl Configuration {
                 _ => given.map(|it| it.value_for(variable)),
             };
             self.values.push(value);
+            if from_flag.is_none() && from_files.contains_key(&variable.name) {
+                self.from_automatic_files.push(variable.name.clone());
+            }
         }
         Ok(())
     }
@@ -174,6 +177,14 @@ impl Configuration {
         let unassigned = variables.filter(|(_, value)| value.is_none());
         unassigned
             .map(|(variable, _)| variable.name.as_str())
+            .collect()
+    }
+
+    /// Returns the names of those that get their values from `terraform.tfvars` and its like.
+    pub fn variables_from_automatic_files(&self) -> Vec<&str> {
+        self.from_automatic_files
+            .iter()
+            .map(String::as_str)
             .collect()
     }
 

@@ -78,6 +78,8 @@ fn merge_locals(blocks: &mut [Block], new: Block) -> Result<()> {
 fn merge_settings(blocks: &mut Vec<Block>, mut new: Block) -> Result<()> {
     let required = new.body.take_blocks("required_providers", 0)?;
     let backends = take_backends(&mut new.body)?;
+    // Whoever needs a key merges these blocks.
+    let encryption = new.body.take_block("encryption")?;
 
     for old in blocks.iter_mut().filter(|it| it.name == "terraform") {
         remove_replaced(&mut old.body, &new.body);
@@ -92,7 +94,9 @@ fn merge_settings(blocks: &mut Vec<Block>, mut new: Block) -> Result<()> {
         }
     }
 
-    new.body.blocks.extend(required.into_iter().chain(backends));
+    new.body
+        .blocks
+        .extend(required.into_iter().chain(backends).chain(encryption));
     blocks.push(new);
     Ok(())
 }

@@ -86,6 +86,17 @@ fn the_next_apply_releases_the_lock_of_a_killed_job() {
 }
 
 #[test]
+fn a_job_publishes_the_state_that_it_has_locked() {
+    let shared = folder(Kind::LockFile);
+    let job = shared.start_held("pravo", 1);
+    shared.ends(0, "pravo", "workspace new other");
+    shared.world.write("unfinished.tf", "resource {");
+
+    shared.finish(0, job, 1);
+    assert_free_with(&shared, 1);
+}
+
+#[test]
 fn a_job_on_another_machine_counts_until_its_entry_is_old() {
     let shared = folder(Kind::LockFile);
     let key = format!("{}.pravo/tfstate-lock.json", shared.key());

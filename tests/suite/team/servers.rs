@@ -162,7 +162,11 @@ fn the_variables_and_the_runs_of_a_workspace_are_not_lost_in_silence() {
         "sets variables that have no value here: note\n",
     );
 
+    estate.world.write("terraform.tfvars", "note = \"local\"");
+    has(&estate.ends(0, "plan"), "takes note from a .tfvars file");
+
     server.state().runs_remotely = true;
+    has(&estate.ends(1, "plan"), "have no value here: note");
     estate.ends(0, "plan -var note=new");
     has(
         &estate.ends(1, "apply -auto-approve -var note=new"),
@@ -236,6 +240,130 @@ fn a_team_leaves_the_server_with_one_init() {
     shell(&estate, "rm backend.tf");
     estate.ends(0, "init -migrate-state");
     estate.ends(0, "plan -detailed-exitcode");
+}
+
+#[test]
+fn leaving_a_server_takes_the_saved_login_and_trusts_no_404() {
+    let server = StateServer::start();
+    let estate = on_server("http", &server);
+    estate.ends(
+        0,
+        &format!("init -backend-config=username=ada -backend-config=password={TOKEN}"),
+    );
+    shell(&estate, "rm backend.tf");
+
+    server.state().refusals = vec![("/state", 404)];
+    has(
+        &estate.ends(1, "init -migrate-state"),
+        "the login of the old block may be missing",
+    );
+
+    server.state().refusals.clear();
+    estate.ends(0, "init -migrate-state");
+    estate.ends(0, "plan -detailed-exitcode");
+}
+
+#[test]
+fn a_workspace_needs_the_tags_of_its_block() {
+    let server = StateServer::start();
+    let estate = on_server("cloud", &server);
+    let cases = [
+        (r#"["web", "team"]"#, true),
+        (r#"{ team = "shop" }"#, true),
+        (r#"["web", "db"]"#, false),
+        (r#"{ team = "bank" }"#, false),
+    ];
+
+    for (tags, fits) in cases {
+        let block = backend("cloud", &server).replace("name = \"prod\"", &format!("tags = {tags}"));
+        estate.world.write("backend.tf", block);
+        estate.ends(0, "init -reconfigure");
+
+        let printed = estate.ends(i32::from(!fits), "plan -workspace=prod");
+        has(&printed, if fits { "No changes" } else { "lacks the tag" });
+    }
+}
+
+#[test]
+fn a_server_without_runs_needs_no_execution_mode() {
+    let server = StateServer::start();
+    let estate = on_server("remote", &server);
+    estate
+        .world
+        .write("_pravo.cue", [NAMED_STATE, SETTING].concat());
+    server.state().only_stores = true;
+    server.state().runs_remotely = true;
+
+    estate.ends(0, "apply -auto-approve -var note=new");
+    assert_eq!(file_on(&server), pulled(&estate));
+}
+
+#[test]
+fn the_query_of_an_address_is_neither_shown_nor_saved() {
+    let server = StateServer::start();
+    let estate = on_server("http", &server);
+    let set_query = |query: &str| {
+        estate.world.write(
+            "backend.tf",
+            backend("http", &server).replace("/state", &format!("/state?{query}")),
+        )
+    };
+    estate
+        .world
+        .write("_pravo.cue", [NAMED_STATE, SETTING].concat());
+    set_query("code=hush-query");
+
+    for line in [
+        "init -reconfigure",
+        "plan -var note=new -out=saved",
+        "apply saved",
+    ] {
+        assert!(!estate.ends(0, line).contains("hush-query"), "{line}");
+    }
+    assert_eq!(
+        estate.world.holding(".", "hush-query").len(),
+        1,
+        "only the block has it"
+    );
+
+    set_query("code=other");
+    has(&estate.ends(6, "plan"), "the backend has changed");
+}
+
+#[test]
+fn remote_states_with_other_logins_share_no_answer() {
+    let server = StateServer::start();
+    let estate = on_server("http", &server);
+    let config = settings("http", &server).replace("\"ada\"", "each.key");
+    let block = format!(
+        "for_each = toset([\"ada\", \"bob\"])\nbackend = \"http\"\nconfig = {{\n{config}\n}}"
+    );
+    estate.world.write(
+        "remote.tf",
+        format!("data \"terraform_remote_state\" \"of\" {{\n{block}\n}}"),
+    );
+
+    has(&estate.ends(6, "plan"), "answered 401");
+}
+
+#[test]
+fn a_folder_that_has_left_its_server_needs_neither_its_lock_nor_its_answer() {
+    let server = StateServer::start();
+    let estate = on_server("cloud", &server);
+    estate.world.write("_pravo.cue", NAMED_STATE);
+    estate
+        .world
+        .write("copy.json", file_on(&server).to_string());
+    server.state().lock = Some(json!({"reason": "We have moved"}));
+
+    estate.ends(0, "state import-tfstate copy.json");
+    estate.ends(0, "apply -auto-approve -var note=locked");
+
+    server.state().refusals = vec![("", 503)];
+    has(
+        &estate.ends(0, "apply -auto-approve -var note=down"),
+        "can't tell if Terraform has applied",
+    );
 }
 
 /// Lets pravo and another tool take turns on each kind of server, beside a root that reads it.

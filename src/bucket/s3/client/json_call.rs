@@ -169,10 +169,20 @@ impl Setup {
         match given {
             Some(url) if url.contains("://") => url,
             Some(host) => format!("https://{host}"),
-            None if region.starts_with("cn-") => {
-                format!("https://{name}.{region}.amazonaws.com.cn")
+            None => {
+                let fips = if self.shared.use_fips() == Some(true) {
+                    "-fips"
+                } else {
+                    ""
+                };
+                let domain = match (region.starts_with("cn-"), self.shared.use_dual_stack()) {
+                    (true, Some(true)) => "api.amazonwebservices.com.cn",
+                    (true, _) => "amazonaws.com.cn",
+                    (false, Some(true)) => "api.aws",
+                    (false, _) => "amazonaws.com",
+                };
+                format!("https://{name}{fips}.{region}.{domain}")
             }
-            None => format!("https://{name}.{region}.amazonaws.com"),
         }
     }
 }

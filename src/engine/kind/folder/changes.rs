@@ -36,6 +36,8 @@ impl Folder<'_> {
         {
             return Err(outdated());
         }
+        self.leave_pointer(backend, true)?;
+
         let dialect = self
             .dialect_of_link(opened)
             .unwrap_or_else(|| self.dialect());
@@ -87,7 +89,7 @@ impl Folder<'_> {
         let mut hold = self.hold();
         match &mut *hold {
             Some(hold) => hold.renew(self)?,
-            None => *hold = Some(Hold::begin(self, place, state.clone(), cancel)?),
+            None => *hold = Some(Hold::begin(self, backend, place, state.clone(), cancel)?),
         }
         Ok(())
     }
@@ -116,7 +118,7 @@ impl Folder<'_> {
         let obstacle = if state.is_sealed() || self.wants_seal() {
             "the state is sealed, and Terraform's file would hold its secrets in the clear"
                 .to_owned()
-        } else if self.has_encryption(backend) {
+        } else if self.has_encryption(backend)? {
             "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
         } else if backend.place.tfstate.is_none() {
             format!("pravo can't write to {}", backend.place)

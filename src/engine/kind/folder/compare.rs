@@ -15,6 +15,7 @@ use pravo_store::Records;
 use pravo_terraform::Encrypted;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
@@ -64,14 +65,13 @@ pub(super) fn read_if_changed(
 
 /// Reads the state file, and parses it unless the link knows its version.
 pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Result<Found, Error> {
-    let text = match read_text(context, place, link) {
-        Err(error) if server::is_of_copy(place, link) => {
-            context.warn_once(format!(
-                "pravo can't tell if Terraform has applied since the import: {error}"
-            ));
+    let text = if server::is_of_copy(place, link) {
+        let Some(text) = read_from_old_server(context, place, link) else {
             return Ok(Found::Known);
-        }
-        other => other?,
+        };
+        Some(text)
+    } else {
+        read_text(context, place, link)?
     };
     let Some(text) = text else {
         if link.tfstate.as_ref().is_some_and(|it| it.sha256.is_empty()) {
@@ -96,6 +96,25 @@ pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Re
     file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
     Ok(Found::New(file.into()))
+}
+
+/// Reads the file on a server that the team may have left. After one failure, which is a warning,
+/// the command asks no more.
+fn read_from_old_server(context: &Context, place: &Tfstate, link: &TakeOver) -> Option<String> {
+    let is_down = &context.folder_facts.is_old_server_down;
+    if is_down.load(Ordering::Relaxed) {
+        return None;
+    }
+
+    let mut place = place.clone();
+    place.server.as_mut()?.may_be_gone = true;
+    read_text(context, &place, link).unwrap_or_else(|error| {
+        context.warn(&format!(
+            "pravo can't tell if Terraform has applied since the import: {error}"
+        ));
+        is_down.store(true, Ordering::Relaxed);
+        None
+    })
 }
 
 /// Returns true if pravo has imported or written a text of the state file. A pull writes the file

@@ -42,7 +42,7 @@ impl Folder<'_> {
             .state_keys(files)
             .map_err(Error::Specification)?;
         let mut reasons = Vec::new();
-        for key in &keys {
+        for key in keys.iter().flatten() {
             match self
                 .key_of(&envelope, key)
                 .and_then(|it| envelope.open(&it, &key.aad))
@@ -55,6 +55,12 @@ impl Folder<'_> {
             }
         }
 
+        if let Some(Err(unusable)) = keys.iter().find(|it| it.is_err()) {
+            let tried = reasons.into_iter().map(Diagnostic::error);
+            return Err(Error::Specification(
+                tried.chain(unusable.clone()).collect(),
+            ));
+        }
         if keys.is_empty() {
             reasons.push(
                 "neither an encryption block nor TF_ENCRYPTION has a method for it".to_owned(),
@@ -73,7 +79,7 @@ impl Folder<'_> {
         backend: &Backend,
         place: &Tfstate,
     ) -> Result<(), Error> {
-        if !self.has_encryption(backend)
+        if !self.has_encryption(backend)?
             || self
                 .read_root()?
                 .allows_clear_state()
@@ -85,13 +91,37 @@ impl Folder<'_> {
             "{place} is not encrypted, and the folder asks for encryption"
         ));
         Err(Error::Failed(vec![error.with_help(
-            "if that file is right, add a fallback with the method unencrypted",
+            "if that file is right, add a fallback with the method unencrypted, without enforced",
         )]))
     }
 
-    /// Returns true if the folder or the environment has settings for encryption.
-    pub(super) fn has_encryption(&self, backend: &Backend) -> bool {
-        backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some()
+    /// Returns true if the folder or `TF_ENCRYPTION` wants the root's own state encrypted.
+    pub(super) fn has_encryption(&self, backend: &Backend) -> Result<bool, Error> {
+        let is_mentioned =
+            backend.encryption.is_some() || self.platform.variable("TF_ENCRYPTION").is_some();
+        if !is_mentioned || backend.is_bypassed {
+            return Ok(false);
+        }
+        if let Some(known) = self.folder_facts.is_encrypted.get() {
+            return Ok(*known);
+        }
+
+        let is_encrypted = self
+            .read_root()?
+            .encrypts_state()
+            .map_err(Error::Specification)?;
+        Ok(*self.folder_facts.is_encrypted.get_or_init(|| is_encrypted))
+    }
+
+    /// Fails if a flag would write records of an encrypted state into a clear file.
+    pub(crate) fn refuse_clear_copy(&self, flag: &str) -> Result<(), Error> {
+        match &self.settings()?.backend {
+            Some(backend) if self.has_encryption(backend)? => Err(Error::failed(format!(
+                "the folder asks for encryption, and {flag} would write its state in the clear; \
+                 leave that flag out"
+            ))),
+            _ => Ok(()),
+        }
     }
 
     /// Fails if a state is not sealed, although the folder or an encrypted file asks for that.
@@ -101,7 +131,7 @@ impl Folder<'_> {
         state: &State,
         has_encrypted_file: bool,
     ) -> Result<(), Error> {
-        if state.is_sealed() || backend.encryption.is_none() && !has_encrypted_file {
+        if state.is_sealed() || !has_encrypted_file && !self.has_encryption(backend)? {
             return Ok(());
         }
         let error = Diagnostic::error(format!(

@@ -9,7 +9,7 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::retry;
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_state::holder::random_id;
 use pravo_state::terraform::LockInfo;
 use pravo_state::text::one_line;
@@ -24,9 +24,13 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// The share of one job in Terraform's lock.
 pub(crate) struct Hold {
+    /// The backend as it was when the hold began. The folder may be edited during an apply.
+    pub(crate) backend: Backend,
     place: Tfstate,
     locks: Vec<Lock>,
-    locker: Locker,
+    /// True if the last look at the lock has shown another holder.
+    is_lost: bool,
+    pub(crate) locker: Locker,
     /// The name of the job in the list of the state.
     name: String,
     /// The description of the lock. Its ID is empty until the job is in the list.
@@ -43,12 +47,15 @@ impl Hold {
     /// Takes the lock, or joins the jobs that have it.
     pub(crate) fn begin(
         context: &Context,
+        backend: &Backend,
         place: &Tfstate,
         state: State,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
         let mut hold = Self {
+            backend: backend.clone(),
             place: place.clone(),
+            is_lost: false,
             locks: Lock::all_of(place),
             locker: context.writer(state)?,
             name: random_id(&*context.clock()),
@@ -76,10 +83,12 @@ impl Hold {
             self.own = LockInfo::new(&id, self.locker.holder(), context.now());
         }
 
-        for lock in &mut self.locks {
-            lock.take(context, &self.own)?;
-        }
-        Ok(())
+        let taken = self
+            .locks
+            .iter_mut()
+            .try_for_each(|it| it.take(context, &self.own));
+        self.is_lost = matches!(taken, Err(Error::Locked(_)));
+        taken
     }
 
     /// Enters the list of jobs, and returns the ID of the lock.
@@ -170,6 +179,9 @@ impl Hold {
             context.command("apply"),
             self.place
         );
+        if self.is_lost {
+            return format!("somebody has broken pravo's lock; {next}, or reports a conflict");
+        }
         if self.place.is_local() || !self.locks.iter().any(Lock::is_used) {
             return format!("{next}; do not run Terraform before that");
         }

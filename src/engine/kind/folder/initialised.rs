@@ -135,7 +135,11 @@ impl Initialised {
         };
 
         let flags = self.own.backend.as_ref().filter(|it| it.kind != now.kind);
-        let own = self.own.place.clone();
+        let own = self
+            .own
+            .place
+            .as_ref()
+            .map(|it| self.with_login(context, it));
         let own = own.or_else(|| Some(flags?.place(context, &now.workspace)));
         if let Some(found) = own.and_then(|it| former("pravo was initialised for", it)) {
             return Ok(Some(found));
@@ -155,6 +159,21 @@ impl Initialised {
             }
             _ => Ok(None),
         }
+    }
+
+    /// Gives a remembered place on a server as much of its login as the two tools have saved.
+    fn with_login(&self, context: &Context, place: &Place) -> Place {
+        // Terraform saves the settings of the block too.
+        let theirs = self
+            .terraform
+            .as_ref()
+            .filter(|it| it.place(context, &place.workspace).has_same_backend(place));
+        let flags = self.own.backend.as_ref().filter(|it| it.kind == place.kind);
+        let mut saved = theirs.map(SavedSettings::entries).unwrap_or_default();
+        for (name, value) in flags.map(SavedSettings::entries).unwrap_or_default() {
+            saved.insert(name, value);
+        }
+        place.with_saved_settings(&saved, context)
     }
 
     /// Returns true if the default local state has resources that were not migrated to the present

@@ -1,13 +1,14 @@
 //! Reads the outputs that a `terraform_remote_state` asks for.
 //!
-//! They come from pravo's state beside the state file if pravo has applied there, and else from the
-//! file.
+//! They come from pravo's state if pravo has applied there, and else from the state file. That
+//! state lies beside the file, or a pointer leads to it.
 
+use super::pointer::Pointer;
 use crate::context::{Context, Unreadable, Upstream};
 use crate::tfstate::version_of;
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_state::terraform::Stamp;
-use pravo_state::{Address, OutputNames, Published, Type, json};
+use pravo_state::{Address, OutputNames, Published, StateLocation, Type, json};
 use pravo_terraform::{Encrypted, RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -106,15 +107,22 @@ fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
 
 fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, Unreadable> {
     let bytes = context.foreign_file(place)?;
-    let text = bytes.map(|it| pravo_spec::decode(it).text);
+    let text = bytes
+        .as_deref()
+        .filter(|it| !it.is_empty())
+        .map(|it| pravo_spec::decode(it).text);
     // The words of the JSON reader may quote a secret.
     let file = text
         .as_ref()
         .and_then(|it| serde_json::from_str::<File>(it).ok());
     let stamp = text.as_deref().map(version_of);
 
-    let manager = manager_of(context, place, stamp.as_ref())?;
-    if manager == Manager::Terraform {
+    let manager = match manager_of(context, place, stamp.as_ref()) {
+        // That root may have published in between.
+        Err(_) if context.foreign_file(place)? != bytes => return read(context, place),
+        other => other?,
+    };
+    let (Manager::Folder(location) | Manager::Cue(location)) = &manager else {
         let file = match (file, &text, context.folder()) {
             (None, Some(text), Some(folder)) => {
                 let decrypted = folder.decrypt(place, text, Encrypted::RemoteStates);
@@ -127,19 +135,20 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
             Some(_) => format!("{place} is encrypted, or is not a state file of version 4").into(),
             None => Unreadable::Missing(place.to_string()),
         });
-    }
+    };
 
     let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
-    let location = place.state_beside(context);
     let mut outputs = BTreeMap::new();
-    for (address, output) in context.read_outputs(&location)?.0 {
+    for (address, output) in context.read_outputs(location)?.0 {
         let name = name_of(&address);
         let of_file = earlier.remove(&name).filter(|it| it.value == output.value);
         let recorded = output.kind.as_ref().map(json::type_to_json);
         let kind = recorded.or_else(|| of_file?.kind);
 
         let output = Output {
-            lacks_type: kind.is_none() && output.may_hide_set() && manager == Manager::Folder,
+            lacks_type: kind.is_none()
+                && output.may_hide_set()
+                && matches!(manager, Manager::Folder(_)),
             value: output.value,
             kind,
             sensitive: output.sensitive,
@@ -150,36 +159,47 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 }
 
 /// Says who has the newest outputs of a place.
-#[derive(PartialEq)]
 enum Manager {
     /// Terraform, in its file.
     Terraform,
     /// pravo, for a Terraform folder.
-    Folder,
+    Folder(StateLocation),
     /// pravo, for a root in CUE.
-    Cue,
+    Cue(StateLocation),
 }
 
-/// Finds out if pravo's state beside a file is newer than this version of the file.
+/// Finds out if pravo's state of a file is newer than this version of the file.
 fn manager_of(
     context: &Context,
     place: &Tfstate,
     file: Option<&Stamp>,
 ) -> Result<Manager, Unreadable> {
-    let location = place.state_beside(context);
-    let Some(meta) = context.foreign_meta(&location)? else {
+    let pointer = Pointer::read(context, place)?;
+    let beside = || Ok(Some(place.state_beside(context)));
+    let Some(location) = pointer
+        .as_ref()
+        .map_or_else(beside, |it| it.for_reader(place))?
+    else {
         return Ok(Manager::Terraform);
     };
-    let Some(link) = meta.terraform else {
-        return Ok(Manager::Cue);
+    let Some(meta) = context.foreign_meta(&location)? else {
+        return pointer.map_or(Ok(Manager::Terraform), |it| Err(it.out_of_reach(place)));
     };
+    let Some(link) = meta.terraform else {
+        return Ok(Manager::Cue(location));
+    };
+
     let Some(file) = file else {
-        return Ok(Manager::Folder);
+        // Terraform may have destroyed all that was published there.
+        if link.expects_file() && link.has_written() && !link.is_ahead() {
+            return Err(Unreadable::Missing(place.to_string()));
+        }
+        return Ok(Manager::Folder(location));
     };
     if link.is_superseded_by(file) {
         Ok(Manager::Terraform)
     } else if link.knows(&file.sha256) {
-        Ok(Manager::Folder)
+        Ok(Manager::Folder(location))
     } else {
         Err(format!(
             "both {place} and {location} have changed; make a plan in that root to choose one"

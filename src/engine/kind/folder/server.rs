@@ -13,6 +13,7 @@ use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
 use pravo_state::Diagnostic;
 use pravo_state::meta::TakeOver;
 use pravo_state::terraform::LockInfo;
+use std::time::Duration;
 
 /// The execution mode in which a server starts no run.
 const LOCAL: &str = "local";
@@ -32,7 +33,15 @@ pub(crate) fn read(
     place: &Tfstate,
     server: &Server,
 ) -> Result<Option<Vec<u8>>, ServerError> {
-    connect(context, place, server)?.read()
+    let file = connect(context, place, server)?.read()?;
+    if file.is_none() && server.kind == "http" && !server.has_all_settings {
+        return Err(ServerError::Failed(format!(
+            "it shows no state, but the login of the old block may be missing; set \
+             TF_HTTP_USERNAME and TF_HTTP_PASSWORD, or run {} if there is no state",
+            context.command("init -reconfigure")
+        )));
+    }
+    Ok(file)
 }
 
 /// Connects to the server, and makes some requests.
@@ -110,8 +119,8 @@ impl Folder<'_> {
 
     /// Returns true if the backend is `http` without a lock, so that no write to it is safe.
     pub(super) fn lacks_lock(&self, backend: &Backend) -> bool {
-        on_server(backend).is_some_and(|(place, server)| {
-            server.kind == "http" && http(self, place, server).is_ok_and(|it| !it.has_lock())
+        on_server(backend).is_some_and(|(_, server)| {
+            server.kind == "http" && http(self, server).is_ok_and(|it| !it.has_lock())
         })
     }
 
@@ -127,7 +136,8 @@ impl Folder<'_> {
         };
         let root = self.read_root()?;
         let mut missing = root.unassigned_variables();
-        if missing.is_empty() {
+        let mut overridden = root.variables_from_automatic_files();
+        if missing.is_empty() && overridden.is_empty() {
             return Ok(());
         }
 
@@ -135,15 +145,26 @@ impl Folder<'_> {
             .variables()
             .map_err(|error| failure(place, &error))?;
         missing.retain(|name| on_server.contains(*name));
+        overridden.retain(|name| on_server.contains(*name));
+        if workspace.status().execution_mode != LOCAL {
+            missing.append(&mut overridden);
+        }
+        if !overridden.is_empty() {
+            self.warn_once(format!(
+                "pravo takes {} from a .tfvars file, where a run on the server took the value that {place} sets",
+                overridden.join(", ")
+            ));
+        }
         if missing.is_empty() {
             return Ok(());
         }
+
         let error = Diagnostic::error(format!(
             "{place} sets variables that have no value here: {}",
             missing.join(", ")
         ));
-        let help = "give each its value with -var, with TF_VAR_NAME or in a .tfvars file; pravo reads no \
-             value from the server";
+        let help = "give each its value with -var, -var-file or TF_VAR_NAME; pravo reads no value from \
+ the server, whose runs override terraform.tfvars and *.auto.tfvars";
         Err(Error::Failed(vec![error.with_help(help)]))
     }
 
@@ -193,7 +214,7 @@ fn connect(
 ) -> Result<Box<dyn StateServer>, ServerError> {
     Ok(match workspace(context, place, server)? {
         Some(workspace) => Box::new(workspace),
-        None => Box::new(http(context, place, server)?),
+        None => Box::new(http(context, server)?),
     })
 }
 
@@ -217,23 +238,39 @@ fn workspace(
     }
 
     let token = server.setting("token", context);
-    Workspace::open(
-        &options(context, &InitOptions::default()),
+    let workspace = Workspace::open(
+        &client_options(context, server),
         &place.path,
         token.as_deref(),
-    )
-    .map(Some)
+    )?;
+    if !server.has_one_state {
+        workspace.require_tags(&server.tags)?;
+        if let Some(project) = server.setting("workspaces.project", context) {
+            workspace.require_project(&project)?;
+        }
+    }
+    Ok(Some(workspace))
 }
 
-fn http(context: &Context, place: &Tfstate, server: &Server) -> Result<HttpState, ServerError> {
-    // A place that the folder has only remembered lacks its settings, and its path is the address.
+fn client_options(context: &Context, server: &Server) -> pravo_install::Options {
+    let mut options = options(context, &InitOptions::default());
+    if server.may_be_gone {
+        options.pause = Duration::ZERO;
+    }
+    options
+}
+
+fn http(context: &Context, server: &Server) -> Result<HttpState, ServerError> {
+    let address = server.address().ok_or_else(|| {
+        ServerError::Failed("its address had a query, which pravo does not save; set TF_HTTP_ADDRESS to the whole address".to_owned())
+    })?;
     let text = |name: &str| match name {
-        "address" => Some(server.address().unwrap_or(&place.path).to_owned()),
+        "address" => Some(address.to_owned()),
         _ => server.setting(name, context),
     };
     let settings = HttpSettings {
         text: &text,
         headers: &server.headers,
     };
-    HttpState::new(&options(context, &InitOptions::default()), &settings)
+    HttpState::new(&client_options(context, server), &settings)
 }

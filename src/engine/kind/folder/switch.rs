@@ -233,7 +233,18 @@ impl Switch<'_> {
         refuse_if_locked(context, old.tfstate.as_ref(), None)?;
 
         let mut source = None;
-        for location in self.before.locations_of(context, &old) {
+        let pointed = old
+            .tfstate
+            .as_ref()
+            .map(|it| Folder::of(context).pointed_state(it));
+        let mut locations = self.before.locations_of(context, &old);
+        // The pointer decides, because the folder may remember a copy that was left behind.
+        if let Some(pointed) = pointed.transpose()?.flatten() {
+            let id = context.state_id(&pointed);
+            locations.push(pointed);
+            locations.retain(|it| context.state_id(it) == id);
+        }
+        for location in locations {
             if link(&context.open_as_stored(&location)?).is_some() {
                 source.get_or_insert(Source::State(location));
             }
@@ -320,6 +331,8 @@ impl Switch<'_> {
         }
 
         folder.shelter_state(&backend);
+        let has_changes = link(&context.open_as_stored(&target)?).is_some_and(|it| it.has_changes);
+        folder.point_to(&backend, &target, has_changes)?;
         self.bind(&target, Some(&old), &backend.place)
     }
 

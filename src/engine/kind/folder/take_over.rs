@@ -164,6 +164,8 @@ impl Folder<'_> {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
         }
 
+        self.refuse_second_state(backend, &settings.state)?;
+
         let Some(place) = &backend.place.tfstate else {
             if link.has_finished_import() {
                 return Ok(None);
@@ -210,8 +212,12 @@ impl Folder<'_> {
 
     /// Returns the link that a state has now.
     pub(crate) fn present_link(&self, state: &State) -> Result<TakeOver, Error> {
-        let present = self.wait(State::open_read(Arc::clone(state.objects())))?;
-        Ok(link(&present).cloned().unwrap_or_default())
+        Ok(link(&self.reopen(state)?).cloned().unwrap_or_default())
+    }
+
+    /// Reads the metadata of a state once more.
+    pub(crate) fn reopen(&self, state: &State) -> Result<State, Error> {
+        self.wait(State::open_read(Arc::clone(state.objects())))
     }
 
     /// Returns true if another job has imported or published a file since a state was opened.
@@ -306,7 +312,7 @@ impl Folder<'_> {
         if state.meta().is_none() || !self.has_records(state)? {
             return Ok(false);
         }
-        Ok(link(&self.wait(State::open_read(Arc::clone(state.objects())))?).is_none())
+        Ok(link(&self.reopen(state)?).is_none())
     }
 
     /// Returns a state in memory with the contents of a file, and the link to it.
@@ -343,8 +349,12 @@ impl Folder<'_> {
     }
 
     /// Gives the link of a state the digest of its place, if an earlier release left that out or
-    /// the state was moved by hand.
+    /// the state was moved by hand. A state that lies elsewhere also leaves its pointer.
     pub(crate) fn note_place(&self, backend: &Backend, state: &State) -> Result<(), Error> {
+        if backend.is_state_named {
+            self.leave_pointer(backend, self.present_link(state)?.has_changes)?;
+        }
+
         let digest = Some(backend.place.digest());
         if link(state).is_some_and(|link| link.place != digest) {
             self.wait(state.change_link(|link| {
@@ -368,6 +378,8 @@ impl Folder<'_> {
         let state = self.open(&settings.state)?;
         let link = self.checked_link(backend, &state)?;
 
+        self.refuse_second_state(backend, &settings.state)
+            .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
         let mut file = match read_named(self, backend, path)? {
             Some(file) => file,
             None if prefer.is_some()

@@ -179,6 +179,14 @@ impl Workspaces {
                 context.wait(objects.delete(key, &object.version))?;
             }
         }
+        if let Some(place) = tfstate(&settings).filter(|_| {
+            settings
+                .backend
+                .as_ref()
+                .is_some_and(|it| it.is_state_named)
+        }) {
+            Folder::of(context).store_pointer(place, None)?;
+        }
         remove_directories(context, &settings);
 
         if !resources.is_empty() {

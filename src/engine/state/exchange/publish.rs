@@ -72,7 +72,10 @@ impl Context {
 
     /// Writes the state file, if the root asks for that and the file is out of date.
     pub(crate) fn publish(&self, patience: Duration) -> Result<(), Error> {
-        let Some(folder) = self.folder().filter(Folder::asks_to_publish) else {
+        let Some(folder) = self
+            .folder()
+            .filter(|it| self.hold().is_some() || it.asks_to_publish())
+        else {
             return Ok(());
         };
 
@@ -87,12 +90,13 @@ impl Context {
             "the changes are recorded, but Terraform's state file is not up to date",
         )
         .with_causes(cause.diagnostics());
-        let is_ahead = || {
-            self.read_state()
-                .map_or(true, |it| link(&it).is_some_and(TakeOver::is_ahead))
+        let is_ahead = |hold: &Hold| {
+            folder
+                .present_link(hold.locker.state())
+                .map_or(true, |it| it.is_ahead())
         };
         let help = match hold {
-            Some(hold) if is_ahead() => hold.give_up(self),
+            Some(hold) if is_ahead(&hold) => hold.give_up(self),
             other => {
                 if let Some(Err(failure)) = other.map(|it| it.end(self, &stopped)) {
                     error = error.with_causes(failure.diagnostics());
@@ -115,11 +119,15 @@ fn publish(
     stopped: &mut StoppedJobs,
     patience: Duration,
 ) -> Result<(), Error> {
-    let settings = folder.settings()?;
-    let Some(backend) = settings.backend.as_ref().filter(|it| !it.is_bypassed) else {
+    let (backend, state) = if let Some(hold) = hold {
+        (Some(hold.backend.clone()), hold.locker.state().clone())
+    } else {
+        let settings = folder.settings()?;
+        (settings.backend, folder.open(&settings.state)?)
+    };
+    let Some(backend) = backend.as_ref().filter(|it| !it.is_bypassed) else {
         return Ok(());
     };
-    let state = folder.open(&settings.state)?;
     folder.refuse_to_publish(backend, &state)?;
     let Some(place) = &backend.place.tfstate else {
         return Ok(());
@@ -129,15 +137,19 @@ fn publish(
         folder,
         backend,
         place,
-        location: &settings.state,
+        state: &state,
     };
     let cancel = CancelToken::default();
     retry::within(patience, &cancel, Attempt::OneStep, |_| {
         let hold = match hold {
             Some(hold) => hold.renew(&folder).map(|()| hold)?,
-            None if publisher.is_due(&state)? => {
-                hold.insert(Hold::begin(&folder, place, state.clone(), &cancel)?)
-            }
+            None if publisher.is_due()? => hold.insert(Hold::begin(
+                &folder,
+                backend,
+                place,
+                state.clone(),
+                &cancel,
+            )?),
             None => return Ok(()),
         };
 
@@ -151,7 +163,7 @@ struct Publisher<'a> {
     folder: Folder<'a>,
     backend: &'a Backend,
     place: &'a Tfstate,
-    location: &'a StateLocation,
+    state: &'a State,
 }
 
 /// A file that pravo may replace, and the state as it was opened afterwards.
@@ -165,10 +177,10 @@ struct Present {
 impl Publisher<'_> {
     /// Returns true if a command without changes has to publish, or to release the lock of a
     /// stopped job.
-    fn is_due(&self, state: &State) -> Result<bool, Error> {
+    fn is_due(&self) -> Result<bool, Error> {
         let context = &*self.folder;
-        if let Some(list) = context.wait(state.shared_lock())? {
-            let stopped = context.wait(context.locker(state.clone()).stopped_jobs())?;
+        if let Some(list) = context.wait(self.state.shared_lock())? {
+            let stopped = context.wait(context.locker(self.state.clone()).stopped_jobs())?;
             return Ok(!(takes_turns(self.place) && list.has_running_job(&stopped)));
         }
         let Some(Present { file, state, .. }) = self.read()? else {
@@ -207,7 +219,7 @@ impl Publisher<'_> {
         let context = &*self.folder;
         let mut file = StoredFile::read(context, self.place)?;
         loop {
-            let state = context.open(self.location)?;
+            let state = self.folder.reopen(self.state)?;
             self.folder.refuse_to_publish(self.backend, &state)?;
 
             let text = file.text();
@@ -328,6 +340,7 @@ impl Publisher<'_> {
 
     /// Returns true if checkouts share the state, and each has a file of its own.
     fn is_in_each_checkout(&self) -> bool {
-        self.place.is_local() && matches!(self.location, StateLocation::Bucket(_))
+        let named = self.folder.written_settings().map(|it| &it.state);
+        self.place.is_local() && matches!(named, Some(StateLocation::Bucket(_)))
     }
 }

@@ -15,6 +15,9 @@ use std::fmt;
 /// The settings that tell the states of one kind of backend apart, without any credentials.
 pub(super) type Names = BTreeMap<String, String>;
 
+/// Stands for the query of an address, before its digest. A query may hold a key under any name.
+const HIDDEN_QUERY: &str = "?sha256:";
+
 /// The place of one workspace's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
@@ -25,6 +28,9 @@ pub struct Place {
     /// The state file, unless it is in a backend that pravo never contacts.
     pub tfstate: Option<Tfstate>,
     names: Names,
+    /// A workspace and its digest, if `names` hides a query from which that is computed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    digest_with_query: Option<(String, String)>,
 }
 
 impl Place {
@@ -45,7 +51,51 @@ impl Place {
             names,
             ..Self::unknown(kind)
         };
-        Ok(place.in_workspace(workspace))
+        let mut place = place.in_workspace(workspace);
+
+        let hidden = place.names_without_query();
+        if hidden != place.names {
+            place.digest_with_query = Some((workspace.to_owned(), place.digest()));
+            place.names = hidden;
+        }
+        Ok(place)
+    }
+
+    /// Earlier releases remembered the query itself.
+    fn names_without_query(&self) -> Names {
+        let mut names = self.names.clone();
+        if let Some(address) = names
+            .get_mut("address")
+            .filter(|it| !it.contains(HIDDEN_QUERY))
+            && let Some((start, query)) = address.split_once('?')
+        {
+            *address = format!("{start}{HIDDEN_QUERY}{}", sha256_hex(query.as_bytes()));
+        }
+        names
+    }
+
+    /// Gives a remembered place on a server the settings that `init` has saved. Those of the block
+    /// are lost, so the login may still be incomplete.
+    pub fn with_saved_settings(&self, saved: &Entries, host: &dyn Host) -> Self {
+        let mut settings = saved.clone();
+        for (name, value) in &self.names {
+            if settings.get(name).is_none() && !value.contains(HIDDEN_QUERY) {
+                settings.insert(name.as_str(), value.as_str().into());
+            }
+        }
+        let restored = Self::new(&self.kind, &settings, host, &self.workspace).ok();
+        let restored = restored
+            .filter(|it| it.has_same_backend(self))
+            .and_then(|it| it.tfstate?.server);
+
+        let mut place = self.clone();
+        if let Some(server) = place.tfstate.as_mut().and_then(|it| it.server.as_mut())
+            && let Some(restored) = restored.filter(|_| !server.has_all_settings)
+        {
+            *server = restored;
+            server.has_all_settings = false;
+        }
+        place
     }
 
     /// Returns a place of which only the type of the backend is known.
@@ -55,6 +105,7 @@ impl Place {
             workspace: "default".to_owned(),
             tfstate: None,
             names: Names::new(),
+            digest_with_query: None,
         }
     }
 
@@ -117,7 +168,7 @@ impl Place {
 
     /// Returns true if two places differ at most in their workspaces.
     pub fn has_same_backend(&self, other: &Self) -> bool {
-        self.kind == other.kind && self.names == other.names
+        self.kind == other.kind && self.names_without_query() == other.names_without_query()
     }
 
     /// Returns the names of the settings in which two places of one kind of backend differ.
@@ -138,6 +189,13 @@ impl Place {
 
     /// Returns the digest that a state keeps of its place. It must stay the same in all releases.
     pub fn digest(&self) -> String {
+        if let Some((_, digest)) = self
+            .digest_with_query
+            .as_ref()
+            .filter(|it| it.0 == self.workspace)
+        {
+            return digest.clone();
+        }
         let parts = serde_json::json!([self.kind, self.names, self.workspace]);
         sha256_hex(parts.to_string().as_bytes())
     }

@@ -3,6 +3,8 @@
 use super::Tfstate;
 use super::place::Names;
 use super::written::{self, Written};
+use pravo_state::hash::sha256_hex;
+use pravo_state::json;
 use pravo_state::meta::{SettingKind, settings_of};
 use pravo_terraform::Host;
 use serde::{Deserialize, Serialize};
@@ -22,6 +24,18 @@ pub struct Server {
     /// The headers to send with each request.
     #[serde(skip)]
     pub headers: BTreeMap<String, String>,
+    /// The tags that a workspace must have, each with its value if that counts too.
+    #[serde(skip)]
+    pub tags: BTreeMap<String, Option<String>>,
+    /// The digest of the written settings. A server may choose the state by any of them.
+    #[serde(skip)]
+    pub settings_digest: String,
+    /// True if the settings are those of a block, and none has been lost by saving the place.
+    #[serde(skip)]
+    pub has_all_settings: bool,
+    /// True if the team has left the server, so that no request waits for it to come back.
+    #[serde(skip)]
+    pub may_be_gone: bool,
     #[serde(skip)]
     written: BTreeMap<String, String>,
 }
@@ -44,7 +58,15 @@ impl Server {
     }
 
     fn new(kind: &str, settings: &Written<'_>, has_one_state: bool) -> Self {
+        let values = settings
+            .values
+            .iter()
+            .map(|(name, it)| (name, json::to_plain(it).ok()));
         let mut server = Self {
+            tags: BTreeMap::new(),
+            settings_digest: sha256_hex(json::pretty(&BTreeMap::from_iter(values)).as_bytes()),
+            has_all_settings: true,
+            may_be_gone: false,
             kind: kind.to_owned(),
             has_one_state,
             refusal: None,
@@ -59,6 +81,18 @@ impl Server {
         written::check_all(settings)?;
 
         self.headers = settings.map("headers")?;
+        self.tags = match settings.map("workspaces.tags") {
+            Ok(pairs) => pairs
+                .into_iter()
+                .map(|(key, value)| (key, Some(value)))
+                .collect(),
+            Err(_) => settings
+                .list("workspaces.tags")?
+                .into_iter()
+                .map(|key| (key, None))
+                .collect(),
+        };
+
         for row in settings
             .rows
             .iter()
@@ -79,10 +113,10 @@ impl fmt::Debug for Server {
 }
 
 /// Returns the state file of the default workspace, if the backend is a server and its place is
-/// complete. Its path is its URL without credentials, or `HOST/ORGANIZATION/WORKSPACE`.
+/// complete. Its path is its URL without a login or a query, or `HOST/ORGANIZATION/WORKSPACE`.
 pub(super) fn locate(kind: &str, settings: &Written<'_>, names: &Names) -> Option<Tfstate> {
     let (path, has_one_state) = match kind {
-        "http" => (names.get("address")?.clone(), true),
+        "http" => (names.get("address")?.split('?').next()?.to_owned(), true),
         "cloud" | "remote" => {
             let start = format!("{}/{}/", names.get("hostname")?, names.get("organization")?);
             let name = names.get("workspaces.name");

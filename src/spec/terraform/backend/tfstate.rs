@@ -192,6 +192,10 @@ impl fmt::Display for Tfstate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.bucket {
             Some(bucket) => write!(f, "{bucket}/{}", self.path),
+            // Earlier releases remembered an address with its query.
+            None if self.server.is_some() => {
+                f.write_str(self.path.split('?').next().unwrap_or_default())
+            }
             None => f.write_str(&self.path),
         }
     }
