@@ -91,7 +91,7 @@ pub(crate) fn quoted_lines(
         .first()
         .filter(|it| !holds_only_values(&it.start.file))?;
     let source = read(&label.start.file)?;
-    let shown = Blanked::new(&source, mistake);
+    let shown = Blanked::new(&label.start.file, &source, mistake);
     let span = shown.range(range(&source, label)?);
 
     let start = shown
@@ -157,7 +157,7 @@ fn excerpt(
         return None;
     }
     let source = read(&first.file)?;
-    let shown = Blanked::new(&source, mistake);
+    let shown = Blanked::new(&first.file, &source, mistake);
 
     let mut snippet = Snippet::source(&shown.text);
     for label in labels {

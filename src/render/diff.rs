@@ -3,13 +3,19 @@
 //! Columns 1 to 3 hold the glyph, right-aligned; content starts at column 5 and goes in by 4 for
 //! each level.
 
+mod hidden;
+
 use super::lines::{self, Lists};
 use super::text;
+use hidden::Hidden;
 use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
 use std::collections::BTreeSet;
 
 /// Attributes that tell which object a change is about, so they are shown even if unchanged.
 const IDENTIFYING: [&str; 2] = ["id", "name"];
+
+/// The path of a whole object.
+pub(crate) const TOP: &AttributePath = &AttributePath(Vec::new());
 
 /// The change that a line shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -142,7 +148,7 @@ pub(crate) struct Slot<'p, 'a> {
     /// Its schema.
     pub(crate) shape: Shape<'a>,
     /// Its path below the node.
-    pub(crate) path: &'p str,
+    pub(crate) path: &'p AttributePath,
     /// Its indentation level.
     pub(crate) depth: usize,
     /// The text before it.
@@ -155,8 +161,8 @@ pub(crate) struct Slot<'p, 'a> {
 pub(crate) struct Differ {
     /// The lines so far.
     pub(crate) lines: Vec<Line>,
-    /// Paths that force a replacement, in CUE's form, that no line has named yet.
-    pub(crate) replace: BTreeSet<String>,
+    /// Paths that force a replacement, and that no line has named yet.
+    pub(crate) replace: BTreeSet<AttributePath>,
     /// True if equal fields of the object itself are left out.
     pub(crate) hide_equal: bool,
     /// If true, unchanged parts are shown however long or empty they are.
@@ -164,8 +170,8 @@ pub(crate) struct Differ {
     /// If true, sensitive values are shown like any other.
     pub(crate) shows_secrets: bool,
 
-    /// The names on the way to values that are never shown, whatever the schema says.
-    hidden: BTreeSet<Vec<String>>,
+    /// The values that are never shown, whatever the schema says.
+    hidden: Hidden,
 }
 
 /// The value before and after; an absent side is a creation or a removal.
@@ -235,7 +241,7 @@ pub(crate) fn plain(data: &Data) -> &Data {
 
 impl Differ {
     /// A differ without lines; `replace` names the paths that force a replacement.
-    pub(crate) fn new(replace: BTreeSet<String>) -> Self {
+    pub(crate) fn new(replace: BTreeSet<AttributePath>) -> Self {
         Self {
             lines: Vec::new(),
             replace,
@@ -243,19 +249,20 @@ impl Differ {
             verbose: false,
             shows_secrets: false,
 
-            hidden: BTreeSet::new(),
+            hidden: Hidden::default(),
         }
     }
 
-    /// Never shows what these paths lead to, in whichever element of a list it stands: elements may
-    /// have moved.
-    pub(crate) fn hide<'p>(&mut self, paths: impl Iterator<Item = &'p AttributePath>) {
-        self.hidden.extend(paths.map(names));
-    }
-
-    fn hides(&self, path: &str) -> bool {
-        !self.hidden.is_empty()
-            && AttributePath::parse(path).is_some_and(|path| self.hidden.contains(&names(&path)))
+    /// Never shows what these paths lead to in either of two objects.
+    pub(crate) fn hide<'p>(
+        &mut self,
+        paths: impl Iterator<Item = &'p AttributePath>,
+        objects: Pair<'_>,
+        shape: Shape<'_>,
+    ) {
+        for path in paths {
+            self.hidden.add(path, objects, shape);
+        }
     }
 
     /// The fields of a struct or map, one after another in the order of their names.
@@ -263,7 +270,7 @@ impl Differ {
         &mut self,
         pair: Pair<'a>,
         shape: Shape<'a>,
-        path: &str,
+        path: &AttributePath,
         depth: usize,
     ) {
         let in_map = is_map(shape);
@@ -278,9 +285,7 @@ impl Differ {
                 }
             })
             .filter(|(_, pair)| in_map || !pair.is_null())
-            .filter(|(_, pair)| {
-                !(self.hide_equal && path.is_empty() && pair.glyph() == Glyph::None)
-            })
+            .filter(|(_, pair)| !(self.hide_equal && path == TOP && pair.glyph() == Glyph::None))
             .collect();
         let both = pair.before.is_some() && pair.after.is_some();
         let widest = |names: &mut dyn Iterator<Item = &str>| {
@@ -311,7 +316,9 @@ impl Differ {
             }
             let lines = self.capture(|differ| match (pair.before, pair.after) {
                 (Some(before), Some(after))
-                    if in_map && before.is_null() != after.is_null() && !differ.masks(slot) =>
+                    if in_map
+                        && before.is_null() != after.is_null()
+                        && !differ.masks(pair, slot) =>
                 {
                     lines::replaced(differ, before, after, slot);
                 }
@@ -320,7 +327,7 @@ impl Differ {
             rendered.push((unchanged && !IDENTIFYING.contains(&name), lines));
         }
         // An unchanged struct inside a change is folded as a whole instead.
-        let may_fold = !self.verbose && (path.is_empty() || pair.glyph() != Glyph::None);
+        let may_fold = !self.verbose && (path == TOP || pair.glyph() != Glyph::None);
         let foldable = || rendered.iter().filter(|(foldable, _)| *foldable);
         let length: usize = foldable().map(|(_, lines)| lines.len()).sum();
         let folds = may_fold && length > lines::MAX_UNCHANGED_LINES;
@@ -342,9 +349,21 @@ impl Differ {
     }
 
     /// Returns true if the value in a slot must not be shown.
-    pub(crate) fn masks(&self, slot: Slot<'_, '_>) -> bool {
-        let is_sensitive = || slot.shape.sensitive() || self.hides(slot.path);
+    pub(crate) fn masks(&self, pair: Pair<'_>, slot: Slot<'_, '_>) -> bool {
+        let is_sensitive = || slot.shape.sensitive() || self.hidden.covers(slot.path, pair);
         slot.shape.write_only() || !self.shows_secrets && is_sensitive()
+    }
+
+    /// Returns true if an element of the list in a slot must not be shown.
+    pub(crate) fn masks_element(&self, items: &[Data], slot: Slot<'_, '_>) -> bool {
+        items.iter().enumerate().any(|(index, item)| {
+            let pair = Pair {
+                before: None,
+                after: Some(item),
+            };
+            let path = &slot.path.then(PathStep::Index(index));
+            self.masks(pair, Slot { path, ..slot })
+        })
     }
 
     /// Returns true if an unchanged attribute is left out because it is empty. A sensitive one
@@ -357,12 +376,16 @@ impl Differ {
             Data::Map(entries) => entries.values().all(|value| plain(value).is_null()),
             _ => false,
         };
-        is_empty && !self.verbose && !self.masks(slot)
+        let pair = Pair {
+            before: None,
+            after: Some(value),
+        };
+        is_empty && !self.verbose && !self.masks(pair, slot)
     }
 
     /// Renders one value in its slot.
     pub(crate) fn value<'a>(&mut self, pair: Pair<'a>, slot: Slot<'_, 'a>) {
-        if self.masks(slot) {
+        if self.masks(pair, slot) {
             return self.masked(pair, slot);
         }
         let glyph = pair.glyph();
@@ -424,7 +447,7 @@ impl Differ {
     }
 
     /// Returns the words of a line whose path forces a replacement; each path is named once.
-    pub(crate) fn suffix(&mut self, path: &str) -> &'static str {
+    pub(crate) fn suffix(&mut self, path: &AttributePath) -> &'static str {
         if self.replace.remove(path) {
             " # forces replacement"
         } else {
@@ -436,15 +459,6 @@ impl Differ {
     pub(crate) fn push(&mut self, glyph: Glyph, depth: usize, text: String) {
         self.lines.push(Line { glyph, depth, text });
     }
-}
-
-/// Returns the names on a path, without indexes.
-fn names(path: &AttributePath) -> Vec<String> {
-    let steps = path.0.iter().filter_map(|step| match step {
-        PathStep::Attribute(name) | PathStep::Key(name) => Some(name.clone()),
-        PathStep::Index(_) => None,
-    });
-    steps.collect()
 }
 
 /// Returns true if the names of a value are keys of the user's own.
@@ -462,13 +476,15 @@ pub(crate) fn is_map(shape: Shape<'_>) -> bool {
 }
 
 /// Returns the path of a field: `path.name`, or `path["name"]` for the key of a map.
-pub(crate) fn join(path: &str, name: &str, in_map: bool) -> String {
-    match (path.is_empty(), in_map) {
-        (true, _) => text::label(name),
-        (false, true) => format!("{path}[{}]", text::quote(name)),
-        (false, false) => format!("{path}.{}", text::label(name)),
-    }
+pub(crate) fn join(path: &AttributePath, name: &str, in_map: bool) -> AttributePath {
+    path.then(if in_map && path != TOP {
+        PathStep::Key(name.to_owned())
+    } else {
+        PathStep::Attribute(name.to_owned())
+    })
 }
 
+#[cfg(test)]
+mod properties;
 #[cfg(test)]
 mod tests;

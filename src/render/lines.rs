@@ -7,7 +7,7 @@ pub(crate) use strings::{changed_string, json_value};
 
 use super::diff::{Differ, Glyph, Pair, Slot, is_map, plain};
 use super::text;
-use pravo_state::Data;
+use pravo_state::{Data, PathStep};
 
 /// The maximum number of lines of an unchanged part before it is counted instead of shown.
 pub(crate) const MAX_UNCHANGED_LINES: usize = 8;
@@ -113,7 +113,7 @@ fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], slot: Sl
         depth, head, tail, ..
     } = slot;
     let flat: Option<Vec<String>> = items.iter().map(one_line).collect();
-    if let Some(flat) = flat {
+    if let Some(flat) = flat.filter(|_| !differ.masks_element(items, slot)) {
         let line = format!("{head}[{}]{tail}", flat.join(", "));
         if 4 + 4 * depth + line.chars().count() <= WIDTH {
             let suffix = differ.suffix(slot.path);
@@ -129,7 +129,7 @@ fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], slot: Sl
 }
 
 fn element<'a>(differ: &mut Differ, pair: Pair<'a>, index: usize, slot: Slot<'_, 'a>) {
-    let path = format!("{}[{index}]", slot.path);
+    let path = slot.path.then(PathStep::Index(index));
     let shape = slot.shape.element(index);
     let depth = slot.depth + 1;
     differ.value(

@@ -35,6 +35,8 @@ pub struct Report {
     pub refusals: Vec<String>,
     /// All warnings about it, including its own.
     pub warnings: Vec<String>,
+    /// The text of the drift that it accepts, which may be empty.
+    pub drift: String,
     /// Further facts as a label and a value, such as its approvals and the command to apply it.
     pub facts: Vec<(&'static str, String)>,
 }
@@ -128,6 +130,14 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
         .into_iter()
         .map(|text| folded("Outputs and policies", &text));
     page.section("", "diff of outputs and policies", rest);
+    let drift = Some(&report.drift).filter(|text| !text.is_empty());
+    page.section(
+        "",
+        "diff of the drift",
+        drift
+            .into_iter()
+            .map(|text| folded("Changed outside pravo", text)),
+    );
     let all = || destroys.iter().chain(&others);
     let diffs = all().map(|change| {
         let summary = format!(

@@ -13,11 +13,14 @@
 mod cue;
 mod terraform;
 
+use super::diff::Pair;
 use super::paint::Paint;
 use super::signs::Signs;
+use super::text;
 use cue::Cue;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::reason::Wording;
+use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, ReadKind};
 use pravo_state::Syntax;
 use pravo_state::command::{PlannedCommand, When};
@@ -25,8 +28,9 @@ use pravo_state::policy::PolicyChange;
 use terraform::Terraform;
 
 /// Returns the text of a plan.
-pub fn plan(plan: &Plan, style: Style) -> String {
-    let mut out = String::new();
+pub fn plan(saved: &Saved, style: Style) -> String {
+    let plan = &saved.plan;
+    let mut out = drift_with(saved, style, Signs::Indented);
     if plan.shows_anything() {
         let notation = notation(plan.header.syntax, style, Signs::Indented);
 
@@ -83,6 +87,9 @@ trait Notation {
     /// Writes what changes in an object and in its lifecycle settings, if anything does.
     fn push_diff(&self, out: &mut String, change: &Change);
 
+    /// Writes the differences between any two objects of a resource.
+    fn push_objects(&self, out: &mut String, change: &Change, pair: Pair<'_>);
+
     /// Writes the outputs that change, below a heading.
     fn push_outputs(&self, out: &mut String, plan: &Plan);
 }
@@ -114,6 +121,39 @@ pub fn other_changes(plan: &Plan, style: Style) -> String {
     let mut out = String::new();
     push_other_changes(&mut out, plan, &*notation, style);
     out
+}
+
+/// Renders the drift that a plan with `-refresh-only` accepts.
+pub fn drift(saved: &Saved, style: Style) -> String {
+    drift_with(saved, style, Signs::AtMargin)
+}
+
+fn drift_with(saved: &Saved, style: Style, signs: Signs) -> String {
+    let syntax = saved.plan.header.syntax;
+    let notation = notation(syntax, style, signs);
+
+    let mut out = String::new();
+    for change in &saved.plan.drift {
+        let subject = syntax.subject(&change.address, change.mode, &change.type_name);
+        let outcome = if change.gone {
+            "has been deleted"
+        } else {
+            "has changed"
+        };
+        push_heading(&mut out, &subject, outcome, style.paint);
+        notation.push_objects(&mut out, change, drifted_objects(saved, change));
+        out.push('\n');
+    }
+    out
+}
+
+/// Returns the object of a resource as it was recorded, and as it was read.
+pub(crate) fn drifted_objects<'a>(saved: &'a Saved, change: &'a Change) -> Pair<'a> {
+    let present = change.before.as_deref();
+    Pair {
+        before: saved.before_drift.get(&change.address).or(present),
+        after: present.filter(|_| !change.gone),
+    }
 }
 
 /// Counts the policies that a plan changes. The text is empty if there are none.
@@ -239,6 +279,6 @@ pub(crate) fn push_policy(out: &mut String, change: &PolicyChange, style: Style)
 }
 
 fn push_heading(out: &mut String, subject: &str, outcome: &str, paint: Paint) {
-    let heading = paint.bold(&format!("# {subject} {outcome}"));
+    let heading = paint.bold(&format!("# {} {outcome}", text::visible(subject)));
     out.push_str(&format!("  {heading}\n"));
 }

@@ -9,7 +9,7 @@ pub mod diagnostic;
 pub(crate) mod blocks;
 mod plan;
 mod state;
-mod values;
+pub(crate) mod values;
 
 pub(crate) use plan::counts_line;
 pub use plan::plan;
@@ -18,7 +18,7 @@ pub use state::resource;
 use crate::diff::Differ;
 use crate::paint::Paint;
 use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, Mode};
+use pravo_state::{Address, AttributePath, Mode};
 use std::collections::BTreeSet;
 
 /// The options for rendering.
@@ -34,7 +34,7 @@ pub struct Style {
 
 impl Style {
     /// Returns a differ in this style. `replace` names the paths that force a replacement.
-    fn differ(self, replace: BTreeSet<String>) -> Differ {
+    fn differ(self, replace: BTreeSet<AttributePath>) -> Differ {
         let mut differ = Differ::new(replace);
         differ.verbose = self.verbose;
         differ.shows_secrets = self.shows_secrets;

@@ -1,7 +1,9 @@
 //! Pieces of text for people: values and labels as CUE, counts, lists and durations.
 
 use pravo_state::Data;
-use pravo_state::address::push_label;
+use pravo_state::address::is_identifier;
+use std::ops::RangeInclusive;
+use unicode_general_category::{GeneralCategory, get_general_category};
 
 // The crates below need these for their messages too.
 pub use pravo_plan::some_of;
@@ -9,6 +11,19 @@ pub use pravo_state::diagnostic::{shell_word, with_version};
 pub use pravo_state::json::pretty as pretty_json;
 pub use pravo_state::text::one_line;
 pub use pravo_state::time::brief_span;
+
+/// The letters, marks and symbols that have no shape: fillers, and selectors of variants.
+const BLANK: [RangeInclusive<char>; 9] = [
+    '\u{34f}'..='\u{34f}',
+    '\u{115f}'..='\u{1160}',
+    '\u{17b4}'..='\u{17b5}',
+    '\u{180b}'..='\u{180f}',
+    '\u{2800}'..='\u{2800}',
+    '\u{3164}'..='\u{3164}',
+    '\u{fe00}'..='\u{fe0f}',
+    '\u{ffa0}'..='\u{ffa0}',
+    '\u{e0100}'..='\u{e01ef}',
+];
 
 /// A string as a CUE literal in double quotes, on one line.
 pub fn quote(text: &str) -> String {
@@ -38,19 +53,59 @@ fn push_escaped(out: &mut String, text: &str, quotes: bool) {
             '\u{8}' => out.push_str("\\b"),
             '\u{b}' => out.push_str("\\v"),
             '\u{c}' => out.push_str("\\f"),
-            other if other.is_control() || other == '\u{feff}' => {
-                out.push_str(&format!("\\u{:04x}", other as u32));
-            }
+            other if is_invisible(other) => out.push_str(&by_number(other)),
             other => out.push(other),
         }
     }
 }
 
+fn by_number(character: char) -> String {
+    match u32::from(character) {
+        number @ ..=0xffff => format!("\\u{number:04x}"),
+        number => format!("\\U{number:08x}"),
+    }
+}
+
+/// Returns true for a character that a reader can't see, or can't tell from a space.
+pub(crate) fn is_invisible(character: char) -> bool {
+    use GeneralCategory::{
+        Control, Format, LineSeparator, ParagraphSeparator, PrivateUse, SpaceSeparator, Unassigned,
+    };
+
+    match get_general_category(character) {
+        SpaceSeparator => character != ' ',
+        Control | Format | LineSeparator | ParagraphSeparator | PrivateUse | Unassigned => true,
+        _ => BLANK.iter().any(|it| it.contains(&character)),
+    }
+}
+
+/// Returns a line without quotes, in which such characters are escaped.
+pub(crate) fn visible(line: &str) -> String {
+    let mut out = String::with_capacity(line.len());
+    for character in one_line(line).chars() {
+        if is_invisible(character) {
+            out += &by_number(character);
+        } else {
+            out.push(character);
+        }
+    }
+    out
+}
+
+/// Escapes a space at the end of a line.
+pub(crate) fn with_visible_end(line: String) -> String {
+    line.strip_suffix(' ')
+        .map(|rest| rest.to_owned() + &by_number(' '))
+        .unwrap_or(line)
+}
+
 /// A label as CUE writes it: bare where it is an identifier, quoted where not.
 pub fn label(name: &str) -> String {
-    let mut out = String::new();
-    push_label(&mut out, name);
-    out
+    if is_identifier(name) && !name.contains(is_invisible) {
+        name.to_owned()
+    } else {
+        quote(name)
+    }
 }
 
 /// A value without structure on one line; `None` for a list or map with content.

@@ -55,7 +55,7 @@ impl PlanDocument {
     /// Renders the changes and the closing lines, as `pravo plan` writes them to standard output.
     /// Show [`PlanDocument::warnings`] beside it, unless your listener has shown them.
     pub fn to_text(&self, options: TextOptions) -> String {
-        plan::plan(self.plan(), options.style())
+        plan::plan(&self.saved, options.style())
     }
 
     /// Renders the plan of a Terraform folder as `tofu plan` does.
@@ -106,6 +106,7 @@ impl PlanDocument {
         Report {
             refusals: self.verdict.refusals.clone(),
             warnings: self.warnings(),
+            drift: plan::drift(&self.saved, plan::Style::default()),
             facts: self.facts(),
         }
     }

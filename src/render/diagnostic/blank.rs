@@ -5,7 +5,7 @@
 //! nothing around it suggests a secret.
 
 use pravo_state::Diagnostic;
-use pravo_state::diagnostic::tokens::{Kind, Token, tokens};
+use pravo_state::diagnostic::tokens::{Kind, Token, interpolation_length, tokens};
 use std::ops::Range;
 
 /// The maximum number of bytes of a string that is shown without a reason, not counting its
@@ -36,9 +36,16 @@ const DECLARATIONS: [&str; 8] = [
 /// Returns true for a file of values, in which even a bare word may be a secret.
 pub(super) fn holds_only_values(file: &str) -> bool {
     let name = file.rsplit('/').next().unwrap_or(file);
-    let is_code = [".cue", ".tf", ".tofu", ".tftest.hcl", ".tofutest.hcl"]
-        .iter()
-        .any(|end| name.ends_with(end));
+    let is_code = [
+        ".cue",
+        ".tf",
+        ".tofu",
+        ".tftest.hcl",
+        ".tofutest.hcl",
+        "pravo.hcl",
+    ]
+    .iter()
+    .any(|end| name.ends_with(end));
     !is_code || name == "secrets.cue"
 }
 
@@ -50,22 +57,24 @@ pub(super) struct Blanked {
 }
 
 impl Blanked {
-    pub(super) fn new(source: &str, mistake: &Diagnostic) -> Self {
+    pub(super) fn new(file: &str, source: &str, mistake: &Diagnostic) -> Self {
         let mut text = String::with_capacity(source.len());
         let mut replaced = Vec::new();
         let mut copied = 0;
-        for token in hidden_tokens(source, mistake) {
-            let from = token.start + opening_length(&token);
-            text.push_str(&source[copied..from]);
+
+        let has_templates = !file.ends_with(".cue");
+        let hidden = hidden_tokens(source, mistake);
+        for (range, placeholder) in hidden
+            .iter()
+            .flat_map(|it| literal_parts(it, has_templates))
+        {
+            text.push_str(&source[copied..range.start]);
             let start = text.len();
-            text.push_str(match token.kind {
-                Kind::String if from > token.start => "",
-                Kind::String => "\"…\"",
-                _ => "…",
-            });
-            text.push_str(&"\n…".repeat(token.text.matches('\n').count()));
-            replaced.push((from..token.end(), start..text.len()));
-            copied = token.end();
+            text.push_str(placeholder);
+            text.push_str(&"\n…".repeat(source[range.clone()].matches('\n').count()));
+
+            copied = range.end;
+            replaced.push((range, start..text.len()));
         }
         text.push_str(&source[copied..]);
         Self { text, replaced }
@@ -84,6 +93,53 @@ impl Blanked {
         };
         moved..moved
     }
+}
+
+/// Returns the ranges of a hidden token to replace, each with its placeholder. The code in an
+/// interpolation stays, without its own strings and numbers.
+fn literal_parts(token: &Token<'_>, has_templates: bool) -> Vec<(Range<usize>, &'static str)> {
+    let Token { text, start, .. } = *token;
+    let opening = opening_length(token);
+    let is_quoted = token.kind == Kind::String && opening == 0;
+    let mut parts = Vec::new();
+    let mut from = opening + usize::from(is_quoted);
+
+    for (at, _) in text
+        .match_indices(['$', '%'])
+        .filter(|_| has_templates && token.kind == Kind::String)
+    {
+        let is_code = at >= from && !text[..at].ends_with(['$', '%']);
+        let Some(length) = interpolation_length(&text[at..]).filter(|_| is_code) else {
+            continue;
+        };
+
+        parts.push((from..at, if from == opening { "" } else { "…" }));
+        for inner in tokens(&text[at..at + length]) {
+            match inner.kind {
+                Kind::String => parts.push((at + inner.start..at + inner.end(), "\"…\"")),
+                Kind::Number | Kind::Comment if inner.text.len() >= MIN_DIGITS => {
+                    parts.push((at + inner.start..at + inner.end(), "…"))
+                }
+                _ => {}
+            }
+        }
+        from = at + length;
+    }
+
+    parts.push(match token.kind {
+        _ if !parts.is_empty() => (
+            from..text.len() - usize::from(is_quoted && text.ends_with('"')),
+            "…",
+        ),
+        Kind::String if is_quoted => (0..text.len(), "\"…\""),
+        Kind::String => (opening..text.len(), ""),
+        _ => (opening..text.len(), "…"),
+    });
+    parts.retain(|(range, _)| !range.is_empty());
+    parts
+        .into_iter()
+        .map(|(it, placeholder)| (start + it.start..start + it.end, placeholder))
+        .collect()
 }
 
 /// Describes the statement that contains a token.
@@ -122,6 +178,7 @@ fn hidden_tokens<'a>(source: &'a str, mistake: &Diagnostic) -> Vec<Token<'a>> {
                 }
                 "}" | "]" | ")" => drop(enclosing.pop()),
                 _ if !is_label(line, at)
+                    && !is_local_source(&line[..=at])
                     && may_be_secret(token, statement)
                     && !said.contains(token.text) =>
                 {
@@ -146,6 +203,14 @@ fn is_label(line: &[Token<'_>], at: usize) -> bool {
         .last()
         .is_none_or(|it| ["{", ",", ":"].contains(&it.text));
     begins_field && line.get(at + 1).is_some_and(|next| next.text == ":")
+}
+
+/// Returns true if some tokens end in the path of a local module.
+fn is_local_source(tokens: &[Token<'_>]) -> bool {
+    let [.., name, _, value] = tokens else {
+        return false;
+    };
+    name.text == "source" && (value.text.starts_with("\"./") || value.text.starts_with("\"../"))
 }
 
 fn may_be_secret(token: &Token<'_>, statement: Statement) -> bool {

@@ -48,6 +48,9 @@ fn a_quoted_line_hides_what_may_be_a_secret() {
         ("a.cue", "secrets: {\ndb: \"hunter2\" oops\n}"),
         ("a.cue", "a: \"\"\"\n\thunter2 \\(oops) and more\n\t\"\"\""),
         ("a.tf", r#"provider "a" { token = "hunter2" oops }"#),
+        ("a.tf", r#"token = "a${trim("hunter2", oops)}hunter2""#),
+        ("a.tf", r#"token = "$${hunter2}" oops"#),
+        ("a.cue", r#"token: "a${hunter2}" oops"#),
         ("./secrets.cue", "a: hunter2 oops"),
         ("prod.tfvars", "a = hunter2 oops"),
     ] {
@@ -73,5 +76,20 @@ fn any_position_is_named_whether_the_file_has_it_or_not() {
                 assert!(!text.contains('\u{1b}'));
             }
         }
+    }
+}
+
+#[test]
+fn a_quoted_line_keeps_the_code_in_a_string() {
+    for (source, shown) in [
+        (
+            r#"a = "hidden-${var.oops}-as-well""#,
+            r#"a = "…${var.oops}…""#,
+        ),
+        ("a = <<E\nhidden ${oops} as well\nE", "…${oops}…"),
+        (r#"source = "./modules/of/oops""#, "./modules/of/oops"),
+    ] {
+        let text = at_oops("a.tf", source);
+        assert!(text.contains(shown), "{text}");
     }
 }

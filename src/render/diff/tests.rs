@@ -64,8 +64,13 @@ fn list(items: &[&str]) -> Data {
 
 fn render(before: Option<&Data>, after: Option<&Data>, replace: &[&str]) -> String {
     let schema = block();
-    let mut differ = Differ::new(replace.iter().map(|path| path.to_string()).collect());
-    differ.fields(Pair { before, after }, Shape::Block(&schema), "", 0);
+    let mut differ = Differ::new(
+        replace
+            .iter()
+            .map(|path| AttributePath::parse(path).unwrap())
+            .collect(),
+    );
+    differ.fields(Pair { before, after }, Shape::Block(&schema), TOP, 0);
     let line = |l: Line| {
         format!(
             "{} {}{}\n",
@@ -266,8 +271,8 @@ fn what_is_made_from_a_secret_is_never_shown() {
         ),
     ] {
         let mut differ = Differ::new(BTreeSet::new());
-        differ.hide(paths.iter());
-        differ.fields(pair, Shape::Block(&schema), "", 0);
+        differ.hide(paths.iter(), pair, Shape::Block(&schema));
+        differ.fields(pair, Shape::Block(&schema), TOP, 0);
         let lines: Vec<&str> = differ.lines.iter().map(|line| line.text.as_str()).collect();
         assert!(want.iter().all(|line| lines.contains(line)), "{lines:?}");
         assert!(!lines.iter().any(|line| line.contains("pw")), "{lines:?}");
@@ -280,7 +285,7 @@ fn render_json(before: &str, after: &str, verbose: bool) -> String {
     let (before, after) = (Some(&read(before)), Some(&read(after)));
     let mut differ = Differ::new(BTreeSet::new());
     differ.verbose = verbose;
-    differ.fields(Pair { before, after }, Shape::Plain, "", 0);
+    differ.fields(Pair { before, after }, Shape::Plain, TOP, 0);
     let line = |l: &Line| format!("{}{}", l.glyph.columns().trim(), l.text.replace(' ', ""));
     differ.lines.iter().map(line).collect::<Vec<_>>().join(" ")
 }

@@ -106,7 +106,16 @@ fn changed_lines(differ: &mut Differ, before: &str, after: &str, slot: Slot<'_, 
     let depth = slot.depth + 1;
     let push = |differ: &mut Differ, glyph, lines: &[&str]| {
         for line in lines {
-            differ.push(glyph, depth, text::block_line(line));
+            let shown = text::block_line(line);
+            differ.push(
+                glyph,
+                depth,
+                if glyph == Glyph::None {
+                    shown
+                } else {
+                    text::with_visible_end(shown)
+                },
+            );
         }
     };
     differ.push(Glyph::Change, slot.depth, format!("{}\"\"\"", slot.head));

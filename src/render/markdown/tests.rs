@@ -39,6 +39,7 @@ fn destroys_come_first_and_everything_else_is_counted() {
         warnings: plan(0).warnings,
         refusals: vec!["no".repeat(50)],
         facts: vec![("Needs", "1 approval".to_owned())],
+        drift: String::new(),
     };
     for (destroys, limit) in [(0, 1000), (3, 1500), (300, 65_000), (4000, 65_000)] {
         let found = markdown(&plan(destroys), &report, Style::default(), limit);

@@ -1,14 +1,14 @@
 //! Writes the values of a plan in CUE.
 
 use super::{Notation, Style, glyph, has_diff};
-use crate::diff::{Differ, Glyph, Line, Pair, Shape, Slot};
+use crate::diff::{Differ, Glyph, Line, Pair, Shape, Slot, TOP};
 use crate::signs::Signs;
 use crate::text;
 use crate::written::with_written;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::Data;
 use pravo_state::policy::{PolicyChange, Rule};
 use pravo_state::syntax::cue_labels;
+use pravo_state::{AttributePath, Data};
 use std::collections::BTreeSet;
 
 /// The notation of a root in CUE, and of policies in any root.
@@ -45,6 +45,13 @@ impl Notation for Cue {
         }
     }
 
+    fn push_objects(&self, out: &mut String, change: &Change, pair: Pair<'_>) {
+        let sign = self.style.paint.glyph(pair.glyph().columns());
+        out.push_str(&format!("{sign} {} {{\n", cue_labels(&change.address)));
+        self.push_lines(out, &self.object_lines(change, pair));
+        out.push_str("    }\n");
+    }
+
     fn push_outputs(&self, out: &mut String, plan: &Plan) {
         // The values line up behind the longest name, its colon and a space.
         let longest = plan.outputs.keys().map(|name| name.chars().count()).max();
@@ -65,7 +72,7 @@ impl Notation for Cue {
                 };
                 differ.push(glyph, 0, format!("{head}(sensitive)"));
             } else {
-                differ.value(pair, top_level_slot(name, &head));
+                differ.value(pair, top_level_slot(&AttributePath::attribute(name), &head));
             }
         }
 
@@ -86,20 +93,13 @@ impl Cue {
 
         let head = format!("{} ", cue_labels(&change.addr));
         let mut differ = self.differ(BTreeSet::new());
-        differ.value(pair, top_level_slot("", &head));
+        differ.value(pair, top_level_slot(TOP, &head));
         self.push_lines(out, &differ.lines);
     }
 
     /// Compares the object before a change with the object after it.
     fn attribute_lines(&self, change: &Change) -> Vec<Line> {
         let extras = &change.extras;
-        let forcing_paths = extras.requires_replace.iter().map(ToString::to_string);
-
-        // A value that is sensitive on either side is hidden on both.
-        let mut differ = self.differ(forcing_paths.collect());
-        differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
-        differ.hide_equal = change.action == Action::Read;
-
         let before = with_written(change.before.as_deref(), &extras.write_only_set);
         let after = with_written(change.after.as_deref(), &extras.write_only_set);
         let mut pair = Pair {
@@ -112,12 +112,28 @@ impl Cue {
             _ => {}
         }
 
-        differ.fields(pair, Shape::Block(&change.schema), "", 1);
+        self.object_lines(change, pair)
+    }
+
+    /// Compares any two objects of a resource.
+    fn object_lines(&self, change: &Change, pair: Pair<'_>) -> Vec<Line> {
+        let extras = &change.extras;
+        let shape = Shape::Block(&change.schema);
+
+        // A value that is sensitive on either side is hidden on both.
+        let mut differ = self.differ(extras.requires_replace.iter().cloned().collect());
+        differ.hide(
+            extras.sensitive.iter().chain(&extras.sensitive_before),
+            pair,
+            shape,
+        );
+        differ.hide_equal = change.action == Action::Read;
+        differ.fields(pair, shape, TOP, 1);
         differ.lines
     }
 
     /// Returns a differ in this style. `replace` names the paths that force a replacement.
-    fn differ(&self, replace: BTreeSet<String>) -> Differ {
+    fn differ(&self, replace: BTreeSet<AttributePath>) -> Differ {
         let mut differ = Differ::new(replace);
         differ.verbose = self.style.verbose;
         differ
@@ -137,7 +153,7 @@ fn rule_as_object(rule: &Rule) -> Data {
 }
 
 /// Returns the place of a value that has no schema and is in no other. `head` stands before it.
-fn top_level_slot<'a>(path: &'a str, head: &'a str) -> Slot<'a, 'a> {
+fn top_level_slot<'a>(path: &'a AttributePath, head: &'a str) -> Slot<'a, 'a> {
     Slot {
         shape: Shape::Free,
         path,

@@ -1,7 +1,7 @@
 //! Writes the values of a plan in Terraform's language.
 
 use super::{Notation, Style, glyph, has_diff};
-use crate::diff::{Glyph, Line};
+use crate::diff::{Glyph, Line, Pair};
 use crate::signs::Signs;
 use crate::terraform_text;
 use crate::terraform_text::blocks::{self, BlockDiff};
@@ -48,6 +48,11 @@ impl Notation for Terraform {
 
         block.lines.extend(lifecycle);
         block.push(out, sign, self.style.paint, self.signs);
+    }
+
+    fn push_objects(&self, out: &mut String, change: &Change, pair: Pair<'_>) {
+        let block = BlockDiff::of_objects(change, pair, self.block_style());
+        block.push(out, pair.glyph().columns(), self.style.paint, self.signs);
     }
 
     fn push_outputs(&self, out: &mut String, plan: &Plan) {

@@ -8,7 +8,7 @@ use crate::paint::Paint;
 use crate::signs::Signs;
 use crate::written::with_written;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::Data;
+use pravo_state::{AttributePath, Data};
 use std::collections::BTreeSet;
 
 /// The block of a resource, with the differences between two of its objects.
@@ -55,13 +55,17 @@ impl BlockDiff {
     }
 
     /// Compares any two objects of a resource.
-    pub(super) fn of_objects(change: &Change, pair: Pair<'_>, style: Style) -> Self {
+    pub(crate) fn of_objects(change: &Change, pair: Pair<'_>, style: Style) -> Self {
         let extras = &change.extras;
-        let forcing = extras.requires_replace.iter().map(ToString::to_string);
+        let forcing = extras.requires_replace.iter().cloned();
 
         // A value that is sensitive on either side is hidden on both.
         let mut differ = style.differ(forcing.collect());
-        differ.hide(extras.sensitive.iter().chain(&extras.sensitive_before));
+        differ.hide(
+            extras.sensitive.iter().chain(&extras.sensitive_before),
+            pair,
+            Shape::Block(&change.schema),
+        );
         values::body(&mut differ, pair, values::top(Shape::Block(&change.schema)));
 
         Self {
@@ -92,7 +96,7 @@ pub(crate) fn outputs(plan: &Plan, style: Style) -> Vec<Line> {
             after: change.after.as_ref(),
         };
         let slot = Slot {
-            path: label,
+            path: &AttributePath::attribute(label),
             head: &format!("{label:<width$} = "),
             tail: if pair.after.is_none() { " -> null" } else { "" },
             ..values::top(Shape::Free)

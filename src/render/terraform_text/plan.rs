@@ -5,8 +5,8 @@
 
 use super::blocks::{self, BlockDiff};
 use super::{Style, name_of};
-use crate::diff::{Glyph, Pair};
-use crate::plan::{glyph, policies_line, push_policy};
+use crate::diff::Glyph;
+use crate::plan::{drifted_objects, glyph, policies_line, push_policy};
 use crate::signs::Signs;
 use crate::text;
 use pravo_plan::document::policy_changes;
@@ -177,11 +177,7 @@ fn push_drift(out: &mut String, saved: &Saved, style: Style) {
 
     *out += "\nNote: Objects have changed outside of OpenTofu\n";
     for change in drifted {
-        let present = change.before.as_deref();
-        let pair = Pair {
-            before: saved.before_drift.get(&change.address).or(present),
-            after: present.filter(|_| !change.gone),
-        };
+        let pair = drifted_objects(saved, change);
         let (outcome, glyph) = if change.gone {
             ("has been deleted", Glyph::Remove)
         } else {
@@ -312,7 +308,10 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
 }
 
 fn push_heading(out: &mut String, heading: &str, style: Style) {
-    *out += &format!("  {}\n", style.paint.bold(&format!("# {heading}")));
+    *out += &format!(
+        "  {}\n",
+        style.paint.bold(&format!("# {}", text::visible(heading)))
+    );
 }
 
 fn push_block(out: &mut String, block: &BlockDiff, glyph: &str, style: Style) {

@@ -13,16 +13,13 @@ pub fn resource(resource: &Unchanged, schema: Option<&Block>, style: Style) -> S
 
     let mut differ = style.differ(BTreeSet::new());
     differ.verbose = true;
-    differ.hide(resource.sensitive.iter());
     let pair = Pair {
         before: Some(&resource.value),
         after: Some(&resource.value),
     };
-    values::body(
-        &mut differ,
-        pair,
-        values::top(schema.map_or(Shape::Plain, Shape::Block)),
-    );
+    let shape = schema.map_or(Shape::Plain, Shape::Block);
+    differ.hide(resource.sensitive.iter(), pair, shape);
+    values::body(&mut differ, pair, values::top(shape));
 
     let mark = if record.tainted { " (tainted)" } else { "" };
     let mut out = format!("# {name}:{mark}\n{} {{\n", block_header(&name));

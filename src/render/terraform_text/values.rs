@@ -2,17 +2,17 @@
 //!
 //! The `Differ` collects the lines, and decides what is hidden, as it does for pravo's own text.
 
-use crate::diff::{Differ, Glyph, Pair, Shape, Slot, is_map, join, plain};
+use crate::diff::{Differ, Glyph, Pair, Shape, Slot, TOP, is_map, join, plain};
 use crate::lines::{self, pairs};
 use crate::text;
-use pravo_state::{Data, Nesting};
+use pravo_state::{AttributePath, Data, Nesting, PathStep};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The attributes that are shown even if they are unchanged.
 const IDENTIFYING: [&str; 3] = ["id", "name", "tags"];
 
 /// Writes the attributes and nested blocks of an object, or the entries of a map.
-pub(super) fn body<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
+pub(crate) fn body<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
     let has_keys = is_map(slot.shape);
     let fields = pair.names().into_iter().map(|name| {
         let field = if has_keys {
@@ -92,7 +92,7 @@ fn write_blocks<'a>(
             path: &join(slot.path, name, false),
             ..slot
         };
-        let is_masked = differ.masks(outer);
+        let is_masked = differ.masks(*all, outer);
         let is_forcing = differ.replace.contains(outer.path);
 
         let mut is_first = true;
@@ -133,7 +133,7 @@ fn write_blocks<'a>(
 struct Nested<'a> {
     /// Its type and any label.
     head: String,
-    path: String,
+    path: AttributePath,
     pair: Pair<'a>,
 }
 
@@ -156,22 +156,23 @@ fn blocks_in<'a>(all: Pair<'a>, name: &str, slot: Slot<'_, 'a>) -> Vec<Nested<'a
         }
         Shape::Blocks(nested) if matches!(nested.nesting, Nesting::List | Nesting::Set) => {
             let elements = elements(all, slot.shape).into_iter();
-            let known = elements.map(|(at, pair)| unlabelled(format!("{}[{at}]", slot.path), pair));
+            let known =
+                elements.map(|(at, pair)| unlabelled(slot.path.then(PathStep::Index(at)), pair));
 
             let unknown = Pair {
                 before: None,
                 after: Some(&Data::Unknown),
             };
-            let unknown = is_unknown.then(|| unlabelled(slot.path.to_owned(), unknown));
+            let unknown = is_unknown.then(|| unlabelled(slot.path.clone(), unknown));
             known.chain(unknown).collect()
         }
-        _ => vec![unlabelled(slot.path.to_owned(), all)],
+        _ => vec![unlabelled(slot.path.clone(), all)],
     }
 }
 
 /// Returns true if a part is only counted: it is unchanged, and stands beside a change.
 fn is_left_out(differ: &Differ, whole: Pair<'_>, part: Pair<'_>, slot: Slot<'_, '_>) -> bool {
-    let is_beside_change = whole.glyph() != Glyph::None || slot.path.is_empty();
+    let is_beside_change = whole.glyph() != Glyph::None || slot.path == TOP;
     !differ.verbose && is_beside_change && part.glyph() == Glyph::None
 }
 
@@ -190,7 +191,7 @@ fn label(name: &str, is_quoted: bool) -> String {
         && name
             .chars()
             .all(|c| c.is_alphanumeric() || "_-".contains(c));
-    if is_identifier && !is_quoted {
+    if is_identifier && !is_quoted && !name.contains(text::is_invisible) {
         name.to_owned()
     } else {
         text::quote(name)
@@ -199,7 +200,7 @@ fn label(name: &str, is_quoted: bool) -> String {
 
 /// Writes one value in its slot.
 pub(super) fn value<'a>(differ: &mut Differ, pair: Pair<'a>, mut slot: Slot<'_, 'a>) {
-    if differ.masks(slot) {
+    if differ.masks(pair, slot) {
         return masked(differ, pair, slot);
     }
     if let Some(Data::Dynamic(..)) = pair.before.or(pair.after) {
@@ -211,6 +212,10 @@ pub(super) fn value<'a>(differ: &mut Differ, pair: Pair<'a>, mut slot: Slot<'_, 
         before: pair.before.map(plain).filter(|_| glyph != Glyph::Add),
         after: pair.after.map(plain).filter(|_| glyph != Glyph::Remove),
     };
+    if glyph == Glyph::Change && pair.glyph() == Glyph::None {
+        return with_note(differ, "only the type changes", pair, slot);
+    }
+
     match (pair.before, pair.after) {
         (Some(Data::Map(_)) | None, Some(Data::Map(_))) | (Some(Data::Map(_)), None) => {
             bracketed(differ, pair, slot, ["{", "}"], |differ| {
@@ -227,6 +232,23 @@ pub(super) fn value<'a>(differ: &mut Differ, pair: Pair<'a>, mut slot: Slot<'_, 
         }
         _ => scalars(differ, pair, slot),
     }
+}
+
+/// Writes the new value alone, and names a difference that its lines would not show.
+fn with_note<'a>(differ: &mut Differ, note: &str, pair: Pair<'a>, slot: Slot<'_, 'a>) {
+    let start = differ.lines.len();
+    value(
+        differ,
+        Pair {
+            before: pair.after,
+            ..pair
+        },
+        slot,
+    );
+
+    let first = &mut differ.lines[start];
+    first.glyph = Glyph::Change;
+    first.text += &format!(" # {note}");
 }
 
 /// Writes a placeholder for a value.
@@ -350,7 +372,7 @@ fn list<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
         }
         let inner = Slot {
             shape: slot.shape.element(*index),
-            path: &format!("{}[{index}]", slot.path),
+            path: &slot.path.then(PathStep::Index(*index)),
             depth: slot.depth + 1,
             head: "",
             tail: ",",
@@ -385,26 +407,65 @@ fn string<'a>(differ: &mut Differ, pair: Pair<'a>, slot: Slot<'_, 'a>) {
                 differ.lines[start].glyph = Glyph::None;
             }
         });
-    } else if texts.iter().flatten().any(|text| text.contains('\n')) {
+    } else if is_all_json && without_spaces(texts[0]) == without_spaces(texts[1]) {
+        with_note(differ, "whitespace changes", pair, slot);
+    } else if let Some(lines) = heredoc_lines(texts) {
         bracketed(differ, pair, slot, ["<<-EOT", "EOT"], |differ| {
-            heredoc(differ, texts, slot.depth + 1);
+            heredoc(differ, &lines, slot.depth + 1)
         });
+    } else if let [Some(old), Some(new)] = texts
+        && old != new
+        && before == after
+    {
+        line(
+            differ,
+            Glyph::Change,
+            &format!("{} -> {}", text::quote(old), text::quote(new)),
+            slot,
+        );
     } else {
         scalars(differ, pair, slot);
     }
 }
 
-fn heredoc(differ: &mut Differ, [before, after]: [Option<&str>; 2], depth: usize) {
-    // A text that is only added or removed has no glyphs inside.
-    let [old, new] = [before.or(after), after.or(before)]
-        .map(|text| Vec::from_iter(text.unwrap_or_default().split_terminator('\n')));
+fn without_spaces(text: Option<&str>) -> String {
+    text.unwrap_or_default()
+        .replace([' ', '\t', '\r', '\n'], "")
+}
 
+/// Returns the lines of two texts, unless each has only one. A text that is only added or removed
+/// stands on both sides, so it has no glyphs inside.
+fn heredoc_lines([before, after]: [Option<&str>; 2]) -> Option<[Vec<&str>; 2]> {
+    let texts = [before.or(after)?, after.or(before)?];
+    let lines = match texts.map(|it| it.strip_suffix('\n')) {
+        [Some(old), Some(new)] => [old, new],
+        _ => texts,
+    };
+    texts
+        .iter()
+        .any(|it| it.contains('\n'))
+        .then(|| lines.map(|it| it.split('\n').collect()))
+}
+
+fn heredoc(differ: &mut Differ, [old, new]: &[Vec<&str>; 2], depth: usize) {
+    // An escaped character must not look like a backslash that was typed.
+    let has_escapes = old != new
+        && old
+            .iter()
+            .chain(new)
+            .any(|it| text::with_visible_end(text::visible(it)) != *it);
     let mut push = |glyph, lines: &[&str]| {
         for line in lines {
-            differ.push(glyph, depth, text::one_line(line).to_string());
+            let shown = match glyph {
+                Glyph::Add | Glyph::Remove if has_escapes => {
+                    text::with_visible_end(text::visible(&line.replace('\\', "\\\\")))
+                }
+                _ => text::visible(line),
+            };
+            differ.push(glyph, depth, shown);
         }
     };
-    for op in capture_diff_slices(Algorithm::Myers, &old, &new) {
+    for op in capture_diff_slices(Algorithm::Myers, old, new) {
         if op.tag() == DiffTag::Equal {
             push(Glyph::None, &new[op.new_range()]);
         } else {
@@ -415,10 +476,10 @@ fn heredoc(differ: &mut Differ, [before, after]: [Option<&str>; 2], depth: usize
 }
 
 /// Returns the slot of a whole object.
-pub(super) fn top(shape: Shape<'_>) -> Slot<'static, '_> {
+pub(crate) fn top(shape: Shape<'_>) -> Slot<'static, '_> {
     Slot {
         shape,
-        path: "",
+        path: TOP,
         depth: 0,
         head: "",
         tail: "",

@@ -6,6 +6,12 @@
 /// The maximum number of strings inside each other that are followed.
 const MAX_DEPTH: usize = 16;
 
+/// The same for interpolations of Terraform. One that does not end is read once more as text.
+const MAX_TEMPLATES: usize = 2;
+
+/// The maximum length of such an interpolation, in bytes.
+const LONGEST_TEMPLATE: usize = 400;
+
 /// The signs of more than one character.
 const LONG_SIGNS: [&str; 11] = [
     "...", "_|_", "==", "!=", "<=", ">=", "=~", "!~", "&&", "||", "=>",
@@ -166,8 +172,36 @@ fn string_length(text: &str, depth: usize) -> Option<usize> {
         rest = match rest.strip_prefix(&escape) {
             Some(code) if code.starts_with('(') => &code[bracket_length(code, depth + 1)..],
             Some(escaped) => escaped.strip_prefix(|c| c != '\n').unwrap_or(escaped),
-            None => &rest[next.len_utf8()..],
+            None => &rest[template_length(rest, depth + 1).unwrap_or(next.len_utf8())..],
         };
+    }
+    Some(text.len() - rest.len())
+}
+
+/// Returns the length of the `${…}` or `%{…}` that begins a text, if that ends on its line.
+pub fn interpolation_length(text: &str) -> Option<usize> {
+    template_length(text, 0)
+}
+
+fn template_length(text: &str, depth: usize) -> Option<usize> {
+    let mut rest = text
+        .strip_prefix(['$', '%'])?
+        .strip_prefix('{')
+        .filter(|_| depth <= MAX_TEMPLATES)?;
+    let mut open = 1_usize;
+    while open > 0 {
+        let next = rest
+            .chars()
+            .next()
+            .filter(|it| *it != '\n' && text.len() - rest.len() < LONGEST_TEMPLATE)?;
+        let mut length = next.len_utf8();
+        match next {
+            '{' => open += 1,
+            '}' => open -= 1,
+            '"' => length = string_length(rest, depth)?,
+            _ => {}
+        }
+        rest = &rest[length..];
     }
     Some(text.len() - rest.len())
 }
