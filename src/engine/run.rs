@@ -513,7 +513,7 @@ pub(crate) fn open_state(
 
 fn copy_is_only_planned(context: &Context) -> Error {
     Error::failed(format!(
-        "a plan of a copy can be neither saved nor applied; set $settings: state in \
+        "a plan of a copy can be neither saved nor applied; set state in \
          {SETTINGS_FILE}, and give the copy to {}",
         context.command("state import-tfstate")
     ))

@@ -1,6 +1,9 @@
 //! The `$settings` of a root: the location of the state, and the refresh age.
 
+pub(crate) mod field;
 mod part;
+pub(crate) mod read;
+pub(crate) mod state;
 
 pub use part::Part;
 pub(crate) use part::{without_comments, words};
@@ -49,8 +52,13 @@ impl Age {
 pub struct Settings {
     /// `$settings.refresh`, which defaults to `always`.
     pub refresh: Age,
-    /// True if `$settings.refresh` is written.
-    pub is_refresh_set: bool,
+    /// True if the plans of a Terraform folder refresh only what an edit reaches. A refresh age
+    /// implies that.
+    pub minimal_refresh: Option<bool>,
+    /// True if they are written in CUE.
+    pub is_in_cue: bool,
+    /// True if they say where the state is.
+    pub is_state_named: bool,
     /// `$settings.dialect`, which overrules what a Terraform folder's state says.
     pub dialect: Option<Dialect>,
     /// `$settings.state`, which defaults to the directory `pravo.state`.
@@ -67,7 +75,9 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             refresh: Age::Always,
-            is_refresh_set: false,
+            minimal_refresh: None,
+            is_in_cue: false,
+            is_state_named: false,
             dialect: None,
             state: StateLocation::Local("pravo.state".into()),
             omit_null_outputs: false,

@@ -3,7 +3,7 @@
 
 use crate::generate::module_of_import;
 use crate::settings::{Part, without_comments, words};
-use crate::terraform::SETTINGS_FILE;
+use crate::terraform::CUE_FILE;
 use crate::{LoadOptions, SpecErrors, Specification, modules};
 use pravo_load::{Disk, decode};
 use pravo_terraform::{Host, Inputs, MAX_BYTES};
@@ -35,11 +35,13 @@ impl Sketch {
     /// Fails if the directory can't be read.
     pub fn of_folder(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, SpecErrors> {
         let root = PathBuf::from(host.root());
-        let settings = code(&host.read(SETTINGS_FILE, MAX_BYTES).unwrap_or_default());
+        let settings = code(&host.read(CUE_FILE, MAX_BYTES).unwrap_or_default());
+        let names_state =
+            may_set_state(&settings) || crate::terraform::may_name_state(&*host, &inputs.workspace);
         let folder = pravo_terraform::Sketch::read(host, inputs)?;
 
         let mut sketch = Self {
-            names_state: folder.names_state || may_set_state(&settings),
+            names_state: folder.names_state || names_state,
             may_read_states: true,
             uses: folder
                 .local_modules
@@ -90,7 +92,7 @@ impl Sketch {
 
         sketch.names_state = may_set_state(&own_code)
             && Specification::load_part(options, Part::Settings)
-                .map_or(true, |mut it| it.sets_state());
+                .map_or(true, |it| it.settings().is_state_named);
         sketch
     }
 

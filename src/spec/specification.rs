@@ -49,7 +49,7 @@ pub use query::{Given, export};
 pub use references::Reference;
 
 pub use secrets::SensitiveInputs;
-pub(crate) use settings::state::read as state_location;
+pub(crate) use settings::state_location;
 pub use show::Showing;
 
 use crate::Declarations;
@@ -204,12 +204,6 @@ impl Specification {
     /// Returns the settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
-    }
-
-    /// Returns true if it has `$settings.state`.
-    pub(crate) fn sets_state(&mut self) -> bool {
-        let path = ["$settings", "state"].map(|name| self.view.ev.string_label(name));
-        self.view.vertex(&path).is_some()
     }
 
     /// Returns the provider instances, in the order of the specification.

@@ -16,7 +16,8 @@ pub use backend::{
 pub(crate) use declare::node_declaration;
 pub use pravo_terraform::evaluation::{Command, Process, Provisioned};
 pub use pravo_terraform::{Assignment, Fate, parse_address};
-pub use settings::{SETTINGS_FILE, settings, written_settings};
+pub(crate) use settings::may_name_state;
+pub use settings::{CUE_FILE, SETTINGS_FILE, settings, written_settings};
 pub(crate) use watched::Watched;
 
 use crate::fingerprint::Fingerprint;
@@ -147,14 +148,15 @@ impl Folder {
     }
 
     fn new(
-        configuration: Configuration,
-        declared: Declarations,
+        mut configuration: Configuration,
+        written: settings::Written,
         options: &LoadOptions,
         own: &Options,
     ) -> Result<Self, SpecErrors> {
+        configuration.add_warnings(written.warnings);
         let mut folder = Self {
             evaluation: Evaluation::new(configuration, Arc::clone(&own.installation))?,
-            declared,
+            declared: written.declared,
             indexes: FxHashMap::default(),
             outputs: BTreeMap::new(),
             waiting_imports: Vec::new(),

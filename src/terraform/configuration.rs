@@ -127,7 +127,7 @@ impl Configuration {
         module: &RemoteModule,
         locate: &mut Locate<'_>,
     ) -> Result<Self, Vec<Diagnostic>> {
-        let directory = find_directory(".", module, locate).map_err(Error::invalid)?;
+        let directory = find_directory(&*host, ".", module, locate).map_err(Error::invalid)?;
         let files = files::configuration(&*host, &directory, Rules::of(inputs.dialect))?;
         if files.is_empty() {
             return Err(Error::invalid(format!("{directory} has no .tf file")).into());
@@ -144,6 +144,11 @@ impl Configuration {
             ..Self::of(host, inputs, root)
         };
         configuration.with_modules(locate)
+    }
+
+    /// Adds warnings about files that others read for the root.
+    pub fn add_warnings(&mut self, warnings: Vec<Diagnostic>) {
+        self.warnings.extend(warnings);
     }
 
     pub(crate) fn of(host: Arc<dyn Host>, inputs: Inputs, root: impl Into<Arc<Module>>) -> Self {
@@ -325,7 +330,7 @@ impl Configuration {
             source,
             version,
         };
-        find_directory(&self.text(parent).directory, &module, locate).map_err(wrong)
+        find_directory(&*self.host, &self.text(parent).directory, &module, locate).map_err(wrong)
     }
 
     /// Returns the providers that any module needs, by their sources.
@@ -411,6 +416,7 @@ impl Called {
 
 /// Returns the directory of a module that is called from the one in `caller`.
 pub(crate) fn find_directory(
+    host: &dyn Host,
     caller: &str,
     module: &RemoteModule,
     locate: &mut Locate<'_>,
@@ -420,11 +426,37 @@ pub(crate) fn find_directory(
         Some("" | "." | "..") if module.version.is_some() => {
             return Err("a local module has no version".into());
         }
-        Some("." | "..") => format!("{caller}/{local}"),
+        Some("." | "..") => without_links(host, &clean(&format!("{caller}/{local}")))?,
         Some("") if !local.is_empty() => local,
         _ => locate(module)?,
     };
     Ok(clean(&directory))
+}
+
+/// Returns the path to which the symbolic links in a path lead. It stays relative unless a link is
+/// absolute.
+fn without_links(host: &dyn Host, path: &str) -> Result<String, String> {
+    const MAX_LINKS: usize = 40;
+
+    let start_of = |path: &str| path.starts_with('/').then(|| "/".to_owned());
+    let mut real = start_of(path).unwrap_or_else(|| ".".to_owned());
+    let mut names = Vec::from_iter(path.rsplit('/').map(str::to_owned));
+    let mut links = 0;
+    while let Some(name) = names.pop() {
+        let next = clean(&format!("{real}/{name}"));
+        let Some(target) = host.link_target(&next) else {
+            real = next;
+            continue;
+        };
+
+        links += 1;
+        if links > MAX_LINKS {
+            return Err(format!("the symbolic links in {path} lead in a circle"));
+        }
+        real = start_of(&target).unwrap_or(real);
+        names.extend(target.rsplit('/').map(str::to_owned));
+    }
+    Ok(real)
 }
 
 fn read_called(

@@ -35,6 +35,7 @@ mod limits;
 mod module;
 mod moves;
 mod number;
+mod own_settings;
 mod program;
 mod source;
 pub mod suite;
@@ -64,3 +65,5 @@ pub use module::files::{
 };
 pub use module::resource::Category;
 pub use moves::{Fate, Moves, parse_address};
+pub use own_settings::{OwnSetting, own_settings};
+pub use program::remote_state_block;

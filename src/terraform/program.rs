@@ -284,6 +284,15 @@ fn ignored_part(schema: &Block, path: &AttributePath) -> Result<Option<Attribute
 }
 
 fn remote_state_schema() -> Typed {
+    let block = remote_state_block();
+    Typed {
+        kind: block.implied_type().into(),
+        block,
+    }
+}
+
+/// Returns the schema of `terraform_remote_state`, which no provider serves.
+pub fn remote_state_block() -> Block {
     let optional = |name: &str, kind| Attribute {
         name: name.to_owned(),
         kind: AttributeKind::Value(kind),
@@ -310,12 +319,8 @@ fn remote_state_schema() -> Typed {
         },
         optional("workspace", Type::String),
     ];
-    let block = Block {
+    Block {
         attributes,
         ..Block::default()
-    };
-    Typed {
-        kind: block.implied_type().into(),
-        block,
     }
 }

@@ -164,7 +164,7 @@ fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
 
     Err(Failure::new(format!(
         "{name} makes Terragrunt read state files, so mock or old outputs would be applied; turn \
-         that off, or let pravo write them with $settings: publish_tfstate: true in every unit"
+         that off, or let pravo write them with publish_tfstate = true in every unit's pravo.hcl"
     )))
 }
 

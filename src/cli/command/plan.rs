@@ -79,8 +79,8 @@ fn scoping_tip(took: Duration, read: usize, scoped: usize) -> Option<String> {
     let is_worth_it = took >= SLOW && read >= 2 * scoped + MIN_SAVED_READS;
     is_worth_it.then(|| {
         format!(
-            "\nTip: this plan read {read} resources. A scoped plan would read {scoped}, and miss drift \
-             in the rest: pass -refresh=age, or put $settings: refresh: \"always\" in _pravo.cue.\n"
+            "\nTip: this plan refreshed {read} resources. With -minimal-refresh it would refresh \
+             {scoped}, and miss drift in the rest.\n"
         )
     })
 }

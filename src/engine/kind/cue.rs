@@ -11,7 +11,7 @@ use crate::{surroundings, validate};
 use pravo_plan::Plan;
 use pravo_render::terraform_json::Surroundings;
 use pravo_spec::settings::Part;
-use pravo_spec::terraform::SETTINGS_FILE;
+use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE};
 use pravo_spec::{
     CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
 };
@@ -50,10 +50,27 @@ impl RootKind for Cue {
     }
 
     fn load(&self, context: &Context) -> Result<CachedConfig, Error> {
-        let root = context.load_cached(self.load_options(context, Variables::Required)?)?;
-        if root.settings().dialect.is_some() {
-            let error = Diagnostic::error("$settings.dialect is for a Terraform folder; remove it");
+        let mut loaded = context.load_cached(self.load_options(context, Variables::Required)?);
+        if let Err(Error::Specification(errors)) = &mut loaded {
+            errors.extend(context.hidden_folder(Severity::Error));
+        }
+        let root = loaded?;
+
+        let settings = root.settings();
+        let of_folders = [
+            ("dialect", settings.dialect.is_some()),
+            ("minimal_refresh", settings.minimal_refresh == Some(false)),
+        ];
+        if let Some((name, _)) = of_folders.iter().find(|(_, is_set)| *is_set) {
+            let error = Diagnostic::error(format!(
+                "$settings.{name} is for a Terraform folder; remove it"
+            ));
             return Err(Error::Specification(vec![error]));
+        }
+        if context.root.join(SETTINGS_FILE).exists() {
+            context.warn_once(format!(
+                "{SETTINGS_FILE} is not read in a root in CUE; write its settings as $settings"
+            ));
         }
         Ok(root)
     }
@@ -115,8 +132,8 @@ impl Context {
         let file = pravo_spec::terraform::hiding_file(&self.root)?;
         let summary = format!("{file} makes this a root in CUE, so its .tf files are not read");
         Some(Diagnostic::new(severity, summary).with_help(format!(
-            "remove the .cue files, and put settings into {SETTINGS_FILE}; if CUE is meant, remove \
-             the .tf files"
+            "remove the .cue files, and put settings into {SETTINGS_FILE} or {CUE_FILE}; if CUE is \
+             meant, remove the .tf files"
         )))
     }
 }

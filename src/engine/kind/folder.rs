@@ -76,6 +76,7 @@ impl RootKind for TerraformFolder {
             "*.tf.json",
             "*.tofu",
             "*.tofu.json",
+            "pravo.hcl",
             "*.tfvars",
             "*.tfvars.json",
             ":(exclude).terraform",
@@ -88,7 +89,7 @@ impl RootKind for TerraformFolder {
 
     fn default_refresh(&self, context: &Context) -> Refresh {
         match Folder::of(context).written_settings() {
-            Some(settings) if settings.is_refresh_set => Refresh::default(),
+            Some(settings) if settings.minimal_refresh == Some(true) => Refresh::default(),
             _ => Refresh::Expired,
         }
     }
@@ -192,7 +193,7 @@ pub(crate) struct Folder<'a> {
 pub(crate) struct Facts {
     /// The dialect, once the state was asked.
     dialect: OnceLock<Dialect>,
-    /// The settings in `_pravo.cue`.
+    /// The written settings.
     settings: OnceLock<Option<Settings>>,
     /// The server that keeps the workspaces, if there is one.
     server: OnceLock<Option<Server>>,

@@ -22,7 +22,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 /// The endings of the files whose edits show in the evaluation.
-const SOURCES: [&str; 7] = [
+const SOURCES: [&str; 8] = [
+    pravo_spec::terraform::SETTINGS_FILE,
     ".cue",
     ".tf",
     ".tf.json",

@@ -58,7 +58,7 @@ impl Found {
         for PassedOver { dir, reason } in &self.passed_over {
             detail += &format!("  {dir} is passed over: {reason}\n");
         }
-        detail += "  A root holds a state, or names one with a backend block or $settings.state.";
+        detail += "  A root holds a state, or names one with a backend block or in its settings.";
         Error::detailed(summary, detail)
     }
 

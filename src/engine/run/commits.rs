@@ -134,7 +134,11 @@ pub(super) fn refuse_generated_sources(
 /// backends and providers.
 pub(super) fn may_declare_resources(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    if !is_source(path) || name.contains(".tfvars") || name == SECRETS_FILE {
+    if !is_source(path)
+        || name.contains(".tfvars")
+        || name == SECRETS_FILE
+        || name == pravo_spec::terraform::SETTINGS_FILE
+    {
         return false;
     }
     let text = std::fs::read_to_string(path).unwrap_or_default();

@@ -22,6 +22,9 @@ package pravo
 	// In a Terraform folder, true to write Terraform's state file after each change.
 	publish_tfstate?: bool
 
+	// In a Terraform folder, true to refresh only what an edit reaches.
+	minimal_refresh?: bool
+
 	// The Terraform modules that can be imported as "pravo.dev/modules/NAME".
 	modules?: [string]: {
 		source!:  string

@@ -1,18 +1,13 @@
 //! Reads a field `state`, of `$settings` or of remote outputs.
 
-use super::{may_be_struct, may_be_text, setting};
-use crate::view::{Shape, View};
+use super::field::Field;
 use crate::{Settings, SpecErrors};
-use pravo_cue::eval::label::Label;
-use pravo_cue::eval::vertex::VId;
 use pravo_state::meta::{
     AssumeRole, Cloud, Encryption, SettingKind, is_account_name, is_bucket_name, is_endpoint,
     is_plain_name, is_prefix,
 };
 use pravo_state::time::saturating_seconds;
 use pravo_state::{BucketLocation, StateLocation, StaticKeys};
-
-const EITHER: &str = "want {path: FOLDER} or {bucket: NAME}";
 
 const OF_S3: [&str; 11] = [
     "bucket",
@@ -37,57 +32,52 @@ const OF_ROLE: [&str; 5] = [
 ];
 
 /// Finds the fields that the backend does not have, and wrong values. No value is quoted.
-pub(crate) fn wrong_parts(view: &mut View, state: VId, name: &str) -> Vec<(VId, String)> {
-    if !may_be_struct(view, state) {
-        return vec![(state, format!("{name}: {EITHER}"))];
+pub(crate) fn mistakes(state: &Field) -> SpecErrors {
+    let either = format!(
+        "want {} or {}",
+        state.example("path", "FOLDER"),
+        state.example("bucket", "NAME")
+    );
+    if !state.may_be_group() {
+        return state.error(&either);
     }
-    let Some(inner) = view.composite(state) else {
-        return Vec::new();
-    };
 
-    let cloud = cloud_of(view, inner);
-    let known = fields_of(cloud);
-    let problem = |part: VId| {
-        let field = view.label(view.ev.label(part));
-        if known.contains(&&*field) || field == "backend" {
-            return wanted(view, cloud, &field, part)
-                .map(|want| format!("{name}.{field}: want {want}"));
-        }
-        Some(match cloud {
-            Some(_) => format!(
-                "{name} has no field {field:?}; a bucket has {}",
-                known.join(", ")
-            ),
-            None => format!("{name} has no field {field:?}; {EITHER}"),
-        })
-    };
-    let parts = view.children(state).into_iter();
-    let mut wrong: Vec<_> = parts
-        .filter_map(|part| Some((part, problem(part)?)))
-        .collect();
-    let role = view.named(inner, "assume_role");
-    for part in role.map(|role| view.children(role)).unwrap_or_default() {
-        let field = view.label(view.ev.label(part));
-        if !OF_ROLE.contains(&&*field) {
-            let known = OF_ROLE.join(", ");
-            wrong.push((
-                part,
-                format!("{name}.assume_role has no field {field:?}; it has {known}"),
-            ));
-        } else if let Some(want) = wanted(view, cloud, &field, part) {
-            wrong.push((part, format!("{name}.assume_role.{field}: want {want}")));
+    let cloud = cloud_of(state);
+    let mut known = fields_of(cloud);
+    let advice = cloud.map_or(either, |_| format!("a bucket has {}", known.join(", ")));
+    known.push("backend");
+
+    let mut wrong = mistakes_in(state, cloud, &known, &advice);
+    if let Some(role) = state.get("assume_role") {
+        wrong.append(mistakes_in(
+            role,
+            cloud,
+            &OF_ROLE,
+            &format!("it has {}", OF_ROLE.join(", ")),
+        ));
+    }
+    wrong
+}
+
+fn mistakes_in(group: &Field, cloud: Option<Cloud>, known: &[&str], advice: &str) -> SpecErrors {
+    let mut wrong = SpecErrors::default();
+    for field in &group.fields {
+        if !known.contains(&field.label.as_str()) {
+            wrong.append(group.unknown(field, known, advice));
+        } else if let Some(want) = wanted(cloud, field) {
+            wrong.append(field.error(&format!("want {want}")));
         }
     }
     wrong
 }
 
 /// Returns the cloud that a state names or implies, or `None` for a directory.
-fn cloud_of(view: &mut View, state: VId) -> Option<Cloud> {
-    match view.named(state, "backend").map(|v| view.shape(v)) {
-        Some(Shape::String(backend)) if backend == "local" => None,
-        Some(Shape::String(backend)) => Some(Cloud::of_backend(&backend).unwrap_or_default()),
-        _ if view.named(state, "container_name").is_some() => Some(Cloud::Azure),
-        _ => view.named(state, "bucket").map(|_| Cloud::Aws),
+fn cloud_of(state: &Field) -> Option<Cloud> {
+    match state.text("backend").as_deref() {
+        Some("local") => None,
+        Some(backend) => Some(Cloud::of_backend(backend).unwrap_or_default()),
+        None if state.get("container_name").is_some() => Some(Cloud::Azure),
+        None => state.get("bucket").map(|_| Cloud::Aws),
     }
 }
 
@@ -113,17 +103,15 @@ fn fields_of(cloud: Option<Cloud>) -> Vec<&'static str> {
 }
 
 /// Describes what a field takes, if its value is something else.
-fn wanted(view: &View, cloud: Option<Cloud>, field: &str, v: VId) -> Option<&'static str> {
-    let text = |fits: fn(&str) -> bool| match view.shape(v) {
-        Shape::String(text) => fits(&text),
-        _ => may_be_text(view, v),
-    };
-    let is_flag = match cloud.and_then(|cloud| cloud.setting(field)) {
+fn wanted(cloud: Option<Cloud>, field: &Field) -> Option<String> {
+    let text = |fits: fn(&str) -> bool| field.may_be_text(fits);
+    let is_flag = match cloud.and_then(|cloud| cloud.setting(&field.label)) {
         Some(setting) => setting.kind == SettingKind::Flag,
-        None => matches!(field, "path_style" | "encrypt"),
+        None => matches!(field.label.as_str(), "path_style" | "encrypt"),
     };
+    let role = field.example("role_arn", "ARN");
 
-    let (fits, want) = match field {
+    let (fits, want) = match field.label.as_str() {
         "backend" => (
             text(|name| name == "local" || Cloud::of_backend(name).is_some()),
             r#""local", "s3", "azurerm" or "gcs""#,
@@ -156,7 +144,7 @@ fn wanted(view: &View, cloud: Option<Cloud>, field: &str, v: VId) -> Option<&'st
             text(is_endpoint),
             "a URL without a password, such as \"https://s3.example.com\"",
         ),
-        "assume_role" => (may_be_struct(view, v), "{role_arn: ARN}"),
+        "assume_role" => (field.may_be_group(), role.as_str()),
         "kms_key_id" => (
             text(|id| !id.is_empty() && id.chars().all(|c| c.is_ascii_graphic())),
             "the ID, ARN or alias of a key",
@@ -167,52 +155,31 @@ fn wanted(view: &View, cloud: Option<Cloud>, field: &str, v: VId) -> Option<&'st
             }),
             "a duration from \"15m\" to \"12h\"",
         ),
-        _ if is_flag => (
-            matches!(
-                view.shape(v),
-                Shape::Bool(_) | Shape::Open | Shape::Error(_)
-            ),
-            "true or false",
-        ),
+        _ if is_flag => (field.may_be_flag(), "true or false"),
         _ => (text(|text| !text.is_empty()), "a non-empty string"),
     };
-    (!fits).then_some(want)
+    (!fits).then(|| want.to_owned())
 }
 
-/// Reads the field `state` of the struct at a path.
-pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, SpecErrors> {
-    let name = view.text(top);
-    let position = view.vertex(top).and_then(|v| view.position(v));
-    let wrong = |problem| {
-        Err(SpecErrors::at(
-            format!("{name}.state: {problem}"),
-            position.as_ref(),
-        ))
+/// Reads a state without mistakes, whose values are all concrete.
+pub(crate) fn read(state: Option<&Field>) -> Result<StateLocation, SpecErrors> {
+    let Some(state) = state else {
+        return Ok(Settings::default().state);
     };
-    let path_style = setting(view, top, &["state", "path_style"])? == Some(Shape::Bool(true));
-    let encrypt = setting(view, top, &["state", "encrypt"])?;
-    let assume_role = assume_role(view, top)?;
+    let wrong = |problem| Err(state.error(problem));
+    let text = |label| state.text(label);
+
+    let assume_role = state.get("assume_role").map(role_in);
     if assume_role
         .as_ref()
         .is_some_and(|role| role.role_arn.is_empty())
     {
         return wrong("assume_role needs a role_arn");
     }
-    let mut text = |field| -> Result<_, SpecErrors> {
-        Ok(match setting(view, top, &["state", field])? {
-            Some(Shape::String(text)) => Some(text),
-            Some(Shape::Bool(flag)) => Some(flag.to_string()),
-            _ => None,
-        })
-    };
 
-    let backend = text("backend")?;
-    let account = text("storage_account_name")?;
-    let cloud = match backend.as_deref().and_then(Cloud::of_backend) {
-        Some(cloud) => Some(cloud),
-        None => text("container_name")?.map(|_| Cloud::Azure),
-    };
-    let bucket = match (cloud, text("bucket")?.or(text("container_name")?)) {
+    let account = text("storage_account_name");
+    let cloud = cloud_of(state);
+    let bucket = match (cloud, text("bucket").or(text("container_name"))) {
         (Some(Cloud::Azure), container) if container.is_none() || account.is_none() => {
             return wrong("Azure needs a storage_account_name and a container_name");
         }
@@ -220,11 +187,11 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         (Some(Cloud::Google), None) => return wrong("the backend \"gcs\" needs a bucket"),
         (Some(_), None) => return wrong("the backend \"s3\" needs a bucket"),
         (None, None) => {
-            let named = text("path")?.map(|path| StateLocation::Local(path.into()));
+            let named = text("path").map(|path| StateLocation::Local(path.into()));
             return Ok(named.unwrap_or(Settings::default().state));
         }
     };
-    let prefix = match text("prefix")?.unwrap_or_default().trim_matches('/') {
+    let prefix = match text("prefix").unwrap_or_default().trim_matches('/') {
         "" => String::new(),
         prefix => format!("{prefix}/"),
     };
@@ -233,20 +200,20 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         account: account.unwrap_or_default(),
         bucket,
         prefix,
-        endpoint: text("endpoint")?,
+        endpoint: text("endpoint"),
         ..BucketLocation::default()
     };
 
     if location.cloud != Cloud::Aws {
         for setting in location.cloud.settings() {
-            if let Some(value) = text(setting.name)? {
+            if let Some(value) = text(setting.name) {
                 location.settings.insert(setting, value);
             }
         }
         return Ok(StateLocation::Bucket(Box::new(location)));
     }
 
-    let keys = match (text("access_key")?, text("secret_key")?) {
+    let keys = match (text("access_key"), text("secret_key")) {
         (Some(access), Some(secret)) => Some(StaticKeys {
             access,
             secret,
@@ -255,18 +222,18 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
         (None, None) => None,
         _ => return wrong("want both access_key and secret_key, or neither"),
     };
-    let encryption = match (encrypt, text("kms_key_id")?) {
-        (Some(Shape::Bool(false)), Some(_)) => {
+    let encryption = match (state.flag("encrypt"), text("kms_key_id")) {
+        (Some(false), Some(_)) => {
             return wrong("kms_key_id contradicts encrypt: false; remove one of them");
         }
         (_, Some(key)) => Some(Encryption::Kms(key)),
-        (Some(Shape::Bool(true)), None) => Some(Encryption::Managed),
+        (Some(true), None) => Some(Encryption::Managed),
         (_, None) => None,
     };
     Ok(StateLocation::Bucket(Box::new(BucketLocation {
-        region: text("region")?,
-        profile: text("profile")?,
-        path_style,
+        region: text("region"),
+        profile: text("profile"),
+        path_style: state.flag("path_style").unwrap_or_default(),
         encryption,
         assume_role,
         keys,
@@ -274,25 +241,16 @@ pub(crate) fn read(view: &mut View, top: &[Label]) -> Result<StateLocation, Spec
     })))
 }
 
-/// Reads `state.assume_role` of the struct at a path. A missing ARN is read as an empty one.
-fn assume_role(view: &mut View, top: &[Label]) -> Result<Option<AssumeRole>, SpecErrors> {
-    if setting(view, top, &["state", "assume_role"])?.is_none() {
-        return Ok(None);
-    }
-    let mut text = |field| -> Result<_, SpecErrors> {
-        Ok(
-            match setting(view, top, &["state", "assume_role", field])? {
-                Some(Shape::String(text)) => Some(text),
-                _ => None,
-            },
-        )
-    };
-    Ok(Some(AssumeRole {
-        role_arn: text("role_arn")?.unwrap_or_default(),
-        session_name: text("session_name")?,
-        external_id: text("external_id")?,
-        duration: text("duration")?.and_then(|text| saturating_seconds(&text)),
-        policy: text("policy")?,
+/// Reads `assume_role`. A missing ARN is read as an empty one.
+fn role_in(role: &Field) -> AssumeRole {
+    AssumeRole {
+        role_arn: role.text("role_arn").unwrap_or_default(),
+        session_name: role.text("session_name"),
+        external_id: role.text("external_id"),
+        duration: role
+            .text("duration")
+            .and_then(|text| saturating_seconds(&text)),
+        policy: role.text("policy"),
         ..AssumeRole::default()
-    }))
+    }
 }

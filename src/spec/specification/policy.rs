@@ -1,5 +1,6 @@
 //! Extracts the rules of a specification, each as self-contained CUE.
 
+mod addresses;
 mod check;
 mod evaluate;
 mod file;

@@ -1,158 +1,116 @@
-//! Validates and reads `$settings`.
-
-pub(super) mod state;
+//! Hands `$settings`, and the `state` of remote outputs, to the code that reads settings.
 
 use super::build::missing;
 use crate::body::Open;
 use crate::config::{missing_field, missing_fields};
 use crate::graph::{Graph, References};
 use crate::reason::{Reasons, depends};
+use crate::settings::field::{Field, Value};
+use crate::settings::{self, StateLocation};
 use crate::view::{Shape, View};
-use crate::{Age, Settings, SpecErrors};
+use crate::{Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::meta::Dialect;
+use pravo_state::Syntax;
 
-/// The message for an invalid `$settings.refresh`.
-const REFRESH: &str = "want \"always\", \"never\" or a duration such as \"15m\", \"1h\" or \"7d\"";
+const SETTINGS: &str = "$settings";
 
-/// The message for an invalid `$settings`.
-const SETTINGS: &str = "want {refresh: AGE, state: path: FOLDER}";
+/// The fields that hold further settings.
+const GROUPS: [&str; 3] = [SETTINGS, "state", "assume_role"];
 
-/// Rejects unknown fields and wrong types in `$settings`, even if it does not use its definition. A
-/// state that is looked for in the wrong location would seem to be empty.
+/// Rejects unknown fields and wrong values in `$settings`, even if it does not use its definition.
 pub(super) fn check(view: &mut View) -> Result<(), SpecErrors> {
-    let root = view.root();
-    let Some(top) = view.named(root, "$settings") else {
-        return Ok(());
-    };
-    let mut wrong = SpecErrors::default();
-    let mut refuse = |view: &View, v: VId, problem: String| {
-        wrong.append(SpecErrors::at(problem, view.position(v).as_ref()));
-    };
-    if !may_be_struct(view, top) {
-        refuse(view, top, format!("$settings: {SETTINGS}"));
-    }
-    for field in view.children(top) {
-        match view.label(view.ev.label(field)).as_str() {
-            "refresh" if !may_be_text(view, field) => {
-                refuse(view, field, format!("$settings.refresh: {REFRESH}"));
-            }
-            // The modules are read before the package is loaded.
-            "refresh" | "modules" | "omit_null_outputs" | "dialect" | "publish_tfstate" => {}
-            "state" => {
-                for (part, problem) in state::wrong_parts(view, field, "$settings.state") {
-                    refuse(view, part, problem);
-                }
-            }
-            other => {
-                let problem = format!("$settings has no field {other:?}; {SETTINGS}");
-                refuse(view, field, problem);
-            }
-        }
-    }
-    wrong.into_result()
-}
-
-/// Returns true if a value is a struct, or is open or an error, which is reported elsewhere.
-fn may_be_struct(view: &View, v: VId) -> bool {
-    matches!(
-        view.shape(v),
-        Shape::Struct(_) | Shape::Open | Shape::Error(_)
-    )
-}
-
-/// Does the same for a string.
-fn may_be_text(view: &View, v: VId) -> bool {
-    matches!(
-        view.shape(v),
-        Shape::String(_) | Shape::Open | Shape::Error(_)
-    )
-}
-
-/// Returns the value of a setting, or `None` if it is not set. A value that is not concrete is an
-/// error.
-fn setting(view: &mut View, top: &[Label], names: &[&str]) -> Result<Option<Shape>, SpecErrors> {
-    let mut path = top.to_vec();
-    let Some(mut at) = view.vertex(top) else {
-        return Ok(None);
-    };
-    for name in names {
-        if view.shape(at) == Shape::Open {
-            break;
-        }
-        let inner = view.composite(at);
-        let Some(field) = inner.and_then(|inner| view.named(inner, name)) else {
-            return Ok(None);
-        };
-        path.push(view.ev.string_label(name));
-        at = field;
-    }
-    match view.shape(at) {
-        Shape::Open => {
-            let references = view.references(&path);
-            let mut reasons = Reasons {
-                view,
-                graph: &mut Graph::new(&[]),
-            };
-            let open = reasons.plain(references);
-            let what = match open {
-                Some(Open::Depends { on, tag }) => depends("value", &on, tag),
-                _ => "value is not concrete".to_owned(),
-            };
-            let position = view.position(at);
-            let error = format!("{}: {what}", view.text(&path));
-            Err(SpecErrors::at(error, position.as_ref()))
-        }
-        shape => Ok(Some(shape)),
-    }
+    let top = view.named(view.root(), SETTINGS);
+    top.map_or(Ok(()), |it| {
+        settings::read::check(&field_of(view, it, SETTINGS.to_owned()))
+    })
 }
 
 /// Reads the settings of an evaluated specification.
 pub(super) fn read(view: &mut View) -> Result<Settings, SpecErrors> {
-    let mut settings = Settings::default();
-    let root = view.root();
-    let Some(v) = view.named(root, "$settings") else {
-        return Ok(settings);
+    let Some(top) = view.named(view.root(), SETTINGS) else {
+        return Ok(Settings::default());
     };
-    let position = view.position(v);
-    let label = view.ev.string_label("$settings");
-    let missing = missing(view, &[label], v);
+    let path = [view.ev.label(top)];
+
+    let missing = missing(view, &path, top);
     if !missing.is_empty() {
+        let position = view.position(top);
         let lines = missing
             .iter()
-            .map(|p| missing_field(&view.text(p), position.as_ref()));
+            .map(|it| missing_field(&view.text(it), position.as_ref()));
         return Err(missing_fields(lines.collect()));
     }
-    if let Some(Shape::String(text)) = setting(view, &[label], &["refresh"])? {
-        settings.refresh = Age::parse(&text).ok_or_else(|| {
-            let field = view.named(v, "refresh");
-            let position = field.and_then(|field| view.position(field));
-            SpecErrors::at(format!("$settings.refresh: {REFRESH}"), position.as_ref())
-        })?;
-        settings.is_refresh_set = true;
-    }
-    if let Some(written) = setting(view, &[label], &["dialect"])? {
-        settings.dialect = match written {
-            Shape::String(name) => Dialect::named(&name),
-            _ => None,
-        };
-        if settings.dialect.is_none() {
-            let problem = "$settings.dialect: want \"terraform\" or \"opentofu\"";
-            return Err(SpecErrors::at(problem.to_owned(), position.as_ref()));
-        }
-    }
-    let mut flag = |name: &str| match setting(view, &[label], &[name])? {
-        Some(Shape::Bool(value)) => Ok(Some(value)),
-        Some(_) => Err(SpecErrors::at(
-            format!("$settings.{name}: want true or false"),
-            position.as_ref(),
-        )),
-        None => Ok(None),
-    };
-    settings.omit_null_outputs = flag("omit_null_outputs")?.unwrap_or_default();
-    settings.publish_tfstate = flag("publish_tfstate")?;
 
-    settings.state = state::read(view, &[label])?;
-    Ok(settings)
+    require_concrete(view, &path, top)?;
+    settings::read::read(&field_of(view, top, SETTINGS.to_owned()))
+}
+
+/// Reads the field `state` of the struct at a path.
+pub(crate) fn state_location(view: &mut View, top: &[Label]) -> Result<StateLocation, SpecErrors> {
+    let path = [top, &[view.ev.string_label("state")]].concat();
+    let fields = view.vertex(top).and_then(|it| view.composite(it));
+    let Some(state) = fields.and_then(|it| view.named(it, "state")) else {
+        return settings::state::read(None);
+    };
+
+    let field = field_of(view, state, view.text(&path));
+    settings::state::mistakes(&field).into_result()?;
+    require_concrete(view, &path, state)?;
+    settings::state::read(Some(&field))
+}
+
+fn field_of(view: &View, v: VId, name: String) -> Field {
+    let inner = |it: VId| {
+        field_of(
+            view,
+            it,
+            format!("{name}.{}", view.label(view.ev.label(it))),
+        )
+    };
+    Field {
+        label: view.label(view.ev.label(v)),
+        position: view.position(v),
+        syntax: Syntax::Cue,
+        value: match view.shape(v) {
+            Shape::String(text) => Value::Text(text),
+            Shape::Bool(flag) => Value::Flag(flag),
+            Shape::Struct(_) => Value::Group,
+            Shape::Open | Shape::Error(_) => Value::Undecided,
+            _ => Value::Other,
+        },
+        fields: settings_in(view, v).into_iter().map(inner).collect(),
+        name,
+    }
+}
+
+fn settings_in(view: &View, v: VId) -> Vec<VId> {
+    if GROUPS.contains(&view.name(v)) {
+        view.children(v)
+    } else {
+        Vec::new()
+    }
+}
+
+fn require_concrete(view: &mut View, path: &[Label], v: VId) -> Result<(), SpecErrors> {
+    if view.shape(v) != Shape::Open {
+        for inner in settings_in(view, v) {
+            require_concrete(view, &[path, &[view.ev.label(inner)]].concat(), inner)?;
+        }
+        return Ok(());
+    }
+
+    let references = view.references(path);
+    let mut reasons = Reasons {
+        view,
+        graph: &mut Graph::new(&[]),
+    };
+    let problem = match reasons.plain(references) {
+        Some(Open::Depends { on, tag }) => depends("value", &on, tag),
+        _ => "value is not concrete".to_owned(),
+    };
+    Err(SpecErrors::at(
+        format!("{}: {problem}", view.text(path)),
+        view.position(v).as_ref(),
+    ))
 }

@@ -3,7 +3,7 @@
 use super::values::document;
 use super::{FOLDER_TESTS, Setup, TESTS};
 use crate::specification::policy::{load_file, rule_mistakes, source_of};
-use crate::terraform::SETTINGS_FILE;
+use crate::terraform::CUE_FILE;
 use crate::view::View;
 use crate::{LoadOptions, Position, SpecErrors};
 use pravo_cue::eval::vertex::VId;
@@ -95,11 +95,11 @@ pub fn read(options: &LoadOptions, is_folder: bool) -> Result<Vec<Test>, SpecErr
     };
     let mut policies = policies_in(&mut view);
     // Each run reports the errors of that file.
-    if is_folder && let Ok(mut settings) = load(SETTINGS_FILE) {
+    if is_folder && let Ok(mut settings) = load(CUE_FILE) {
         policies = policies_in(&mut settings);
         policies
             .values_mut()
-            .for_each(|it| it.file = SETTINGS_FILE.into());
+            .for_each(|it| it.file = CUE_FILE.into());
     }
 
     let mut reader = Reader {

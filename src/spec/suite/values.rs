@@ -116,7 +116,13 @@ fn compare(
     }
 
     let source = source_of(view, wanted)?;
-    match check_rule(&source, &document(view, actual)).map(|it| it.unmatched) {
+    match check_rule(
+        &source,
+        &document(view, actual),
+        &pravo_state::Spelling::default(),
+    )
+    .map(|it| it.unmatched)
+    {
         Ok(None) => {}
         Ok(Some(name)) => found.push(mismatch(view, wanted, path, &format!("has no {name}"))),
         // The constraint is not quoted, because it may be computed from a secret.

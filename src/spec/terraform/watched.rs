@@ -84,6 +84,10 @@ impl Host for Watched {
         self.inner.kind(path)
     }
 
+    fn link_target(&self, path: &str) -> Option<String> {
+        self.inner.link_target(path)
+    }
+
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         self.inner.list(directory)
     }

@@ -78,7 +78,7 @@ fn a_trial_plan_only_reads_and_the_first_write_asks_for_settings() {
 
         has(&estate.ends(1, APPLY), "can't hold pravo's state");
         estate.world.write("_pravo.cue", NAMED_STATE);
-        has(&estate.ends(1, APPLY), "set $settings: publish_tfstate");
+        has(&estate.ends(1, APPLY), "set publish_tfstate");
 
         estate.world.write(
             "_pravo.cue",
@@ -341,6 +341,11 @@ fn remote_states_with_other_logins_share_no_answer() {
     estate.world.write(
         "remote.tf",
         format!("data \"terraform_remote_state\" \"of\" {{\n{block}\n}}"),
+    );
+
+    estate.world.write(
+        "seen.tf",
+        "output \"seen\" { value = values(data.terraform_remote_state.of)[*].outputs }",
     );
 
     has(&estate.ends(6, "plan"), "answered 401");

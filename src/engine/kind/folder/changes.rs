@@ -7,7 +7,7 @@ use super::take_over::{link, name_of};
 use super::{Folder, server};
 use crate::cancel::CancelToken;
 use crate::error::Error;
-use pravo_spec::terraform::{Backend, SETTINGS_FILE, Tfstate};
+use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::State;
 
 impl Folder<'_> {
@@ -56,9 +56,12 @@ impl Folder<'_> {
         };
         if was_current && !backend.is_published {
             let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
-                ", or keep it current with $settings: publish_tfstate: true"
+                format!(
+                    ", or keep it current with publish_tfstate in {}",
+                    self.settings_file()
+                )
             } else {
-                ""
+                String::new()
             };
             self.warn_once(format!(
                 "{} is out of date from now on, also for any terraform_remote_state that reads \
@@ -130,7 +133,8 @@ impl Folder<'_> {
             return Ok(());
         };
         Err(Error::failed(format!(
-            "publish_tfstate is set, but {obstacle}; take the setting out of {SETTINGS_FILE}"
+            "publish_tfstate is set, but {obstacle}; take the setting out of {}",
+            self.settings_file()
         )))
     }
 }

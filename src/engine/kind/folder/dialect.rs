@@ -17,6 +17,7 @@ use crate::tfstate::Whole;
 use pravo_actors::plugins::Lock;
 use pravo_actors::plugins::TERRAFORM_LOCK_FILE;
 use pravo_spec::Settings;
+use pravo_spec::terraform::SETTINGS_FILE;
 use pravo_state::meta::{Dialect, TakeOver};
 
 /// The providers in Terraform's lock file.
@@ -59,7 +60,7 @@ impl Folder<'_> {
             .unwrap_or_default()
     }
 
-    /// Returns the settings in `_pravo.cue`. Whatever loads the folder reports their errors.
+    /// Returns the written settings. Whatever loads the folder reports their errors.
     pub(crate) fn written_settings(&self) -> Option<&Settings> {
         let read = || {
             let workspace = workspace::of(self).ok()?;
@@ -67,6 +68,23 @@ impl Folder<'_> {
                 .ok()
         };
         self.folder_facts.settings.get_or_init(read).as_ref()
+    }
+
+    /// Returns the file in which the folder has its settings, or should get them.
+    pub(crate) fn settings_file(&self) -> &'static str {
+        self.written_settings()
+            .map_or(SETTINGS_FILE, Settings::file)
+    }
+
+    /// Says how each workspace gets a state of its own.
+    pub(super) fn advice_for_workspaces(&self) -> String {
+        let file = self.settings_file();
+        let name = if file == SETTINGS_FILE {
+            "${terraform.workspace}"
+        } else {
+            "a field with @tag(workspace)"
+        };
+        format!("in {file}, name the state after {name}")
     }
 
     /// Returns true if the settings have `publish_tfstate`.

@@ -7,7 +7,7 @@ use super::Folder;
 use super::init::write;
 use crate::context::{Context, Unreadable};
 use crate::error::Error;
-use pravo_spec::terraform::{Backend, SETTINGS_FILE, Tfstate};
+use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_state::{BucketLocation, Diagnostic, StateLocation, json};
 use pravo_store::{Durability, ObjectStore};
 use serde::{Deserialize, Serialize};
@@ -105,7 +105,7 @@ impl Folder<'_> {
             pointer.state
         ));
         let help = format!(
-            "use a commit whose {SETTINGS_FILE} names that state, or move it with {}; if it was \
+            "use a commit whose settings name that state, or move it with {}; if it was \
              moved by hand, delete {}",
             self.command("init -migrate-state"),
             name_of(place)

@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, options};
 use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, SETTINGS_FILE, Server, Tfstate};
+use pravo_spec::terraform::{Backend, Server, Tfstate};
 use pravo_state::Diagnostic;
 use pravo_state::meta::TakeOver;
 use pravo_state::terraform::LockInfo;
@@ -89,8 +89,8 @@ impl Folder<'_> {
             backend.place
         ));
         let help = format!(
-            "name a directory or a bucket as $settings: state in {SETTINGS_FILE}, and set \
-             publish_tfstate there"
+            "name a directory or a bucket as the state in {}, and set publish_tfstate there",
+            self.settings_file()
         );
         Err(Error::Failed(vec![error.with_help(help)]))
     }
@@ -111,8 +111,8 @@ impl Folder<'_> {
             backend.place
         ));
         let help = format!(
-            "set $settings: publish_tfstate in {SETTINGS_FILE} to true, or to false if nobody \
-             reads that state"
+            "set publish_tfstate in {} to true, or to false if nobody reads that state",
+            settings.file()
         );
         Err(Error::Failed(vec![error.with_help(help)]))
     }
@@ -164,7 +164,7 @@ impl Folder<'_> {
             missing.join(", ")
         ));
         let help = "give each its value with -var, -var-file or TF_VAR_NAME; pravo reads no value from \
- the server, whose runs override terraform.tfvars and *.auto.tfvars";
+                    the server, whose runs override terraform.tfvars and *.auto.tfvars";
         Err(Error::Failed(vec![error.with_help(help)]))
     }
 

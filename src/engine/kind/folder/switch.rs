@@ -19,7 +19,7 @@ use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
 use crate::tfstate::Whole;
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, Options, Place, SETTINGS_FILE};
+use pravo_spec::terraform::{Backend, Options, Place};
 use pravo_state::meta::TakeOver;
 use pravo_state::{Data, StateLocation, json};
 use pravo_store::Overwrite;
@@ -209,9 +209,9 @@ impl Switch<'_> {
             let target = migration.target.full_name();
             if let Some(other) = migrations.insert(target.clone(), migration) {
                 return Err(Error::failed(format!(
-                    "the workspaces {} and {workspace} would share {target}; in {SETTINGS_FILE}, \
-                     name the state after a field with @tag(workspace)",
-                    other.old.workspace
+                    "the workspaces {} and {workspace} would share {target}; {}",
+                    other.old.workspace,
+                    Folder::of(self.context).advice_for_workspaces()
                 )));
             }
         }

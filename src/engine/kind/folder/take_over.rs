@@ -13,7 +13,7 @@ use crate::context::Door;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
 use crate::tfstate::Whole;
-use pravo_spec::terraform::{Backend, Place, SETTINGS_FILE};
+use pravo_spec::terraform::{Backend, Place};
 use pravo_spec::{Declarations, Settings};
 use pravo_state::hash::sha256_hex;
 use pravo_state::meta::{Dialect, TakeOver};
@@ -287,13 +287,13 @@ impl Folder<'_> {
         let is_other_place = |digest: &String| backend.is_state_named && *digest != place.digest();
         match link(state) {
             Some(link) if link.workspace != place.workspace => Err(Error::failed(format!(
-                "{location} is the state of the workspace {}; in {SETTINGS_FILE}, name the state \
-                 after a field with @tag(workspace)",
-                link.workspace
+                "{location} is the state of the workspace {}; {}",
+                link.workspace,
+                self.advice_for_workspaces()
             ))),
-            Some(link) if link.place.as_ref().is_some_and(is_other_place) => {
-                Err(belongs_elsewhere(location, backend, &self.commands()))
-            }
+            Some(link) if link.place.as_ref().is_some_and(is_other_place) => Err(
+                belongs_elsewhere(location, backend, self.settings_file(), &self.commands()),
+            ),
             Some(link) => Ok(link.clone()),
             None if self.is_of_cue(state)? => Err(Error::stale(format!(
                 "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
@@ -468,13 +468,13 @@ pub(crate) fn last_version(state: &State) -> Stamp {
     stamp
 }
 
-fn belongs_elsewhere(location: &str, backend: &Backend, commands: &Commands) -> Error {
+fn belongs_elsewhere(location: &str, backend: &Backend, file: &str, commands: &Commands) -> Error {
     let error = Diagnostic::error(format!(
         "{location} belongs to another place than {}",
         name_of(backend)
     ));
     let help = format!(
-        "give each environment its own $settings.state in {SETTINGS_FILE}; if the state has \
+        "give each environment its own state in {file}; if the state has \
          moved, run {} for the old place, and then {} for the new one",
         commands.quote("init -reconfigure"),
         commands.quote("init -migrate-state")

@@ -6,7 +6,7 @@ use crate::discover::{Found, Kind};
 use crate::fill::{self, Filling};
 use crate::graph::{Graph, Hit, Target};
 use crate::specification::build::vertex;
-use crate::specification::settings::state;
+use crate::specification::settings::state_location;
 use crate::view::{Path, View};
 use pravo_cue::eval::label::Label;
 use pravo_state::{OutputNames, Published, StateLocation, hash, json};
@@ -156,16 +156,13 @@ pub(super) fn names_in(view: &View, hits: &[Hit<Label>]) -> OutputNames {
 pub(super) fn location_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
     let name = format!("{}.state", thing.address);
     let inner = view.composite(vertex(view, thing)?);
-    let Some(field) = inner.and_then(|inner| view.named(inner, "state")) else {
+    if inner.and_then(|inner| view.named(inner, "state")).is_none() {
         return Err(SpecErrors::at(
             format!("{name}: field is required but not present"),
             thing.position.as_ref(),
         ));
-    };
-    match state::wrong_parts(view, field, &name).pop() {
-        Some((part, problem)) => Err(SpecErrors::at(problem, view.position(part).as_ref())),
-        None => state::read(view, &thing.path),
     }
+    state_location(view, &thing.path)
 }
 
 fn refused(thing: &Found, problem: String) -> SpecErrors {

@@ -15,8 +15,8 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{DataStyle, JsonStyle, to_data, write_json};
 use pravo_cue::syntax::parser::{Options, parse_file};
-use pravo_state::Diagnostic;
 use pravo_state::policy::{Demand, Role};
+use pravo_state::{Address, Diagnostic, Spelling};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -46,8 +46,13 @@ pub struct RuleResult {
 ///
 /// # Errors
 /// Returns a line for each conflict. A rule that can't be decided also refuses the plan.
-pub fn check_rule(source: &str, document: &Value) -> Result<RuleResult, Vec<String>> {
-    let explain = |errors| lines(&errors, document);
+pub fn check_rule(
+    source: &str,
+    document: &Value,
+    spelling: &Spelling,
+) -> Result<RuleResult, Vec<String>> {
+    let document = &*super::addresses::as_named_by(source, document, spelling);
+    let explain = |errors| lines(&errors, document, spelling);
     let plan = document.to_string().replace(UNKNOWN, CLOSED_UNKNOWN);
     let (mut view, root) =
         evaluate(source, &plan.replace('\u{feff}', "\\ufeff")).map_err(explain)?;
@@ -73,7 +78,7 @@ pub(super) fn check(source: &str) -> Result<(), String> {
     checked.map_err(|errors| {
         format!(
             "no plan can satisfy it: {}",
-            lines(&errors, &Value::Null).join("; ")
+            lines(&errors, &Value::Null, &Spelling::default()).join("; ")
         )
     })
 }
@@ -208,14 +213,15 @@ fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
 }
 
 /// Returns a line for each error, without its positions, which refer to generated text.
-fn lines(errors: &SpecErrors, document: &Value) -> Vec<String> {
+fn lines(errors: &SpecErrors, document: &Value, spelling: &Spelling) -> Vec<String> {
     let mistakes = errors.0.iter().flat_map(Diagnostic::mistakes);
     let all = mistakes.flat_map(|mistake| std::iter::once(mistake).chain(mistake.causes()));
-    all.map(|error| explained(error, document)).collect()
+    all.map(|error| explained(error, document, spelling))
+        .collect()
 }
 
 /// Adds to a message which resource its path means, and whether the value there is unknown.
-fn explained(error: &Diagnostic, document: &Value) -> String {
+fn explained(error: &Diagnostic, document: &Value, spelling: &Spelling) -> String {
     // The first label is the field that holds the plan.
     let Some(path) = error.path().get(1..).filter(|path| !path.is_empty()) else {
         return error.summary.clone();
@@ -228,6 +234,7 @@ fn explained(error: &Diagnostic, document: &Value) -> String {
     let owner = on_path
         .get(1)
         .and_then(|change| change["addr"].as_str())
+        .map(|addr| Address::parse(addr).map_or_else(|_| addr.to_owned(), |it| spelling.of(&it)))
         .map(|addr| format!(" ({addr})"));
     let is_unknown = on_path.iter().any(|value| value.get("$unknown").is_some());
     let problem = if is_unknown {

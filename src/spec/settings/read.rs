@@ -1,0 +1,72 @@
+//! Checks and reads the settings of a root. No error quotes a value.
+
+use super::field::Field;
+use super::{Age, Settings, state};
+use crate::SpecErrors;
+use pravo_state::meta::Dialect;
+
+/// The settings of a Terraform folder.
+pub(crate) const OF_FOLDERS: [&str; 5] = [
+    "minimal_refresh",
+    "refresh",
+    "state",
+    "publish_tfstate",
+    "dialect",
+];
+
+/// The further settings of a root in CUE. The modules are read before the package is loaded.
+pub(crate) const OF_CUE: [&str; 2] = ["modules", "omit_null_outputs"];
+
+const AGES: &str = r#""always", "never" or a duration such as "15m", "1h" or "7d""#;
+
+/// Rejects unknown fields and wrong values. A state that is looked for in the wrong location would
+/// seem to be empty.
+pub(crate) fn check(top: &Field) -> Result<(), SpecErrors> {
+    let mut known = OF_FOLDERS.to_vec();
+    if !top.syntax.has_blocks() {
+        known.extend(OF_CUE);
+    }
+    if !top.may_be_group() {
+        return Err(top.error("want {refresh: AGE, state: path: FOLDER}"));
+    }
+
+    let mut wrong = SpecErrors::default();
+    for field in &top.fields {
+        let want = |what: &str| field.error(&format!("want {what}"));
+        wrong.append(match field.label.as_str() {
+            label if !known.contains(&label) => {
+                top.unknown(field, &known, &format!("it has {}", known.join(", ")))
+            }
+            "state" => state::mistakes(field),
+            "refresh" if !field.may_be_text(|it| Age::parse(it).is_some()) => want(AGES),
+            "dialect" if !field.may_be_text(|it| Dialect::named(it).is_some()) => {
+                want(r#""terraform" or "opentofu""#)
+            }
+            "minimal_refresh" | "publish_tfstate" | "omit_null_outputs" if !field.may_be_flag() => {
+                want("true or false")
+            }
+            _ => continue,
+        });
+    }
+    wrong.into_result()
+}
+
+/// Reads settings whose values are all concrete.
+pub(crate) fn read(top: &Field) -> Result<Settings, SpecErrors> {
+    check(top)?;
+
+    let age = top.text("refresh").and_then(|it| Age::parse(&it));
+    Ok(Settings {
+        minimal_refresh: top
+            .flag("minimal_refresh")
+            .or(age.is_some().then_some(true)),
+        refresh: age.unwrap_or(Age::Always),
+        is_in_cue: !top.syntax.has_blocks(),
+        is_state_named: top.get("state").is_some(),
+        dialect: top.text("dialect").and_then(|it| Dialect::named(&it)),
+        state: state::read(top.get("state"))?,
+        omit_null_outputs: top.flag("omit_null_outputs").unwrap_or_default(),
+        publish_tfstate: top.flag("publish_tfstate"),
+        backend: None,
+    })
+}
