@@ -82,6 +82,9 @@ impl RunError {
                 let mut diagnostic = Diagnostic::error(format!("{what} rejected: {reason}"));
                 if let pravo_store::LockError::Held { lock, .. } = refusal {
                     diagnostic.address = Some(lock.addr.clone());
+                    if what != "edit" && lock.kind == pravo_state::LockKind::Lock {
+                        diagnostic.add_help("wait for that command, or pass -lock-timeout=5m");
+                    }
                 }
                 Self::of(ErrorKind::Locked, diagnostic)
             }

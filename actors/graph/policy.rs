@@ -8,7 +8,7 @@ use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
 use pravo_spec::RuleResult;
 use pravo_state::policy::{Approved, Demand, Rule};
 use pravo_state::text::one_line;
-use pravo_state::{Address, Data, Diagnostic, Mode};
+use pravo_state::{Address, Data, Diagnostic, Mode, Spelling};
 use pravo_store::Records;
 use serde_json::Value;
 use std::collections::HashMap;
@@ -31,6 +31,7 @@ pub struct PolicyChecker {
     /// The index of each change, by address.
     indexes: HashMap<String, usize>,
     known: Mutex<Known>,
+    spelling: Spelling,
 }
 
 /// The changes of the document with the values known so far, and the secrets among these.
@@ -80,6 +81,10 @@ impl PolicyChecker {
         earlier: &[Change],
         rules: Vec<(String, Rule)>,
     ) -> Self {
+        let mut spelling = plan.spelling();
+        spelling
+            .types
+            .extend(nodes.iter().map(|it| it.type_name.clone()));
         let plan = as_checked(nodes, plan);
         let mut secrets = Secrets::default();
         for change in earlier.iter().chain(&plan.changes) {
@@ -103,6 +108,7 @@ impl PolicyChecker {
             approved: Approved::default(),
             rules,
             frame,
+            spelling,
             indexes: addrs.zip(0..).collect(),
             known: Mutex::new(Known { changes, secrets }),
         }
@@ -126,8 +132,10 @@ impl PolicyChecker {
         // Checking the whole plan for each change is quadratic. So that is done only for rules that
         // explicitly let unknown values pass, and for those that reject this change alone.
         let concerned = self.rules.iter().filter(|(_, rule)| {
-            let is_content =
-                || check_all(rule, &alone).is_ok_and(|found| self.lack(found.demand).is_none());
+            let is_content = || {
+                check_all(rule, &alone, &self.spelling)
+                    .is_ok_and(|found| self.lack(found.demand).is_none())
+            };
             rule.source.contains("$unknown") || !is_content()
         });
         let PolicyResult {
@@ -182,7 +190,7 @@ impl PolicyChecker {
         let (mut verdict, mut whole) = (PolicyResult::default(), None);
         for (name, rule) in rules {
             let documents = whole.get_or_insert_with(|| self.documents(known.changes.clone()));
-            match check_all(rule, documents) {
+            match check_all(rule, documents, &self.spelling) {
                 Ok(found) => {
                     verdict.satisfied += 1;
                     verdict.demands.extend(found.demand.map(|mut demand| {
@@ -212,10 +220,14 @@ impl PolicyChecker {
 }
 
 /// Checks each document against a rule, and returns the strongest demand for approvals.
-fn check_all(rule: &Rule, documents: &[Value]) -> Result<RuleResult, Vec<String>> {
-    let mut found = pravo_spec::check_rule(&rule.source, &documents[0])?;
+fn check_all(
+    rule: &Rule,
+    documents: &[Value],
+    spelling: &Spelling,
+) -> Result<RuleResult, Vec<String>> {
+    let mut found = pravo_spec::check_rule(&rule.source, &documents[0], spelling)?;
     for document in &documents[1..] {
-        let other = pravo_spec::check_rule(&rule.source, document)?.demand;
+        let other = pravo_spec::check_rule(&rule.source, document, spelling)?.demand;
         found.demand = Demand::strongest(Vec::from_iter(found.demand.into_iter().chain(other)));
     }
     Ok(found)

@@ -227,18 +227,17 @@ pub(crate) fn missing(
     addresses: &[Address],
 ) -> RunError {
     let names = graph.spelling.all(addresses);
+    let (name, declaration) = graph.spelling.syntax.provider_instance(source, key);
     let mut diagnostic = Diagnostic::error(format!(
-        "the provider instance {key} ({source}) is not declared, but records need it: {}",
+        "the provider instance {name} ({source}) is not declared, but records need it: {}",
         names.join(", ")
     ));
     diagnostic.detail = match graph.instances.get(key).map(|other| &other.decl.source) {
         Some(other) if other != source => format!(
-            "  ${key} is {other} now; if the provider only has a new name, run {}",
+            "  {declaration} is {other} now; if the provider only has a new name, run {}",
             graph.command(&format!("state replace-provider {source} {other}"))
         ),
-        // A key leaves out the `$` of its address, and a nested instance need not have one.
-        _ if key.contains(['.', '[']) => format!("  put the instance {key} back for one apply"),
-        _ => format!("  put ${key} back for one apply"),
+        _ => format!("  put {declaration} back for one apply"),
     };
     if graph
         .instances

@@ -545,7 +545,7 @@ impl<'a> PlanRun<'a> {
             let count = self.losses.entry(text.to_owned()).or_default();
             *count += 1;
             if *count > MOST_NAMED {
-                diagnostic.summary = format!("further nodes were not planned: {text}");
+                diagnostic.summary = format!("further resources were not planned: {text}");
             }
         }
         error

@@ -494,10 +494,11 @@ pub(crate) fn parse(arguments: &[String], voice: Voice) -> Result<Parsed, EarlyE
     let translated = terraform::translate(&grammar, arguments, voice).map_err(EarlyExit::Usage)?;
     let arguments = translated.as_ref().map_or(arguments, |it| &it.words);
 
-    let mut line = spelling::read(&grammar, arguments);
+    let mut line = spelling::read(&grammar, arguments, translated.is_some());
 
     // `fmt` has OpenTofu's flags in any directory.
     line.is_terraform = translated.is_some() && line.command != "fmt";
+    line.has_targets = translated.as_ref().is_some_and(|it| it.flags.has_targets);
     let first = line.command.split(' ').next().unwrap_or_default();
     if folder::COMMANDS.contains(&first) && !line.is_terraform && !asks_for_help(arguments) {
         return Err(refusal::only_in_folders(first));

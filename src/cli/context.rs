@@ -51,6 +51,7 @@ impl Context {
         options.listener = Some(listener(Arc::clone(&interrupts), Arc::clone(&reporter)));
         options.is_terraform = (!command.outlasts_root_kind()).then_some(global.is_terraform);
         options.environment = system::variables();
+        options.has_targets = global.folder.has_targets;
         options.tags = global.tags.clone();
         options.inject_vars = global.inject_vars;
         options.allow_local_exec = global.allow_local_exec;

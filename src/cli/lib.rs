@@ -57,6 +57,8 @@ fn dispatch(ui: Ui, arguments: &[String]) -> u8 {
     let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start(it)?)));
     match started {
         Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask),
+        // "tofu -install-autocomplete" makes the shell start the program for each Tab.
+        Ok(_) if system::variable("COMP_LINE").is_some() => Code::Done as u8,
         Ok((wanted, log_mask)) => run(ui, &args::with_version_command(words), wanted, log_mask),
         Err(problem) => fail(ui, &Failure::new(problem)) as u8,
     }

@@ -129,7 +129,8 @@ impl Terminal {
             _ => self.downloads.show(event),
         }
 
-        if let Some(line) = progress::remark(event).filter(|_| !self.ui.quiet) {
+        let is_repeated = self.has_shown_plan && matches!(event, Event::StateIsEmpty { .. });
+        if let Some(line) = progress::remark(event).filter(|_| !self.ui.quiet && !is_repeated) {
             self.ui.note(&line);
         }
         if let Some(text) = steps::text(event) {

@@ -16,6 +16,8 @@ use serde::Serialize;
 
 pub use pravo_spec::generate::Category;
 
+const REMOTE_STATE: &str = "terraform_remote_state";
+
 const CATEGORIES: [Category; 5] = [
     Category::Provider,
     Category::Resource,
@@ -43,6 +45,8 @@ pub struct SchemaEntry {
 enum Origin<'a> {
     Provider(&'a StoredTypes),
     Module(&'a Source),
+    /// `terraform_remote_state`, which pravo reads itself.
+    RemoteState,
 }
 
 /// The result of a lookup.
@@ -58,8 +62,10 @@ enum Found {
         namesakes: Vec<SchemaEntry>,
         /// The names of the blocks that lead to `block`; empty for the type itself.
         path: Vec<String>,
+        /// The line that declares the last of them in a folder, with its fields folded.
+        declaration: Option<String>,
         /// The schema.
-        block: Block,
+        block: Box<Block>,
     },
 }
 
@@ -108,9 +114,15 @@ impl SchemaLookup {
 }
 
 fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<Found, Error> {
+    let (text, category) = match text.split_once('.') {
+        Some(("data", name)) if context.is_folder() => (name, Some(Category::Data)),
+        Some(("ephemeral", name)) if context.is_folder() => (name, Some(Category::Ephemeral)),
+        Some(("resource", name)) if context.is_folder() => (name, Some(Category::Resource)),
+        _ => (text, category),
+    };
     let providers = read_schemas(context)?;
     let modules = pravo_spec::modules::sources(&context.load_options())?;
-    if providers.is_empty() && modules.is_empty() {
+    if providers.is_empty() && modules.is_empty() && text != REMOTE_STATE {
         return Err(Error::failed(format!(
             "this root has no provider schemas; {} a provider and run {}",
             context.kind.syntax().verb_for_providers(),
@@ -147,6 +159,18 @@ fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<
             matches.push((modules::entry(source), Origin::Module(source)));
         }
     }
+    if context.is_folder()
+        && category.is_none_or(|it| it == Category::Data)
+        && words.iter().all(|word| REMOTE_STATE.contains(word))
+    {
+        let entry = SchemaEntry {
+            name: REMOTE_STATE.to_owned(),
+            category: Category::Data,
+            provider: "terraform.io/builtin/terraform".to_owned(),
+            version: None,
+        };
+        matches.push((entry, Origin::RemoteState));
+    }
     matches.sort_by(|a, b| a.0.cmp(&b.0));
     let (mut exact, path) = (
         matches.iter().filter(|it| it.0.name == name),
@@ -175,8 +199,11 @@ fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<
             schema.unwrap_or_default().block
         }
         Origin::Module(source) => modules::block(context, source)?,
+        Origin::RemoteState => pravo_terraform::remote_state_block(),
     };
+    let mut declaration = None;
     for step in &path {
+        declaration = terraform::declaration(&block, step);
         block = inner_block(&block, step).ok_or_else(|| {
             format!(
                 "{name} has no block {step:?}; {} lists the blocks",
@@ -188,7 +215,8 @@ fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<
         entry: entry.clone(),
         namesakes: exact.map(|it| it.0.clone()).collect(),
         path,
-        block,
+        declaration,
+        block: Box::new(block),
     })
 }
 

@@ -93,9 +93,16 @@ fn apply_selection(
 ) -> Result<Applied, Error> {
     let selection = &request.options.selection;
     let name = source.name();
-    let part = saved
-        .select(selection)
-        .map_err(|why| selection_error(&name, &why, &saved.plan.spelling()))?;
+    let part = saved.select(selection).map_err(|why| {
+        selection_error(
+            &name,
+            &why,
+            &Spelling {
+                commands: context.commands(),
+                ..saved.plan.spelling()
+            },
+        )
+    })?;
     if saved.finished {
         let applied = request.already_applied(context, &name);
         return request.publish(&context.as_planned(saved), Ok(applied));
@@ -353,7 +360,10 @@ fn selection_error(name: &str, why: &Unselectable, spelling: &Spelling) -> Error
             let closed = shell_word(&spelling.all(closed).join(","));
             Error::detailed(
                 format!("the selection is not closed under dependencies; it also needs {missing}"),
-                format!("  (the smallest closed selection is -only {closed})"),
+                format!(
+                    "  (the smallest closed selection is {} {closed})",
+                    spelling.commands.only()
+                ),
             )
         }
     }

@@ -158,6 +158,12 @@ impl State {
         self.seal.is_some()
     }
 
+    /// Returns the spelling of addresses in the language of the root.
+    #[doc(hidden)]
+    pub fn spelling(&self) -> pravo_state::Spelling {
+        self.context.spelling()
+    }
+
     /// Returns the error of the specification, if it has one outside of `$settings`.
     pub fn specification_error(&self) -> Option<&Error> {
         self.specification_error.as_ref()

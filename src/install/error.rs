@@ -24,6 +24,15 @@ impl InstallError {
         ))
     }
 
+    /// No source has the version that the lock file names.
+    pub(crate) fn locked_nowhere(source: &Source, version: &Version, looked: &[String]) -> Self {
+        let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();
+        Self(format!(
+            "the provider {source} was not found in the version {version}, which the lock file \
+             names; pass -upgrade to init to choose another{looked}"
+        ))
+    }
+
     /// The package of a version cannot be used.
     pub(crate) fn package(
         source: &Source,

@@ -234,6 +234,7 @@ impl<'a> Installer<'a> {
         let mut answers = Answers::default();
         let bundled = bundled(source, wanted, &self.options.plugins);
         answers.looked.extend(bundled.err());
+        let is_locked = fixed.is_some();
         let version = fixed.or_else(|| self.newest(source, wanted, &mut answers));
         let nowhere =
             |answers: Answers| InstallError::nowhere(source, &wanted.to_string(), &answers.looked);
@@ -257,7 +258,11 @@ impl<'a> Installer<'a> {
             return result(taken, [sum].into());
         }
         let Some((location, taken, found)) = self.package(source, &version, &mut answers) else {
-            return Err(nowhere(answers));
+            return Err(if is_locked {
+                InstallError::locked_nowhere(source, &version, &answers.looked)
+            } else {
+                nowhere(answers)
+            });
         };
         for missed in answers.missed {
             let instead = format!("{missed}; {source} {version} was taken from {location}");

@@ -314,6 +314,9 @@ impl Reason {
                 spelling.provider(key)
             ),
             Self::Held => f.write_str("left as it is: only an apply decides whether it is wanted"),
+            Self::LeftOut if spelling.syntax.has_blocks() => {
+                f.write_str("not planned: left out by -target or -exclude")
+            }
             Self::LeftOut => f.write_str("not planned: left out by -only or -except"),
             Self::RefreshAll => f.write_str("refreshed because of -refresh=all"),
             Self::RefreshSkipped => {

@@ -7,6 +7,21 @@
 /// The commands that evaluate the root, and therefore need its variables.
 const PLANNING: [&str; 6] = ["plan", "apply", "destroy", "drift", "why", "import"];
 
+/// The commands that take `-state`.
+const ON_FILES: [&str; 11] = [
+    "plan",
+    "apply",
+    "destroy",
+    "import",
+    "output",
+    "taint",
+    "untaint",
+    "state list",
+    "state show",
+    "state mv",
+    "state rm",
+];
+
 /// The flags that a suggested command has to repeat, each quoted for a shell. The default has none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Commands {
@@ -16,6 +31,10 @@ pub struct Commands {
     pub state: Vec<String>,
     /// The flags for variables and provisioners, which only the commands that plan need.
     pub planning: Vec<String>,
+    /// The flag `-state`.
+    pub state_file: Option<String>,
+    /// True if the user selects resources with `-target` and `-exclude`.
+    pub has_targets: bool,
 }
 
 impl Commands {
@@ -32,8 +51,25 @@ impl Commands {
             words.extend(self.planning.iter().map(String::as_str));
         }
 
+        if ON_FILES.iter().any(|it| command.starts_with(it)) {
+            words.extend(self.state_file.as_deref());
+        }
         words.push(command);
         words.join(" ")
+    }
+
+    /// Returns the flag that selects resources.
+    pub fn only(&self) -> &'static str {
+        if self.has_targets { "-target" } else { "-only" }
+    }
+
+    /// Returns the flag that leaves resources out.
+    pub fn except(&self) -> &'static str {
+        if self.has_targets {
+            "-exclude"
+        } else {
+            "-except"
+        }
     }
 
     /// Returns the whole command line in double quotes, as a message has it.
@@ -52,6 +88,7 @@ mod tests {
             root: Some("-C dev".to_owned()),
             state: vec!["-t env=prod".to_owned()],
             planning: vec!["-var-file a.tfvars".to_owned()],
+            ..Commands::default()
         };
         for (command, want) in [
             ("state mv a b", "-C dev -t env=prod state mv a b"),

@@ -82,6 +82,29 @@ impl Syntax {
         }
     }
 
+    /// Returns the name of a provider instance that is not declared, and of its declaration.
+    pub fn provider_instance(self, source: &str, key: &str) -> (String, String) {
+        match self {
+            // A key leaves out the `$` of its address, and a nested instance need not have one.
+            Self::Cue if key.contains(['.', '[']) => {
+                (key.to_owned(), format!("the instance {key}"))
+            }
+            Self::Cue => (key.to_owned(), format!("${key}")),
+            Self::Terraform => {
+                let name = terraform::ProviderName::of_key(source, key).as_written();
+                (name.clone(), format!("the provider block {name}"))
+            }
+        }
+    }
+
+    /// Returns the word for a resource or a data source.
+    pub fn node(self) -> &'static str {
+        match self {
+            Self::Cue => "node",
+            Self::Terraform => "resource",
+        }
+    }
+
     /// Returns the word for a term.
     pub fn word(self, term: Term) -> &'static str {
         match (self, term) {

@@ -55,6 +55,11 @@ pub trait Host: Send + Sync {
     /// Fails if that can't be found out.
     fn kind(&self, path: &str) -> io::Result<FileKind>;
 
+    /// Returns the target of a path that is a symbolic link.
+    fn link_target(&self, _path: &str) -> Option<String> {
+        None
+    }
+
     /// Returns the names in a directory, in any order.
     ///
     /// # Errors

@@ -63,7 +63,7 @@ impl Number {
     }
 
     fn parse_unsigned(text: &str) -> Result<Self> {
-        let wrong = || Error::invalid("want a number, found a string that is none");
+        let wrong = || Error::invalid("this string is not a number");
         let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
         let digits = [whole, fraction].concat();

@@ -116,7 +116,7 @@ impl Suite {
     ) -> Result<Configuration, Vec<Diagnostic>> {
         let helper = file.runs[run].module.as_ref();
         let directory = match helper {
-            Some(module) => find_directory(".", module, locate)
+            Some(module) => find_directory(&*self.host, ".", module, locate)
                 .map_err(|why| file.runs[run].span.invalid(why))?,
             None => ".".to_owned(),
         };

@@ -19,10 +19,11 @@ impl PlanRun<'_> {
             return self.leave_out(left_out, "-base");
         }
 
+        let commands = &self.context.graph.spelling.commands;
         let (flag, names) = match &self.options.selection {
             Selection::All => return Ok(()),
-            Selection::Only(names) => ("-only", names),
-            Selection::Except(names) => ("-except", names),
+            Selection::Only(names) => (commands.only(), names),
+            Selection::Except(names) => (commands.except(), names),
         };
         let needs = self.needs();
         let (mut named, mut deciding) = (BTreeSet::new(), BTreeSet::new());
@@ -40,11 +41,7 @@ impl PlanRun<'_> {
                     .undeclared
                     .is_empty_block(name, &has_nodes)
             {
-                return Err(RunError::failed(format!(
-                    "{flag} {}: there is no such resource or data source; {} lists them",
-                    self.spell(name),
-                    self.context.graph.command("why")
-                )));
+                return Err(self.no_such_node(flag, name, needs.keys()));
             }
             named.extend(below);
             deciding.extend(containers.into_iter().flatten());
@@ -64,6 +61,29 @@ impl PlanRun<'_> {
                 .collect()
         };
         self.leave_out(left_out, flag)
+    }
+
+    /// Returns the error for an address that selects nothing. It may lack the key of a module.
+    fn no_such_node<'a>(
+        &self,
+        flag: &str,
+        name: &Address,
+        nodes: impl Iterator<Item = &'a Address>,
+    ) -> RunError {
+        let graph = &self.context.graph;
+        let typed = graph.spelling.path(name.as_str());
+        let block = graph.spelling.instance(name).map(|it| it.block());
+
+        let mut instances = nodes
+            .filter(|it| !it.is_group())
+            .filter_map(|it| graph.spelling.instance(it));
+        let advice = match instances.find(|it| Some(it.block()) == block) {
+            Some(meant) => format!("its instances have addresses such as {meant}"),
+            None => format!("{} lists them", graph.command("why -v")),
+        };
+        RunError::failed(format!(
+            "{flag} {typed}: there is no such resource or data source; {advice}"
+        ))
     }
 
     fn leave_out(&mut self, mut left_out: BTreeSet<Address>, flag: &str) -> Result<(), RunError> {

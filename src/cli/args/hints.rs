@@ -98,7 +98,11 @@ const PEER_COMMANDS: [(&str, &str); 11] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 6] = [
+const IN_FOLDER: [(&[&str], &str); 7] = [
+    (
+        &["-auto-approve"],
+        "leave it out: only apply, destroy and state rm ask for a confirmation",
+    ),
     (
         &["modules"],
         "\"pravo init\" installs the modules, and lists them in pravo.modules.lock",

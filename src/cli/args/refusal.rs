@@ -1,6 +1,7 @@
 //! Formats help texts and usage errors.
 
 use super::spelling::Line;
+use super::terraform::nearest_flag;
 use super::{Cli, Command, Show, State, help, hints};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Args, Error};
@@ -40,8 +41,8 @@ pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit 
             }
             _ => sentence(error),
         },
-        ErrorKind::InvalidValue | ErrorKind::ValueValidation => invalid_value(error),
-        ErrorKind::ArgumentConflict => conflict(error),
+        ErrorKind::InvalidValue | ErrorKind::ValueValidation => invalid_value(error, line),
+        ErrorKind::ArgumentConflict => conflict(error, line),
         ErrorKind::TooManyValues => match text(error, ContextKind::InvalidArg) {
             Some(flag) => format!("-{} takes no value", name(flag)),
             None => sentence(error),
@@ -132,8 +133,18 @@ fn name(flag: &str) -> &str {
     flag.split(['=', ' ', '[']).next().unwrap_or(flag)
 }
 
+/// Returns the name by which a flag of the grammar was typed.
+fn typed_name<'a>(flag: &'a str, line: &Line) -> &'a str {
+    match name(flag) {
+        "only" if line.has_targets => "target",
+        "except" if line.has_targets => "exclude",
+        other => other,
+    }
+}
+
 /// Describes two arguments that exclude each other.
-fn conflict(error: &Error) -> String {
+fn conflict(error: &Error, line: &Line) -> String {
+    let name = |flag| typed_name(flag, line);
     match (
         text(error, ContextKind::InvalidArg),
         text(error, ContextKind::PriorArg),
@@ -148,7 +159,7 @@ fn conflict(error: &Error) -> String {
 }
 
 /// Describes an invalid value, and what was expected.
-fn invalid_value(error: &Error) -> String {
+fn invalid_value(error: &Error, line: &Line) -> String {
     let (Some(argument), Some(value)) = (
         text(error, ContextKind::InvalidArg),
         text(error, ContextKind::InvalidValue),
@@ -156,7 +167,7 @@ fn invalid_value(error: &Error) -> String {
         return sentence(error);
     };
     let argument = if argument.starts_with('-') {
-        format!("-{}", name(argument))
+        format!("-{}", typed_name(argument, line))
     } else {
         argument.to_owned()
     };
@@ -215,11 +226,16 @@ fn unknown_flag(error: &Error, flag: &str, line: &Line, arguments: &[String]) ->
     if hints::is_absent_flag(wanted) && !line.is_terraform {
         return absent(&format!("{dashes}{wanted} of \"{command}\""));
     }
-    let near = text(error, ContextKind::SuggestedArg)
-        .map(|near| format!("did you mean {dashes}{}?", name(near)));
-    let advice = hints::in_folder(&format!("-{wanted}"))
+    let near = nearest_flag(&line.command, wanted)
         .filter(|_| line.is_terraform)
-        .or(hints::peer_flag(wanted))
+        .or(text(error, ContextKind::SuggestedArg).map(name))
+        .map(|near| format!("did you mean {dashes}{near}?"));
+    let hint = if line.is_terraform {
+        hints::in_folder(&format!("-{wanted}"))
+    } else {
+        hints::peer_flag(wanted)
+    };
+    let advice = hint
         .map(str::to_owned)
         .or(near)
         .unwrap_or_else(|| format!("run \"{command} --help\" to list its flags"));

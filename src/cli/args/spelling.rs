@@ -2,6 +2,7 @@
 //! an `=`. A short flag may have its value attached, as in `-tenv=prod`.
 
 use super::hints;
+use super::terraform::nearest_flag;
 use clap::{Arg, ArgAction, Command};
 use pravo_render::text::shell_word;
 
@@ -14,11 +15,16 @@ pub(super) struct Line {
     pub(super) command: String,
     /// True if it runs in a Terraform folder.
     pub(super) is_terraform: bool,
+    /// True if `--only` and `--except` were typed as `-target` and `-exclude`.
+    pub(super) has_targets: bool,
 }
 
 /// Normalises the arguments, using the flags of the command that each belongs to.
-pub(super) fn read(grammar: &Command, arguments: &[String]) -> Line {
-    let mut line = Line::default();
+pub(super) fn read(grammar: &Command, arguments: &[String], is_terraform: bool) -> Line {
+    let mut line = Line {
+        is_terraform,
+        ..Line::default()
+    };
     let mut command = grammar;
     let mut rest = arguments.iter();
     while let Some(argument) = rest.next() {
@@ -85,7 +91,9 @@ impl Line {
         let first = flag.chars().next().and_then(short);
         let takes_value = first.is_some_and(|arg| arg.get_action().takes_values());
         let is_short = if takes_value {
-            !hints::knows_flag(name)
+            // `-tagret` is a slip, and `-ttarget` sets a tag.
+            let meant = nearest_flag(self.command.trim_start(), name).filter(|_| self.is_terraform);
+            !hints::knows_flag(name) && meant.is_none_or(|it| name.ends_with(it))
         } else {
             flag.chars().all(|letter| short(letter).is_some())
         };

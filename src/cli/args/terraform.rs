@@ -21,6 +21,7 @@ use clap::Command;
 use flags::FolderFlags;
 use pravo_engine::{parse_duration, parse_terraform_address};
 use std::path::Path;
+pub(super) use table::nearest_flag;
 use table::{Effect, Form};
 use words::{Word, command_of, root_of, split};
 
@@ -71,11 +72,15 @@ pub(super) fn translate(
     let words = split(grammar, arguments);
     let command = command_of(&words);
     let root = root_of(&words);
+    let names_file = words
+        .iter()
+        .any(|it| matches!(it, Word::Flag(name, _) if name.trim_start_matches('-') == "state"));
     let has_opentofu_flags = match command.as_str() {
         "adopt" | "cue" => false,
         "fmt" => true,
         _ if voice == Voice::OpenTofu || all::is_given(&words) => true,
-        _ => system::plain_project(&root).is_some_and(|it| it.is_terraform()),
+        _ => system::plain_project(&root)
+            .is_some_and(|it| it.is_terraform() || names_file && !it.is_cue()),
     };
     if !has_opentofu_flags {
         return Ok(None);
@@ -141,6 +146,8 @@ impl Translator<'_> {
         if value.is_none() && words::takes_value(self.command, name) {
             return Err(format!("-{name} needs a value"));
         }
+
+        self.flags.has_targets |= matches!(name.trim_end_matches("-file"), "target" | "exclude");
 
         let known = table::find(self.command, name).map(|it| (it.effect, it.form));
         match (known, value, words::is_on(value)) {

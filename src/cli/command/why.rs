@@ -4,6 +4,7 @@ use crate::args;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::{Address, Explanation, Project};
+use pravo_render::text::counted;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 
@@ -25,6 +26,8 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
 #[derive(Default)]
 pub(super) struct Answers {
     text: String,
+    /// The texts of the unchanged resources of folders, if nobody has asked for them.
+    unchanged: Vec<String>,
     documents: Vec<Value>,
 }
 
@@ -44,16 +47,22 @@ impl Answers {
             .collect();
 
         let chosen = choose(all, asked).map_err(|path| {
-            let command = project.quote_command(dir.map_or("why", |_| "why -all"));
+            let command = project.quote_command(dir.map_or("why -v", |_| "why -all -v"));
             let path = project.spelling().path(path.as_str());
             format!("the plan has no resource {prefix}{path}; {command} lists all")
         })?;
+        let counts_unchanged = asked.is_empty() && project.is_terraform();
         for answer in chosen {
             let spelt = answer
                 .reaches
                 .iter()
                 .map(|it| spellings.get(it).copied().unwrap_or(it.as_str()));
-            self.text += &text(answer, &prefix, &reached(answer, &prefix, spelt));
+            let text = text(answer, &prefix, &reached(answer, &prefix, spelt));
+            if counts_unchanged && matches!(answer.action.as_str(), "no-op" | "skipped") {
+                self.unchanged.push(text);
+            } else {
+                self.text += &text;
+            }
 
             let mut document = json!({
                 "addr": answer.address,
@@ -69,7 +78,15 @@ impl Answers {
         Ok(())
     }
 
-    pub(super) fn report(self, context: &Context) {
+    pub(super) fn report(mut self, context: &Context) {
+        if context.ui.verbose {
+            self.text += &self.unchanged.concat();
+        } else if !self.unchanged.is_empty() {
+            self.text += &format!(
+                "{}; name one, or pass -v, to see why.\n",
+                counted(self.unchanged.len(), "unchanged resource")
+            );
+        }
         context.report(&self.text, &self.documents.into());
     }
 }

@@ -72,12 +72,25 @@ impl Reporter for Text {
     }
 
     fn outputs(&self, state: &State) -> Result<(), Failure> {
-        self.ui.result(&aligned(&state.public_outputs()?)?);
+        self.ui.result(&if state.spelling().syntax.has_blocks() {
+            TypedOutputs::recorded(state)?.text(false)
+        } else {
+            aligned(&state.public_outputs()?)?
+        });
         Ok(())
     }
 
-    fn output(&self, _: &State, _: &str, value: &Value) -> Result<(), Failure> {
-        self.ui.result(&format!("{}\n", value_text(value)?));
+    fn output(&self, state: &State, name: &str, value: &Value) -> Result<(), Failure> {
+        let typed = state
+            .spelling()
+            .syntax
+            .has_blocks()
+            .then(|| TypedOutputs::recorded(state))
+            .transpose()?;
+        let text = typed
+            .and_then(|it| it.value_text(name))
+            .map_or_else(|| value_text(value), Ok)?;
+        self.ui.result(&format!("{text}\n"));
         Ok(())
     }
 

@@ -39,14 +39,15 @@ impl Field<'_> {
 
 /// Returns the text for people, in the language of the root.
 pub(super) fn text(found: &Found, syntax: Syntax) -> String {
-    let (entry, namesakes, path, block) = match found {
+    let (entry, namesakes, path, declaration, block) = match found {
         Found::Matches(entries) => return list(entries),
         Found::Exact {
             entry,
             namesakes,
             path,
+            declaration,
             block,
-        } => (entry, namesakes, path, block),
+        } => (entry, namesakes, path, declaration, block),
     };
     let name = [std::slice::from_ref(&entry.name), path].concat().join(".");
     let mut out = format!(
@@ -59,7 +60,7 @@ pub(super) fn text(found: &Found, syntax: Syntax) -> String {
 
     let skeleton = match syntax {
         Syntax::Cue => cue::skeleton(entry, path, block),
-        Syntax::Terraform => terraform::skeleton(entry, path, block),
+        Syntax::Terraform => terraform::skeleton(entry, declaration.as_deref(), block),
     };
     out.push_str(&format!("\n{skeleton}\n"));
 
@@ -116,6 +117,7 @@ pub(super) fn document(found: &Found) -> Value {
             namesakes,
             path,
             block,
+            ..
         } => {
             let fields = fields(block).into_iter().map(|field| {
                 json!({

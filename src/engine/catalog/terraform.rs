@@ -23,6 +23,12 @@ pub(super) fn line(name: &str, shape: Shape<'_>) -> String {
     }
 }
 
+/// Returns that line for a field of a block.
+pub(super) fn declaration(block: &Block, name: &str) -> Option<String> {
+    let field = fields(block).into_iter().find(|it| it.name == name)?;
+    Some(line(name, field.shape))
+}
+
 fn type_text(kind: &Type) -> String {
     match kind {
         Type::Bool => "bool".to_owned(),
@@ -41,10 +47,13 @@ fn type_text(kind: &Type) -> String {
 }
 
 /// Returns a block with the required arguments, each set to its type.
-pub(super) fn skeleton(entry: &SchemaEntry, path: &[String], block: &Block) -> String {
+pub(super) fn skeleton(entry: &SchemaEntry, declaration: Option<&str>, block: &Block) -> String {
+    if let Some(line) = declaration {
+        return line.replace(FOLDED, &required(block));
+    }
+
     let name = one_line(&entry.name);
     let head = match entry.category {
-        _ if !path.is_empty() => String::new(),
         Category::Provider => format!("provider \"{name}\" "),
         Category::Resource => format!("resource \"{name}\" \"example\" "),
         Category::Data => format!("data \"{name}\" \"example\" "),

@@ -18,6 +18,9 @@ impl Context {
         let flag = |name: &str, value: &String| format!("{name} {}", shell_word(value));
         commands.root = self.typed_root.as_ref().map(|it| flag("-C", it));
 
+        commands.state_file = options.state_file.as_ref().map(|it| flag("-state", it));
+        commands.has_targets = options.has_targets;
+
         let state = &mut commands.state;
         state.extend(self.tags.iter().map(|it| flag("-t", it)));
         state.extend(options.workspace.iter().map(|it| flag("-workspace", it)));

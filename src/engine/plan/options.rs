@@ -99,7 +99,7 @@ impl PlanOptions {
         let is_selected = !matches!(self.selection, Selection::All);
         if self.base.is_some() && (self.destroy || is_selected || self.sequence.is_some()) {
             return Err(Error::failed(
-                "-base does not go with -only, -except, -destroy or -sequence",
+                "-base does not go with a selection of resources, -destroy or -sequence",
             ));
         }
 

@@ -48,6 +48,9 @@ pub struct ProjectOptions {
     /// variables as flags.
     #[doc(hidden)]
     pub suggests_flags: bool,
+    /// If true, messages speak of `-target` and `-exclude`, and not of `-only` and `-except`.
+    #[doc(hidden)]
+    pub has_targets: bool,
     /// The number of provider calls that may run at once. The default is 10.
     pub parallelism: usize,
     /// The program that serves the bundled providers: the `pravo` binary, or one that calls
@@ -83,6 +86,7 @@ impl Default for ProjectOptions {
             reason: None,
             command: "pravo library".to_owned(),
             suggests_flags: false,
+            has_targets: false,
             parallelism: 10,
             provider_host: None,
             providers_may_prompt: false,

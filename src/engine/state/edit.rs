@@ -159,7 +159,7 @@ impl StateEditor {
             refuse_taken(
                 &other.wait(target.state.records())?,
                 &moves,
-                &context.spelling(),
+                &other.spelling(),
             )?;
             Ok::<_, Error>((target, moves))
         };

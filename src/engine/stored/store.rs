@@ -7,7 +7,6 @@ use crate::error::Error;
 use crate::plan::SaveOptions;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan};
-use pravo_state::diagnostic::few;
 use pravo_state::text::one_line;
 use pravo_state::{Address, Diagnostic, Holder, Time, hash};
 use pravo_store::Locker;
@@ -185,7 +184,7 @@ pub(crate) fn overlaps(
                     "{} by {} also changes {}",
                     summary.id,
                     one_line(&summary.author),
-                    few(shared, 20)
+                    document.plan().spelling().few(shared, 20)
                 )));
             }
         }

@@ -30,8 +30,14 @@ impl LockError {
                 let refusal = lock.refusal(spelling);
                 match others {
                     0 => refusal,
-                    1 => format!("{refusal}; 1 other node is held as well"),
-                    others => format!("{refusal}; {others} other nodes are held as well"),
+                    1 => format!(
+                        "{refusal}; 1 other {} is held as well",
+                        spelling.syntax.node()
+                    ),
+                    others => format!(
+                        "{refusal}; {others} other {}s are held as well",
+                        spelling.syntax.node()
+                    ),
                 }
             }
             Self::Left { lock } => {

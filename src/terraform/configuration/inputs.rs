@@ -219,9 +219,15 @@ impl Configuration {
 /// Returns the files of a directory that give values without being named, the weakest first.
 pub(crate) fn automatic_files(host: &dyn crate::Host, directory: &str) -> Result<Vec<Assignment>> {
     let names = files::all_names(host, directory)?;
+    let is_dangling = |name: &str| {
+        matches!(
+            host.kind(&format!("{directory}/{name}")),
+            Ok(crate::FileKind::Absent)
+        )
+    };
     let default = names
         .iter()
-        .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars");
+        .filter(|it| it.trim_end_matches(".json") == "terraform.tfvars" && !is_dangling(it));
     let further = names
         .iter()
         .filter(|it| it.trim_end_matches(".json").ends_with(".auto.tfvars"));

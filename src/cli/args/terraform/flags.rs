@@ -15,6 +15,8 @@ use std::time::Duration;
 pub(crate) struct FolderFlags {
     pub(crate) variables: Vec<Assignment>,
     pub(crate) workspace: Option<String>,
+    /// True if `-target` or `-exclude` was typed, which the grammar knows by other names.
+    pub(crate) has_targets: bool,
     pub(crate) state_file: Option<String>,
     /// The state file into which `state mv` moves, and the file that gets a copy of it before.
     pub(crate) state_out: Option<String>,

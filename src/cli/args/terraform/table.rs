@@ -203,3 +203,15 @@ pub(super) fn find(command: &str, name: &str) -> Option<&'static Flag> {
     let has_command = |flag: &Flag| flag.commands.is_empty() || flag.commands.contains(&command);
     FLAGS.iter().find(|it| it.name == name && has_command(it))
 }
+
+/// Returns the flag of a command that a misspelt name was likely meant to be.
+pub(crate) fn nearest_flag(command: &str, wrong: &str) -> Option<&'static str> {
+    let names = FLAGS
+        .iter()
+        .map(|it| it.name)
+        .filter(|it| find(command, it).is_some());
+    let (distance, name) = names
+        .map(|it| (strsim::damerau_levenshtein(wrong, it), it))
+        .min()?;
+    (1..=name.len() / 3).contains(&distance).then_some(name)
+}

@@ -44,6 +44,15 @@ impl Host for Context {
         }
     }
 
+    fn link_target(&self, path: &str) -> Option<String> {
+        let path = self.provider_dir.join(path);
+        let target = match &self.snapshot {
+            Some(snapshot) => snapshot.link_target(&path),
+            None => fs::read_link(path).ok(),
+        };
+        Some(target?.to_string_lossy().into_owned())
+    }
+
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         let entries = fs::read_dir(self.locate(self.provider_dir.join(directory)))?;
         entries

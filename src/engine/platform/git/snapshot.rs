@@ -49,6 +49,16 @@ impl Snapshot {
         place
     }
 
+    /// Returns the target that a path has as a symbolic link in this commit. The links by which the
+    /// snapshot shares files of the checkout do not count.
+    pub(crate) fn link_target(&self, path: &Path) -> Option<PathBuf> {
+        let target = fs::read_link(self.place_of(path)).ok()?;
+        if target.is_absolute() && real_path(&target) == real_path(path) {
+            return fs::read_link(path).ok();
+        }
+        Some(target)
+    }
+
     /// Returns all that was located, as the paths in the checkout to which its links lead.
     pub(crate) fn located(&self) -> BTreeSet<PathBuf> {
         let top = real_path(&self.top());
