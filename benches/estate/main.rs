@@ -124,7 +124,7 @@ fn main() -> Result<()> {
             },
             "",
         )?;
-        print_row("pravo, scoped", &scoped, Some(&theirs));
+        print_row("pravo, minimal", &scoped, Some(&theirs));
 
         if estate.edits_role {
             // Without any read, only the start of the plugin and the engine's own work are left.

@@ -52,7 +52,7 @@ pub(crate) fn run() -> Result<()> {
     for root in &roots {
         write_settings(&pravo.directory.path().join(root.dir()), true)?;
     }
-    measure("pravo, scoped", &pravo, "", Some(&theirs))?;
+    measure("pravo, minimal", &pravo, "", Some(&theirs))?;
     measure(
         "the same, one root at once",
         &pravo,

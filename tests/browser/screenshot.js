@@ -1,16 +1,16 @@
-// Makes `docs/guides/viewer.png` from the example `docs/examples/web`. Run it in the project's root.
+// Makes `docs/guides/viewer.png` from the example `docs/examples/sites`. Run it in the project's root.
 
 import { readFileSync } from "node:fs";
 import { Root, launch, shows } from "./harness.js";
 
-const root = new Root(await launch(), "web");
+const root = new Root(await launch(), "sites");
 try {
-  root.write("web.cue", readFileSync("docs/examples/web/web.cue", "utf8"));
+  for (const file of ["main.tf", "site/main.tf"]) root.write(file, readFileSync(`docs/examples/sites/${file}`, "utf8"));
   root.run("ada", "init");
   root.run("ada", "apply", "-auto-approve", "-reason", "Serve three sites");
-  root.store("eve", "-replace", "configs.blog", "-reason", "Write the blog's configuration again");
-  const id = root.store("dan", "-replace", "ports.shop", "-reason", "Give the shop another port");
-  const url = `${await root.view(id)}&resource=ports.shop`;
+  root.store("eve", "-replace", 'module.site["shop"].local_file.server', "-reason", "Write the configuration again");
+  const id = root.store("dan", "-replace", 'module.site["shop"].random_integer.port', "-reason", "Give the shop another port");
+  const url = `${await root.view(id)}&resource=module.site.shop.random_integer.port`;
   const page = await root.open(url, { viewport: { width: 1440, height: 620 }, deviceScaleFactor: 1.5 });
   await shows(page, "#inspector", "Why");
   await page.screenshot({ path: "docs/guides/viewer.png" });

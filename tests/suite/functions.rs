@@ -1,11 +1,11 @@
-//! The functions of `docs/reference/functions.md`, against the answers of OpenTofu.
+//! The functions of `docs/cue/functions.md`, against the answers of OpenTofu.
 
 use crate::world::{World, text};
 use serde_json::Value;
 
 const CASES: &str = include_str!("../spec/functions.txt");
 
-const PAGE: &str = include_str!("../../docs/reference/functions.md");
+const PAGE: &str = include_str!("../../docs/cue/functions.md");
 
 const PACKAGES: &str = "strings strconv list math path encoding/base64 encoding/hex encoding/json \
                         encoding/yaml crypto/md5 crypto/sha1 crypto/sha256 pravo.dev/terraform";

@@ -66,9 +66,13 @@ pub(crate) fn yaml_in(world: &World, page: &str, name: &str) -> serde_json::Valu
 
 /// The name of the file that a block is.
 fn file_name(text: &str) -> Option<&str> {
-    let name = text.lines().next()?.strip_prefix("// ")?;
-    ([".cue", ".tf", ".hcl"].iter().any(|it| name.ends_with(it)) && !name.contains(' '))
-        .then_some(name)
+    let line = text.lines().next()?;
+    let name = line.strip_prefix("// ").or(line.strip_prefix("# "))?;
+    ([".cue", ".tf", ".hcl", ".rego"]
+        .iter()
+        .any(|it| name.ends_with(it))
+        && !name.contains(' '))
+    .then_some(name)
 }
 
 /// Returns true if the output is what the page says.
@@ -120,14 +124,25 @@ fn differences(world: &World, block: &Block) -> Vec<String> {
 
 #[test]
 fn the_examples_of_the_manual_print_what_it_says() {
-    check("docs/reference/specification.md");
-    check("docs/reference/lifecycle.md");
-    check("docs/reference/console.md");
+    check("docs/cue/specification.md");
+    check("docs/cue/lifecycle.md");
     check("docs/reference/state-format.md");
     check("docs/guides/plans.md");
-    check("docs/guides/review.md");
     check("docs/guides/sealed.md");
     check("docs/guides/restore.md");
+}
+
+#[test]
+fn the_guide_on_reviews_can_be_followed() {
+    let page = read("docs/guides/review.md");
+    let sections = page.split("\n## ").filter(|it| !it.contains("| conftest"));
+    follow(&World::new("manual"), &String::from_iter(sections));
+}
+
+#[test]
+#[ignore = "needs conftest"]
+fn the_guide_on_reviews_can_be_followed_with_conftest() {
+    check("docs/guides/review.md");
 }
 
 #[test]
@@ -149,19 +164,19 @@ fn the_guide_on_tofu_can_be_followed_with_terragrunt() {
 
 #[test]
 fn the_guide_on_modules_can_be_followed() {
-    check("docs/guides/modules.md");
+    check("docs/cue/modules.md");
 }
 
 #[test]
 fn the_guides_on_testing_and_editors_can_be_followed() {
     check("docs/guides/testing.md");
+    check("docs/cue/testing.md");
     check("docs/guides/editors.md");
 }
 
 #[test]
-fn the_guides_on_providers_types_formats_and_agents_can_be_followed() {
+fn the_guides_on_providers_formats_and_agents_can_be_followed() {
     check("docs/guides/providers.md");
-    check("docs/guides/schema.md");
     check("docs/guides/formats.md");
     check("docs/guides/agents.md");
 }
@@ -186,7 +201,7 @@ fn the_first_example_passes_its_tests() {
 
 #[test]
 fn the_tutorial_can_be_followed() {
-    check("docs/start/tutorial.md");
+    follow(&readme::example(), &read("docs/start/tutorial.md"));
 }
 
 #[test]
@@ -204,12 +219,12 @@ fn one_root_of_three_takes_turns_with_opentofu() {
 
 #[test]
 fn the_lesson_on_cue_can_be_followed() {
-    check("docs/start/cue.md");
+    check("docs/cue/basics.md");
 }
 
 #[test]
 fn pravo_works_as_explained() {
-    check("docs/start/how-it-works.md");
+    follow(&readme::example(), &read("docs/start/how-it-works.md"));
 }
 
 #[test]
@@ -235,7 +250,7 @@ fn follow(world: &World, page: &str) {
     let (mut faults, mut ran) = (Vec::new(), 0);
     for block in blocks(page) {
         match (block.language.as_str(), file_name(&block.text)) {
-            ("cue" | "hcl", Some(name)) => world.write(name, &block.text),
+            ("cue" | "hcl" | "rego", Some(name)) => world.write(name, &block.text),
             ("cue", None) => {
                 let other = World::new("manual-block");
                 other.write("block.cue", &block.text);

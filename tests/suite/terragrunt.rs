@@ -99,7 +99,22 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
     }
 
     let workflow = crate::manual::yaml_in(world, "docs/guides/tofu.md", "terragrunt.yml");
-    let step = &workflow["jobs"]["apply"]["steps"][1];
+    let steps = &workflow["jobs"]["apply"]["steps"];
+    let job = world.dir.join(format!("job{number}"));
+
+    // The download is the installed Terragrunt.
+    let install = steps[1]["run"].as_str().unwrap();
+    let install = format!("TERRAGRUNT=file://$(command -v terragrunt)\n{install}");
+    let installed = world
+        .command("sh")
+        .args(["-ec", &install])
+        .env("RUNNER_TEMP", &job)
+        .env("GITHUB_PATH", job.join("path"))
+        .status();
+    assert!(installed.unwrap().success());
+
+    let step = &steps[2];
+    let run = format!("PATH=$(tail -n 1 path):$PATH\n{}", step["run"].as_str().unwrap());
     let mut command = world.command("sh");
     for (name, value) in step["env"].as_object().unwrap() {
         let value = value.as_str().unwrap();
@@ -111,9 +126,8 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
 
     let log = File::create(world.dir.join(format!("log{number}"))).unwrap();
     command
-        .args(["-ec", step["run"].as_str().unwrap()])
-        .current_dir(world.dir.join(format!("job{number}")))
-        .env("TG_TF_PATH", world.dir.join("tofu"))
+        .args(["-ec", &run])
+        .current_dir(job)
         .env("PRAVO_ALLOW_LOCAL_EXEC", "1")
         .env("TF_CLI_ARGS_apply", flags)
         .stdout(log.try_clone().unwrap())
@@ -126,7 +140,6 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
 #[ignore = "needs terragrunt"]
 fn jobs_that_overlap_on_a_stack_end_at_the_newest() {
     let world = World::new("terragrunt-jobs");
-    std::os::unix::fs::symlink(PRAVO, world.dir.join("tofu")).unwrap();
     world.write("applied", "");
     let wait_for = |line: &str| wait_until(|| world.read("applied").contains(line));
 
@@ -171,6 +184,7 @@ fn a_stack_is_applied_edited_and_destroyed() {
     std::os::unix::fs::symlink(PRAVO, world.dir.join("tofu")).unwrap();
     world.write("root.hcl", ROOT);
     world.write("net/main.tf", NET);
+    world.write("net/pravo.hcl", "publish_tfstate = true");
     world.write("app/main.tf", APP);
     world.write("app/terragrunt.hcl", format!("{INCLUDE}{DEPENDENCY}"));
     let exists = |name: &str| world.dir.join(format!("app/{name}.txt")).exists();
@@ -178,6 +192,7 @@ fn a_stack_is_applied_edited_and_destroyed() {
     name_net(&world, "one");
     run_all(&world, 0, "apply");
     assert!(exists("one") && !exists("mock"));
+    has(&world.read("net/terraform.tfstate"), "\"one\"");
 
     // Nothing that has to last is in Terragrunt's cache.
     for unit in ["net", "app"] {

@@ -1,4 +1,4 @@
-// A network, and one service in two regions. docs/guides/aws.md explains it.
+// A network, and one service in two regions. docs/cue/examples.md explains it.
 package shop
 
 import (

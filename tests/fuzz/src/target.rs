@@ -228,7 +228,7 @@ fn evaluate(text: &str) -> Result<(), String> {
 }
 
 /// Whether a field holds the structural cycle of another one that reads it first, as in the
-/// reference (see `docs/reference/language.md`).
+/// reference (see `docs/cue/language.md`).
 fn is_left_by_a_reader(whole: &str, alone: &str) -> bool {
     let cycle = "structural cycle";
     whole.contains(cycle) && !alone.contains(cycle)

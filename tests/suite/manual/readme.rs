@@ -1,4 +1,4 @@
-//! The README's way from a fresh checkout to a first scoped plan.
+//! The README's way from a fresh checkout to a first quick plan.
 
 use super::{blocks, follow, read};
 use crate::world::{World, has};
@@ -7,16 +7,12 @@ use regex::Regex;
 const MAIN: &str = include_str!("../../../docs/examples/sites/main.tf");
 
 /// Returns a directory with the example that the README's first command applies.
-fn example() -> World {
+pub(super) fn example() -> World {
     let world = World::new("readme");
     world.write("main.tf", MAIN);
     world.write(
         "site/main.tf",
         include_str!("../../../docs/examples/sites/site/main.tf"),
-    );
-    world.write(
-        "_pravo.cue",
-        include_str!("../../../docs/examples/sites/_pravo.cue"),
     );
     world
 }
@@ -34,6 +30,7 @@ fn the_example_gives_the_plan_that_the_readme_shows() {
 #[test]
 fn a_terminal_of_80_columns_shows_no_cue_on_the_way() {
     let world = example();
+    world.write("pravo.hcl", "minimal_refresh = true");
     let commands = [
         "pravo init",
         "pravo plan",
