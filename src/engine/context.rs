@@ -212,6 +212,10 @@ impl Context {
 
     /// Returns this context for reading the specification of another commit.
     pub(crate) fn for_snapshot(&self, snapshot: Arc<Snapshot>) -> Self {
+        if let Some(folder) = self.folder() {
+            folder.find_default_dialect();
+        }
+
         Self {
             snapshot: Some(snapshot),
             early_plugins: Weak::new(),

@@ -141,7 +141,7 @@ fn a_plugin_that_dies_in_a_plan_is_not_blamed_once_for_each_node() {
         "{reported}"
     );
     assert!(
-        reported.contains("further nodes were not planned: "),
+        reported.contains("further resources were not planned: "),
         "{reported}"
     );
     assert!(reported.matches("Error: ").count() < 40, "{reported}");

@@ -114,7 +114,10 @@ fn start_job(world: &World, number: u32, flags: &str) -> Child {
     assert!(installed.unwrap().success());
 
     let step = &steps[2];
-    let run = format!("PATH=$(tail -n 1 path):$PATH\n{}", step["run"].as_str().unwrap());
+    let run = format!(
+        "PATH=$(tail -n 1 path):$PATH\n{}",
+        step["run"].as_str().unwrap()
+    );
     let mut command = world.command("sh");
     for (name, value) in step["env"].as_object().unwrap() {
         let value = value.as_str().unwrap();

@@ -126,7 +126,7 @@ mod tests {
     #[test]
     fn only_a_slow_plan_with_many_needless_reads_gets_a_tip() {
         let tip = scoping_tip(SLOW, 980, 3).unwrap();
-        assert!(tip.contains("read 980 resources. A scoped plan would read 3,"));
+        assert!(tip.contains("980 resources. With -minimal-refresh it would refresh 3,"));
         assert_eq!(scoping_tip(SLOW / 2, 980, 3), None);
         assert_eq!(scoping_tip(SLOW, 980, 600), None);
         assert_eq!(scoping_tip(SLOW, 4, 0), None);

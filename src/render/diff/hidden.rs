@@ -26,7 +26,10 @@ impl Hidden {
         let found = [objects.before, objects.after].map(|it| value_at(it?, shape, path));
 
         let secrets = self.0.entry(names).or_default();
-        secrets.is_in_doubt |= indexes.is_empty() || found == [None, None];
+
+        // A secret whose index is gone may have moved and changed at once.
+        let is_gone = found[1].is_none() && (found[0].is_none() || objects.after.is_some());
+        secrets.is_in_doubt |= indexes.is_empty() || is_gone;
         secrets.indexes.insert(indexes);
         let known = found
             .into_iter()

@@ -110,7 +110,9 @@ fn edit<'a>(before: Option<&'a Data>, (index, item): Element<'a>) -> Matched<'a>
 fn is_comparable(old: &Data, new: &Data) -> bool {
     match (plain(old), plain(new)) {
         (Data::Map(_), Data::Map(_)) | (Data::List(_), Data::List(_)) => true,
-        (Data::String(old), Data::String(new)) => is_long(old) && is_long(new),
+        (Data::String(old), Data::String(new)) => {
+            [old, new].iter().all(|it| it.contains('\n') || is_long(it))
+        }
         _ => false,
     }
 }

@@ -82,10 +82,16 @@ fn string(text: &Text<'_>, at: usize) -> Option<Habit> {
         let help = "put the lines between \"\"\" and \"\"\", and insert values with \\(name)";
         return habit(at, "CUE has no heredoc", help);
     }
-    let is_cut = string
-        .rsplit_once("${")
-        .is_some_and(|(_, rest)| !rest.contains('}'));
-    if is_cut && text.is_joined(at) && text.rest(at).any(|it| text.at(it).contains('}')) {
+    let has_quote = |inner: &str| inner.replace("\\\"", "").contains('"');
+    let mut inners = string
+        .split("${")
+        .skip(1)
+        .filter_map(|it| it.split_once('}'));
+    if string.starts_with('"')
+        && !string.contains('\n')
+        && !string.contains("\\(")
+        && inners.any(|it| has_quote(it.0))
+    {
         return habit(at, "${…} is plain text in CUE", "insert a value with \\(…)");
     }
     if string.len() == 1 || !string.trim_end_matches('#').ends_with(['"', '\'']) {

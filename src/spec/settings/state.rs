@@ -46,6 +46,9 @@ pub(crate) fn mistakes(state: &Field) -> SpecErrors {
     let mut known = fields_of(cloud);
     let advice = cloud.map_or(either, |_| format!("a bucket has {}", known.join(", ")));
     known.push("backend");
+    if cloud.is_none() {
+        known.push("bucket");
+    }
 
     let mut wrong = mistakes_in(state, cloud, &known, &advice);
     if let Some(role) = state.get("assume_role") {

@@ -220,10 +220,8 @@ impl Configuration {
 pub(crate) fn automatic_files(host: &dyn crate::Host, directory: &str) -> Result<Vec<Assignment>> {
     let names = files::all_names(host, directory)?;
     let is_dangling = |name: &str| {
-        matches!(
-            host.kind(&format!("{directory}/{name}")),
-            Ok(crate::FileKind::Absent)
-        )
+        let path = format!("{directory}/{name}");
+        host.link_target(&path).is_some() && matches!(host.kind(&path), Ok(crate::FileKind::Absent))
     };
     let default = names
         .iter()

@@ -47,11 +47,8 @@ impl Folder<'_> {
     /// Returns the dialect of a folder, as far as it is known.
     pub(super) fn dialect(&self) -> Dialect {
         let remembered = || Initialised::read(self).ok()?.own.dialect;
-        self.folder_facts
-            .dialect
-            .get()
-            .copied()
-            .or_else(|| self.given_dialect())
+        self.given_dialect()
+            .or_else(|| self.folder_facts.dialect.get().copied())
             .or_else(remembered)
             .or_else(|| {
                 let locked = self.locked();
@@ -62,12 +59,23 @@ impl Folder<'_> {
 
     /// Returns the written settings. Whatever loads the folder reports their errors.
     pub(crate) fn written_settings(&self) -> Option<&Settings> {
-        let read = || {
-            let workspace = workspace::of(self).ok()?;
-            pravo_spec::terraform::written_settings(&self.load_options(), self.context, &workspace)
-                .ok()
-        };
-        self.folder_facts.settings.get_or_init(read).as_ref()
+        self.folder_facts
+            .settings
+            .get_or_init(|| self.read_settings())
+            .as_ref()
+    }
+
+    fn read_settings(&self) -> Option<Settings> {
+        let workspace = workspace::of(self).ok()?;
+        pravo_spec::terraform::written_settings(&self.load_options(), self.context, &workspace).ok()
+    }
+
+    /// Finds the dialect of another commit whose settings name none, although this commit's do.
+    pub(crate) fn find_default_dialect(&self) {
+        let of_state = || self.dialect_of_state(&self.settings().ok()?).ok()?;
+        self.folder_facts
+            .dialect
+            .get_or_init(|| of_state().unwrap_or_default());
     }
 
     /// Returns the file in which the folder has its settings, or should get them.
@@ -100,6 +108,7 @@ impl Folder<'_> {
 
     fn given_dialect(&self) -> Option<Dialect> {
         match &self.planned {
+            _ if self.snapshot.is_some() => self.read_settings()?.dialect,
             Some(planned) => Some(planned.dialect),
             None => self.written_settings()?.dialect,
         }

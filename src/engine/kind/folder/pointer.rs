@@ -56,7 +56,7 @@ impl Pointer {
 
     pub(super) fn out_of_reach(&self, place: &Tfstate) -> Unreadable {
         Unreadable::Failed(format!(
-            "{place} is out of date, because pravo keeps that state in {}; set publish_tfstate in \
+            "{place} is out of date, since pravo keeps that state in {}; set publish_tfstate in \
              that root and apply it, or delete {} if it has gone back to Terraform",
             self.state,
             name_of(place)

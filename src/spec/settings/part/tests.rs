@@ -140,7 +140,7 @@ const MISTAKES: [(&str, &[&str]); 10] = [
     ),
     (
         "{stat: path: \"kept\"}",
-        &["$settings has no field \"stat\"", "refresh", "state: path"],
+        &["$settings has no field \"stat\"", "did you mean state?"],
     ),
     ("{path: \"kept\"}", &["$settings has no field \"path\""]),
     ("{refersh: \"1h\"}", &["$settings has no field \"refersh\""]),
