@@ -1,5 +1,6 @@
 //! Quoting, Unicode classes and Base64, with the same results as Go's standard library.
 
 pub mod base64_text;
+pub(crate) mod percent;
 pub(crate) mod quote;
 pub mod unicode;

@@ -1,48 +1,85 @@
-//! Decodes TOML, with the same rules and messages as the reference implementation.
+//! Decodes TOML 1.0. The crate `toml_parser` checks the syntax, and `document` gives its events the
+//! meaning that they have in CUE.
 
-mod parse;
-mod strings;
-mod tables;
+mod document;
+mod keys;
 
 use super::DecodeError;
+use crate::syntax::data::DataBuilder;
 use crate::syntax::names::Names;
-use crate::syntax::source::{FileId, Sources};
+use crate::syntax::source::{FileId, Pos, Rel, Sources};
 use crate::syntax::tree::Tree;
+use toml_parser::parser::{Event, EventKind, RecursionGuard, parse_document};
+use toml_parser::{Expected, ParseError, Source};
+
+const MAX_DEPTH: u32 = 10_000;
+
+/// The stack that the parser and `document` need for each level of brackets.
+const STACK_PER_LEVEL: usize = 8 << 10;
 
 /// Reads a document.
 pub fn read(sources: &Sources, names: &mut Names, file: FileId) -> Result<Tree, DecodeError> {
-    let source = sources.get(file);
-    let text = source.text().clone();
-    let decoded = tables::Decoder::new(&text, sources, names, file).document();
-    decoded.map_err(|e| DecodeError {
-        pos: crate::syntax::source::Pos::new(
-            source.base() + e.at.min(text.len()) as u32,
-            crate::syntax::source::Rel::None,
-        ),
-        text: e.text,
+    let text = sources.get(file).text();
+    let source = Source::new(text);
+    let data = DataBuilder::new(sources, file);
+
+    let levels = text.matches(['[', '{']).take(MAX_DEPTH as usize).count();
+    let stack = (levels + 16) * STACK_PER_LEVEL;
+    let tree = stacker::maybe_grow(stack, stack, || {
+        document::build(source, events(source)?, data, names)
+    });
+
+    tree.map_err(|error| {
+        let at = error
+            .unexpected()
+            .or(error.context())
+            .map_or(0, |it| it.start());
+        DecodeError {
+            pos: Pos::new(sources.get(file).base() + at as u32, Rel::None),
+            text: message(&error),
+        }
     })
 }
 
-/// An error message and its byte offset.
-#[derive(Debug)]
-struct Bad {
-    at: usize,
-    text: String,
+/// Returns the events of a text with valid syntax, without white space and comments.
+fn events(source: Source<'_>) -> Result<Vec<Event>, ParseError> {
+    let mut events: Vec<Event> = Vec::new();
+    let mut error = None;
+    parse_document(
+        &source.lex().into_vec(),
+        &mut RecursionGuard::new(&mut events, MAX_DEPTH),
+        &mut error,
+    );
+
+    for event in &events {
+        match (event.kind(), source.get(event)) {
+            (EventKind::Comment, Some(raw)) => raw.decode_comment(&mut error),
+            (EventKind::Newline, Some(raw)) => raw.decode_newline(&mut error),
+            _ => {}
+        }
+    }
+
+    events.retain(|it| {
+        !matches!(
+            it.kind(),
+            EventKind::Whitespace | EventKind::Comment | EventKind::KeySep
+        )
+    });
+    error.map_or(Ok(events), Err)
 }
 
-fn bad<T>(at: usize, text: impl Into<String>) -> Result<T, Bad> {
-    Err(Bad {
-        at,
-        text: text.into(),
-    })
-}
-
-/// Returns a character as the reference implementation shows it in messages.
-fn shown(c: char) -> String {
-    let code = format!("U+{:04X}", u32::from(c));
-    if crate::text::unicode::is_print(c) {
-        format!("{code} '{c}'")
-    } else {
-        code
+fn message(error: &ParseError) -> String {
+    let wanted = error
+        .expected()
+        .unwrap_or_default()
+        .iter()
+        .filter_map(|it| match it {
+            Expected::Literal(text) => Some(format!("{text:?}")),
+            Expected::Description(text) => Some((*text).to_owned()),
+            _ => None,
+        });
+    match Vec::from_iter(wanted).join(" or ") {
+        none if none.is_empty() => error.description().to_owned(),
+        wanted => format!("{}; expected {wanted}", error.description()),
     }
 }

@@ -1,10 +1,15 @@
-//! Decodes YAML, with the same rules and messages as the reference implementation.
+//! Decodes the YAML that CUE and Terraform accept, which lies between the versions 1.1 and 1.2.
+//!
+//! `reader` turns the text into nodes, and `build` gives them the meaning that they have in CUE.
 
 mod build;
+mod comments;
+mod cursor;
 mod node;
 mod reader;
 mod scalar;
-mod scan;
+mod tags;
+mod text;
 
 use super::DecodeError;
 use crate::syntax::names::Names;
@@ -31,9 +36,8 @@ pub fn read(
     loop {
         match reader.document() {
             Ok(Some(root)) => {
-                let head = std::mem::take(&mut reader.head);
                 let build = Build::new(&reader.nodes, &text, sources, names, file);
-                match build.document(root, &head, last) {
+                match build.document(root, last) {
                     Ok((tree, line)) => {
                         trees.push(tree);
                         last = line;

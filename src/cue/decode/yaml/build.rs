@@ -14,6 +14,9 @@ use crate::text::quote::quote_go;
 /// The maximum number of nodes that aliases may expand to.
 const MAX_ALIAS_NODES: usize = 50_000;
 
+/// The maximum number of mappings and values that `<<` may copy.
+const MAX_MERGED: usize = 2_000_000;
+
 const NO_MERGE: &str = "map merge requires map or sequence of maps as the value";
 
 /// Fields by name in order, and where a name stands among them.
@@ -35,6 +38,8 @@ pub(super) struct Build<'a> {
     open: Vec<NodeId>,
     /// Aliases that are being merged.
     merging: Vec<NodeId>,
+    /// The mappings and values that were copied from such aliases.
+    merged: usize,
     /// Comments for the next field, and whether an empty line stands before them.
     docs: Vec<String>,
     apart: bool,
@@ -58,6 +63,7 @@ impl<'a> Build<'a> {
             copies: 0,
             open: Vec::new(),
             merging: Vec::new(),
+            merged: 0,
             docs: Vec::new(),
             apart: false,
             last: 0,
@@ -66,14 +72,9 @@ impl<'a> Build<'a> {
 
     /// Returns the tree of a document, and the last line it holds something on; `last` is that of
     /// the documents before.
-    pub(super) fn document(
-        mut self,
-        root: NodeId,
-        head: &str,
-        last: usize,
-    ) -> Result<(Tree, usize), Bad> {
+    pub(super) fn document(mut self, root: NodeId, last: usize) -> Result<(Tree, usize), Bad> {
         self.last = last;
-        self.docs.extend(comments(head));
+
         let root = self.value(root)?;
         Ok((self.data.finish(root), self.last))
     }
@@ -97,6 +98,7 @@ impl<'a> Build<'a> {
                 return bad(node.line, text);
             }
         }
+        self.merged += usize::from(!self.merging.is_empty());
         self.note_head(id);
         let value = self.content(id)?;
         // Comments of a value that is not a field are lost.
@@ -197,6 +199,14 @@ impl<'a> Build<'a> {
     fn merge(&mut self, id: NodeId, out: &mut Fields) -> Result<(), Bad> {
         let nodes = self.nodes;
         let node = &nodes[id];
+        self.merged += 1;
+        if self.merged > MAX_MERGED {
+            return bad(
+                node.line,
+                format!("merges expand to more than {MAX_MERGED} nodes"),
+            );
+        }
+
         match &node.kind {
             NodeKind::Map(fields) => {
                 stacker::maybe_grow(64 << 10, 2 << 20, || self.fields(fields, out, true))

@@ -1,465 +1,289 @@
-//! Parses tokens into documents.
+//! Reads documents into nodes, by recursive descent over the characters.
+//!
+//! This file has the documents, and the nodes that are no collections. `block` has the collections
+//! that indentation delimits, and `flow` those in brackets.
 
-mod comments;
+mod block;
+mod flow;
 
-use super::node::{Bad, Node, NodeId, NodeKind, bad};
-use super::scan::{Mark, Scanner, Tok};
+use super::comments::Paragraphs;
+use super::cursor::{Cursor, is_in_name, is_space};
+use super::node::{Bad, Comments, Node, NodeId, NodeKind, bad};
+use super::tags::Directives;
+use super::text;
 use rustc_hash::FxHashMap;
-use std::mem::take;
 
-/// The prefix of the standard tags, and how they are written in short.
-const STANDARD: &str = "tag:yaml.org,2002:";
+const MAX_DEPTH: usize = 10_000;
 
-/// Reads documents one by one. The nodes of all of them stay: anchors hold on across documents.
+/// The most characters between the start of a key and its colon, unless the key follows a `?`.
+const MAX_KEY: usize = 1024;
+
 pub(super) struct DocumentReader<'a> {
-    scanner: Scanner<'a>,
+    /// The nodes of all documents so far. An alias may name an anchor of an earlier document.
     pub(super) nodes: Vec<Node>,
-    anchors: FxHashMap<String, NodeId>,
-    tags: Vec<(String, String)>,
-    /// True if the next document needs no `---`.
-    first: bool,
-    /// A character that no document may hold.
-    control: bool,
-    /// The foot of the flow collection that just ended.
-    flow_foot: String,
-    /// The comments of a document apart from its value.
-    pub(super) head: String,
+    text: &'a str,
+    cursor: Cursor<'a>,
+    anchors: FxHashMap<&'a str, NodeId>,
+    directives: Directives<'a>,
+    comments: Paragraphs,
+    /// The first column that is inside the innermost block collection.
+    margin: usize,
+    is_in_flow: bool,
+    /// True if this reader only looks for the end of a node, and resolves no names.
+    is_skimming: bool,
+    depth: usize,
 }
 
-/// Returns a fault that the parser finds.
-fn fault(context: Mark, problem: Mark, text: &str) -> Bad {
-    Bad {
-        line: if context.line > 0 {
-            context.line
-        } else {
-            problem.line
-        },
-        text: text.to_owned(),
+/// A node whose content is not read yet.
+struct Started {
+    id: NodeId,
+    has_anchor: bool,
+    tag: Option<String>,
+}
+
+impl Started {
+    fn has_properties(&self) -> bool {
+        self.has_anchor || self.tag.is_some()
     }
-}
-
-fn is_allowed(c: char) -> bool {
-    matches!(c, '\t' | '\n' | '\r' | ' '..='~' | '\u{85}' | '\u{a0}'..='\u{fffd}' | '\u{10000}'..)
 }
 
 impl<'a> DocumentReader<'a> {
-    pub(super) fn new(text: &'a str) -> DocumentReader<'a> {
-        DocumentReader {
-            scanner: Scanner::new(text),
+    pub(super) fn new(text: &'a str) -> Self {
+        Self {
             nodes: Vec::new(),
+            text,
+            cursor: Cursor::new(text),
             anchors: FxHashMap::default(),
-            tags: Vec::new(),
-            first: true,
-            control: !text.chars().all(is_allowed),
-            flow_foot: String::new(),
-            head: String::new(),
+            directives: Directives::default(),
+            comments: Paragraphs::default(),
+            margin: 0,
+            is_in_flow: false,
+            is_skimming: false,
+            depth: 0,
         }
     }
 
-    fn tok(&mut self) -> Result<&Tok, Bad> {
-        Ok(&self.scanner.peek()?.tok)
-    }
-
-    fn start(&mut self) -> Result<Mark, Bad> {
-        Ok(self.scanner.peek()?.start)
-    }
-
-    /// Skips a token, and returns its end.
-    fn skip(&mut self) -> Result<Mark, Bad> {
-        Ok(self.scanner.next()?.end)
-    }
-
-    /// Returns the root of the next document.
+    /// Reads the next document, and returns its root.
     pub(super) fn document(&mut self) -> Result<Option<NodeId>, Bad> {
-        if self.control {
+        let is_first = self.nodes.is_empty();
+        if is_first
+            && self.text.contains(|c: char| {
+                c.is_control() && !is_space(c) || matches!(c, '\u{fffe}' | '\u{ffff}')
+            })
+        {
             return bad(0, "control characters are not allowed");
         }
-        self.head.clear();
-        let implicit = std::mem::replace(&mut self.first, false);
-        if !implicit {
-            while *self.tok()? == Tok::DocumentEnd {
-                self.skip()?;
-            }
+
+        self.skip_space();
+        while !is_first && self.skip_marker("...") {
+            self.skip_space();
         }
-        if *self.tok()? == Tok::StreamEnd {
+        if self.cursor.peek().is_none() {
             return Ok(None);
         }
-        let marked = matches!(
-            self.tok()?,
-            Tok::Version(..) | Tok::TagDirective { .. } | Tok::DocumentStart
-        );
-        self.directives()?;
-        let root = if implicit && !marked {
-            self.split_head();
-            self.node(true, false)?
-        } else {
-            if *self.tok()? != Tok::DocumentStart {
-                let text = "did not find expected <document start>";
-                return Err(fault(Mark::default(), self.start()?, text));
-            }
-            self.skip()?;
-            match self.tok()? {
-                Tok::Version(..)
-                | Tok::TagDirective { .. }
-                | Tok::DocumentStart
-                | Tok::DocumentEnd
-                | Tok::StreamEnd => {
-                    let at = self.start()?;
-                    self.empty(at)
-                }
-                _ => self.node(true, false)?,
-            }
-        };
-        if *self.tok()? == Tok::DocumentEnd {
-            self.skip()?;
+
+        let needs_marker = !is_first || self.cursor.is_past_document();
+        self.directives = Directives::default();
+        while self.cursor.is_at_directive() {
+            self.directives.read(&mut self.cursor)?;
+            self.skip_space();
         }
-        self.scanner.pending = Default::default();
-        Ok(Some(root))
+        if !self.skip_marker("---") && needs_marker {
+            return self.lacks_in_block(1, "<document start>");
+        }
+        self.block_node(block::After::Marker).map(Some)
     }
 
-    fn directives(&mut self) -> Result<(), Bad> {
-        self.tags.clear();
-        let mut version = false;
+    fn skip_marker(&mut self, marker: &str) -> bool {
+        self.cursor.column() == 0 && self.cursor.skip_sign(marker)
+    }
+
+    /// Skips white space and comments. A tab indents only in brackets, and between comments.
+    fn skip_space(&mut self) {
+        let mut is_between_comments = false;
         loop {
-            let at = self.start()?;
-            match self.tok()?.clone() {
-                Tok::Version(major, minor) => {
-                    if version {
-                        let text = "found duplicate %YAML directive";
-                        return Err(fault(Mark::default(), at, text));
-                    }
-                    if (major, minor) != (1, 1) {
-                        let text = "found incompatible YAML document";
-                        return Err(fault(Mark::default(), at, text));
-                    }
-                    version = true;
-                }
-                Tok::TagDirective { handle, prefix } => {
-                    if self.tags.iter().any(|(h, _)| *h == handle) {
-                        let text = "found duplicate %TAG directive";
-                        return Err(fault(Mark::default(), at, text));
-                    }
-                    self.tags.push((handle, prefix));
-                }
-                _ => break,
+            if self.is_in_flow || is_between_comments || !self.cursor.is_first_on_line() {
+                self.cursor.take_blanks();
             }
-            self.skip()?;
-        }
-        for (handle, prefix) in [("!", "!"), ("!!", STANDARD)] {
-            if !self.tags.iter().any(|(h, _)| h == handle) {
-                self.tags.push((handle.to_owned(), prefix.to_owned()));
+            self.cursor.take_while(|c| c == ' ');
+
+            match self.cursor.peek() {
+                Some('#') if self.cursor.is_first_on_line() => {
+                    let before = &self.text[..self.cursor.at];
+                    self.comments.read(&mut self.cursor, before);
+                }
+                Some('#') => _ = self.cursor.take_line(),
+                _ if self.cursor.take_break().is_some() => continue,
+                _ => return,
             }
+            is_between_comments = self.cursor.rest().trim_start().starts_with('#');
         }
-        Ok(())
     }
 
-    fn add(&mut self, kind: NodeKind, at: Mark) -> NodeId {
+    /// Adds an empty node at the cursor.
+    fn start(&mut self) -> Started {
         self.nodes.push(Node {
-            kind,
-            line: at.line + 1,
-            at: at.line_start + at.column,
+            kind: scalar(String::new(), true, None),
+            line: self.cursor.line,
+            at: self.cursor.at,
             comments: None,
         });
-        self.nodes.len() - 1
+        Started {
+            id: self.nodes.len() - 1,
+            has_anchor: false,
+            tag: None,
+        }
     }
 
-    /// Returns a scalar that is not there.
-    fn empty(&mut self, at: Mark) -> NodeId {
-        let scalar = NodeKind::Scalar {
-            text: String::new(),
-            plain: true,
-            tag: String::new(),
-        };
-        self.add(scalar, at)
+    /// Moves a node to the cursor, where its text begins, and gives it the comments above.
+    fn place(&mut self, id: NodeId) {
+        let head = self.comments.take_all();
+        let node = &mut self.nodes[id];
+        node.line = self.cursor.line;
+        node.at = self.cursor.at;
+        node.comments = (!head.is_empty()).then(|| {
+            Box::new(Comments {
+                head,
+                foot: String::new(),
+            })
+        });
     }
 
-    fn node(&mut self, block: bool, indentless: bool) -> Result<NodeId, Bad> {
-        stacker::maybe_grow(64 << 10, 2 << 20, || self.node_inner(block, indentless))
+    /// Reads an anchor or a tag that the node lacks. Returns false if none comes next.
+    fn property(&mut self, node: &mut Started) -> Result<bool, Bad> {
+        match self.cursor.peek() {
+            Some('&') if !node.has_anchor => {
+                let name = self.anchor_name()?;
+                self.anchors.insert(name, node.id);
+                node.has_anchor = true;
+            }
+            Some('!') if self.is_skimming => {
+                node.tag = Some(self.cursor.take_while(|c| !is_space(c)).to_owned())
+            }
+            Some('!') if node.tag.is_none() => {
+                node.tag = Some(self.directives.tag(&mut self.cursor)?)
+            }
+            _ => return Ok(false),
+        }
+        Ok(true)
     }
 
-    fn node_inner(&mut self, block: bool, indentless: bool) -> Result<NodeId, Bad> {
-        let start = self.start()?;
-        if let Tok::Alias(name) = self.tok()? {
-            let name = name.clone();
-            return match self.anchors.get(&name) {
-                Some(target) => {
-                    let target = *target;
-                    let id = self.add(NodeKind::Alias { name, target }, start);
-                    self.comment(id);
-                    self.skip()?;
-                    Ok(id)
-                }
-                None => bad(0, format!("unknown anchor '{name}' referenced")),
-            };
+    fn anchor_name(&mut self) -> Result<&'a str, Bad> {
+        self.cursor.take(1);
+        let name = self.cursor.take_while(is_in_name);
+        if name.is_empty()
+            || self
+                .cursor
+                .peek()
+                .is_some_and(|c| !is_space(c) && !"?:,]}".contains(c))
+        {
+            return self
+                .cursor
+                .fail("did not find expected alphabetic or numeric character");
         }
-        let (mut anchor, mut tag) = (None, None);
-        loop {
-            let at = self.start()?;
-            match self.tok()?.clone() {
-                Tok::Anchor(name) if anchor.is_none() => anchor = Some(name),
-                Tok::Tag { handle, suffix } if tag.is_none() => {
-                    tag = Some(self.tag(&handle, &suffix, start, at)?);
-                }
-                _ => break,
-            }
-            self.skip()?;
+        Ok(name)
+    }
+
+    /// Reads a node that may be a key, or stand in brackets.
+    fn inline_node(&mut self) -> Result<NodeId, Bad> {
+        let mut node = self.start();
+        let id = node.id;
+        self.place(id);
+        while self.property(&mut node)? {
+            self.skip_space();
         }
-        let has_tag = tag.is_some();
-        let tag = tag.unwrap_or_default();
-        let id = self.nodes.len();
-        let none = NodeKind::List(Vec::new());
-        let kind = match self.tok()?.clone() {
-            Tok::Scalar { text, plain } => {
-                self.add(NodeKind::Scalar { text, plain, tag }, start);
-                self.comment(id);
-                self.skip()?;
-                None
-            }
-            Tok::BlockEntry if indentless => Some(Tok::BlockEntry),
-            t @ (Tok::FlowSequence | Tok::FlowMapping) => Some(t),
-            t @ (Tok::BlockSequence | Tok::BlockMapping) if block => Some(t),
-            _ if anchor.is_some() || has_tag => {
-                let (text, plain) = (String::new(), true);
-                self.add(NodeKind::Scalar { text, plain, tag }, start);
-                None
-            }
-            _ => {
-                let text = "did not find expected node content";
-                return Err(fault(start, self.start()?, text));
-            }
-        };
-        if kind.is_some() {
-            self.add(none, start);
-        }
-        if let Some(name) = anchor {
-            self.anchors.insert(name, id);
-        }
-        if let Some(tok) = kind {
-            self.collection(id, tok)?;
-        }
+        self.nodes[id].kind = self.inline_content(node)?;
         Ok(id)
     }
 
-    /// Returns the members of a collection that begins with a token.
-    fn collection(&mut self, id: NodeId, tok: Tok) -> Result<(), Bad> {
-        let flow = matches!(tok, Tok::FlowSequence | Tok::FlowMapping);
-        if flow {
-            self.comment(id);
-        } else if tok != Tok::BlockEntry {
-            let head = take(&mut self.scanner.pending.stem);
-            if !head.is_empty() {
-                self.nodes[id].comments.get_or_insert_default().head = head;
+    fn inline_content(&mut self, node: Started) -> Result<NodeKind, Bad> {
+        let cursor = &mut self.cursor;
+        let begins_text = match cursor.peek() {
+            Some('[') => return self.nested(self.margin, true, Self::flow_list),
+            Some('{') => return self.nested(self.margin, true, Self::flow_map),
+            Some('*') if !node.has_properties() => return self.alias(),
+            Some(quote @ ('"' | '\'')) => {
+                return Ok(scalar(text::quoted(cursor, quote)?, false, node.tag));
             }
-        }
-        self.nodes[id].kind = match tok {
-            Tok::BlockEntry => NodeKind::List(self.indentless()?),
-            Tok::BlockSequence => NodeKind::List(self.block_sequence()?),
-            Tok::BlockMapping => NodeKind::Map(self.block_mapping()?),
-            Tok::FlowSequence => NodeKind::List(self.flow_sequence()?),
-            _ => NodeKind::Map(self.flow_mapping()?),
+            Some('?' | ':') if self.is_in_flow => false,
+            Some('%') if cursor.column() > 0 => {
+                return cursor.fail("found character that cannot start any token");
+            }
+            Some(first) => {
+                !",]}&*!|>%@`\t".contains(first)
+                    && !["-", "?", ":"].iter().any(|it| cursor.is_at(it))
+            }
+            None => false,
         };
-        if flow {
-            let foot = take(&mut self.flow_foot);
-            self.set_foot(id, foot);
-        }
-        Ok(())
-    }
 
-    fn tag(&self, handle: &str, suffix: &str, start: Mark, at: Mark) -> Result<String, Bad> {
-        let full = if handle.is_empty() {
-            suffix.to_owned()
+        if begins_text && !cursor.is_at_marker() {
+            Ok(scalar(
+                text::plain(cursor, self.margin, self.is_in_flow)?,
+                true,
+                node.tag,
+            ))
+        } else if node.has_properties() {
+            Ok(scalar(String::new(), true, node.tag))
         } else {
-            match self.tags.iter().find(|(h, _)| h == handle) {
-                Some((_, prefix)) => format!("{prefix}{suffix}"),
-                None => return Err(fault(start, at, "found undefined tag handle")),
-            }
-        };
-        Ok(match full.strip_prefix(STANDARD) {
-            Some(short) => format!("!!{short}"),
-            None => full,
-        })
-    }
-
-    fn block_sequence(&mut self) -> Result<Vec<NodeId>, Bad> {
-        let began = self.start()?;
-        self.skip()?;
-        let mut items = Vec::new();
-        loop {
-            match self.tok()? {
-                Tok::BlockEntry => {
-                    let head = self.scanner.pending.head.len();
-                    let end = self.skip()?;
-                    self.split_stem(head)?;
-                    items.push(match self.tok()? {
-                        Tok::BlockEntry | Tok::BlockEnd => self.empty(end),
-                        _ => self.node(true, false)?,
-                    });
-                }
-                Tok::BlockEnd => {
-                    self.skip()?;
-                    return Ok(items);
-                }
-                _ => {
-                    let text = "did not find expected '-' indicator";
-                    return Err(fault(began, self.start()?, text));
-                }
-            }
+            cursor.lacks(1, "node content")
         }
     }
 
-    fn indentless(&mut self) -> Result<Vec<NodeId>, Bad> {
-        let mut items = Vec::new();
-        while *self.tok()? == Tok::BlockEntry {
-            let head = self.scanner.pending.head.len();
-            let end = self.skip()?;
-            self.split_stem(head)?;
-            items.push(match self.tok()? {
-                Tok::BlockEntry | Tok::Key | Tok::Value | Tok::BlockEnd => self.empty(end),
-                _ => self.node(true, false)?,
-            });
-        }
-        Ok(items)
-    }
-
-    fn block_mapping(&mut self) -> Result<Vec<(NodeId, NodeId)>, Bad> {
-        let began = self.start()?;
-        self.skip()?;
-        let mut fields: Vec<(NodeId, NodeId)> = Vec::new();
-        loop {
-            let key = match self.tok()? {
-                Tok::Key => {
-                    let end = self.skip()?;
-                    self.block_part(end)?
-                }
-                Tok::BlockEnd => {
-                    let foot = self.foot_at_end();
-                    if let Some((key, _)) = fields.last() {
-                        self.set_foot(*key, foot);
-                    }
-                    self.skip()?;
-                    return Ok(fields);
-                }
-                _ => {
-                    let text = "did not find expected key";
-                    return Err(fault(began, self.start()?, text));
-                }
-            };
-            // The foot of a key is what stands after the field before it.
-            if let Some((before, _)) = fields.last() {
-                let (before, foot) = (*before, self.take_foot(key));
-                self.set_foot(before, foot);
-            }
-            let value = if *self.tok()? == Tok::Value {
-                let end = self.skip()?;
-                self.block_part(end)?
-            } else {
-                let at = self.start()?;
-                self.empty(at)
-            };
-            self.foot_to_key(key, value);
-            fields.push((key, value));
+    fn alias(&mut self) -> Result<NodeKind, Bad> {
+        let name = self.anchor_name()?.to_owned();
+        match self
+            .anchors
+            .get(&*name)
+            .copied()
+            .or(self.is_skimming.then_some(0))
+        {
+            Some(target) => Ok(NodeKind::Alias { name, target }),
+            None => bad(0, format!("unknown anchor '{name}' referenced")),
         }
     }
 
-    /// Returns a key or value of a block mapping.
-    fn block_part(&mut self, end: Mark) -> Result<NodeId, Bad> {
-        match self.tok()? {
-            Tok::Key | Tok::Value | Tok::BlockEnd => Ok(self.empty(end)),
-            _ => self.node(true, true),
-        }
+    /// Skips the colon after a key that has no `?`. Such a key is short, and on one line.
+    fn skip_colon_of(&mut self, key: NodeId) -> bool {
+        self.skip_space();
+        let key = &self.nodes[key];
+        let is_colon = self.cursor.is_at(":") || self.is_in_flow && self.cursor.peek() == Some(':');
+        is_colon
+            && key.line == self.cursor.line
+            && self.text[key.at..self.cursor.at]
+                .chars()
+                .nth(MAX_KEY)
+                .is_none()
+            && self.cursor.skip(':')
     }
 
-    fn flow_sequence(&mut self) -> Result<Vec<NodeId>, Bad> {
-        let began = self.start()?;
-        self.skip()?;
-        let mut items = Vec::new();
-        while *self.tok()? != Tok::FlowSequenceEnd {
-            if !items.is_empty() {
-                if *self.tok()? != Tok::FlowEntry {
-                    let text = "did not find expected ',' or ']'";
-                    return Err(fault(began, self.start()?, text));
-                }
-                self.skip()?;
-            }
-            match self.tok()? {
-                Tok::Key => {
-                    let at = self.start()?;
-                    let end = self.skip()?;
-                    let pair = self.flow_pair(end)?;
-                    items.push(self.add(NodeKind::Map(vec![pair]), at));
-                }
-                Tok::FlowSequenceEnd => break,
-                _ => items.push(self.node(false, false)?),
-            }
+    /// Reads a collection.
+    fn nested(
+        &mut self,
+        margin: usize,
+        is_in_flow: bool,
+        read: impl FnOnce(&mut Self) -> Result<NodeKind, Bad>,
+    ) -> Result<NodeKind, Bad> {
+        if self.depth == MAX_DEPTH {
+            return self
+                .cursor
+                .fail(&format!("exceeded max depth of {MAX_DEPTH}"));
         }
-        self.flow_foot = self.foot_at_end();
-        self.skip()?;
-        Ok(items)
-    }
 
-    /// Returns a mapping of one pair inside a sequence.
-    fn flow_pair(&mut self, end: Mark) -> Result<(NodeId, NodeId), Bad> {
-        let key = match self.tok()? {
-            Tok::Value | Tok::FlowEntry | Tok::FlowSequenceEnd => self.empty(end),
-            _ => self.node(false, false)?,
-        };
-        if *self.tok()? == Tok::Value {
-            self.skip()?;
-            if !matches!(self.tok()?, Tok::FlowEntry | Tok::FlowSequenceEnd) {
-                return Ok((key, self.node(false, false)?));
-            }
-        }
-        let at = self.start()?;
-        Ok((key, self.empty(at)))
+        let outer_margin = std::mem::replace(&mut self.margin, margin);
+        let was_in_flow = std::mem::replace(&mut self.is_in_flow, is_in_flow);
+        self.depth += 1;
+        let collection = stacker::maybe_grow(64 << 10, 2 << 20, || read(self));
+        self.depth -= 1;
+        self.is_in_flow = was_in_flow;
+        self.margin = outer_margin;
+        collection
     }
+}
 
-    fn flow_mapping(&mut self) -> Result<Vec<(NodeId, NodeId)>, Bad> {
-        let began = self.start()?;
-        self.skip()?;
-        let mut fields: Vec<(NodeId, NodeId)> = Vec::new();
-        while *self.tok()? != Tok::FlowMappingEnd {
-            if !fields.is_empty() {
-                if *self.tok()? != Tok::FlowEntry {
-                    let text = "did not find expected ',' or '}'";
-                    return Err(fault(began, self.start()?, text));
-                }
-                self.skip()?;
-            }
-            match self.tok()? {
-                Tok::Key => {
-                    self.skip()?;
-                    let key = match self.tok()? {
-                        Tok::Value | Tok::FlowEntry | Tok::FlowMappingEnd => {
-                            let at = self.start()?;
-                            self.empty(at)
-                        }
-                        _ => self.node(false, false)?,
-                    };
-                    let value = self.flow_value()?;
-                    self.foot_to_key(key, value);
-                    fields.push((key, value));
-                }
-                Tok::FlowMappingEnd => break,
-                _ => {
-                    let key = self.node(false, false)?;
-                    let at = self.start()?;
-                    fields.push((key, self.empty(at)));
-                }
-            }
-        }
-        self.flow_foot = self.foot_at_end();
-        self.skip()?;
-        Ok(fields)
-    }
-
-    fn flow_value(&mut self) -> Result<NodeId, Bad> {
-        if *self.tok()? == Tok::Value {
-            self.skip()?;
-            if !matches!(self.tok()?, Tok::FlowEntry | Tok::FlowMappingEnd) {
-                return self.node(false, false);
-            }
-        }
-        let at = self.start()?;
-        Ok(self.empty(at))
+fn scalar(text: String, plain: bool, tag: Option<String>) -> NodeKind {
+    NodeKind::Scalar {
+        text,
+        plain,
+        tag: tag.unwrap_or_default(),
     }
 }
