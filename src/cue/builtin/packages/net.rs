@@ -4,14 +4,13 @@ mod address;
 mod host;
 mod url;
 
-use std::net::Ipv6Addr;
-
 use num_bigint::{BigInt, Sign};
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Handle, Outcome, Scalar};
 use crate::builtin::kind::Kind;
 use crate::builtin::registry::{ANY, INT, Member, Package, Parameter, STRING, constant, function};
+use crate::text::percent;
 use crate::text::quote::quote_go;
 use address::{Address, Prefix};
 
@@ -52,8 +51,12 @@ static MEMBERS: &[Member] = &[
     check("IPv6", |c| Ok((!address(c, 0)?.is_v4()).into())),
     check("IP", |c| address(c, 0).map(|_| true.into())),
     check("IPCIDR", |c| prefix(c, 0).map(|_| true.into())),
-    check("LoopbackIP", |c| Ok(address(c, 0)?.is_loopback().into())),
-    check("MulticastIP", |c| Ok(address(c, 0)?.is_multicast().into())),
+    check("LoopbackIP", |c| {
+        Ok(address(c, 0)?.canonical().is_loopback().into())
+    }),
+    check("MulticastIP", |c| {
+        Ok(address(c, 0)?.canonical().is_multicast().into())
+    }),
     check("InterfaceLocalMulticastIP", |c| {
         Ok(address(c, 0)?.is_scoped_multicast(1).into())
     }),
@@ -107,35 +110,39 @@ static MEMBERS: &[Member] = &[
         Ok((a.cmp(&b) as i64).into())
     }),
     function("PathEscape", &[STRING], Kind::STRING, |c| {
-        Ok(host::escape(&c.string(0)?, true).into())
+        Ok(percent::encode(&c.string(0)?, b"$&+:=@").into())
     }),
     function("PathUnescape", &[STRING], Kind::STRING, |c| {
-        unescape(&c.string(0)?, true)
+        unescape(&c.string(0)?)
     }),
     function("QueryEscape", &[STRING], Kind::STRING, |c| {
-        Ok(host::escape(&c.string(0)?, false).into())
+        Ok(query_escape(&c.string(0)?).into())
     }),
     function("QueryUnescape", &[STRING], Kind::STRING, |c| {
-        unescape(&c.string(0)?, false)
+        unescape(&c.string(0)?.replace('+', " "))
     }),
     function("URL", &[STRING], Kind::BOOL, |c| {
-        url::parse(&c.string(0)?).map_or_else(Failure::fatal, |_| Ok(true.into()))
+        url::is_absolute(&c.string(0)?).map_or_else(Failure::fatal, |_| Ok(true.into()))
     }),
-    function("AbsURL", &[STRING], Kind::BOOL, |c| {
-        match url::parse(&c.string(0)?) {
+    function(
+        "AbsURL",
+        &[STRING],
+        Kind::BOOL,
+        |c| match url::is_absolute(&c.string(0)?) {
             Ok(true) => Ok(true.into()),
             Ok(false) => Failure::fatal("URL is not absolute"),
             Err(text) => Failure::fatal(text),
-        }
-    }),
+        },
+    ),
 ];
 
 fn bytes(bytes: &[u8]) -> Data {
     Data::List(bytes.iter().map(|b| Data::from(i64::from(*b))).collect())
 }
 
-fn unescape(text: &str, path: bool) -> Outcome {
-    host::unescape(text, path).map_or_else(Failure::fatal, |text| Ok(text.into()))
+fn unescape(text: &str) -> Outcome {
+    let bytes = percent::decode(text).or_else(Failure::fatal)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned().into())
 }
 
 /// Returns the text of a string or bytes value.
@@ -268,12 +275,7 @@ fn join_host_port(c: &mut Call<'_>) -> Outcome {
     Ok(format!("{host}:{port}").into())
 }
 
-/// Returns an IPv4 address as the IPv6 address that stands for it.
-fn mapped(bytes: [u8; 4]) -> Ipv6Addr {
-    std::net::Ipv4Addr::from(bytes).to_ipv6_mapped()
-}
-
 /// Returns a string as part of the query of a URL.
 pub(super) fn query_escape(text: &str) -> String {
-    host::escape(text, false)
+    percent::encode(text, b" ").replace(' ', "+")
 }

@@ -1,10 +1,12 @@
 //! `text/template`: the template language of the reference over data.
 
+mod constant;
 mod execute;
 mod format;
 mod functions;
 mod lexer;
 mod parse;
+mod pipeline;
 mod value;
 
 use super::html::escape;

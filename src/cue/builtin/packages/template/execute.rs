@@ -2,7 +2,8 @@
 
 use super::functions;
 use super::lexer::line_of;
-use super::parse::{Arg, ArgKind, Node, Pipe, Templates};
+use super::parse::{Node, Templates};
+use super::pipeline::{Arg, ArgKind, Pipe};
 use super::value::{Value, Width};
 use crate::builtin::quote_go;
 
