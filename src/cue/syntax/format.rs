@@ -1,25 +1,20 @@
-//! Formats syntax trees as source.
+//! Formats syntax trees, by the rules of `docs/internals/formatter.md`.
 //!
-//! The tree is printed as tokens with requests for white space. Each request is resolved against
-//! the white space that the token had in its source. The lines are then aligned in columns.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! `member`, `expression` and `literal` write the tokens, and ask for the gaps between them.
+//! `writer` turns the gaps into line breaks and indentation, and `page` aligns the columns.
 
+mod clause;
 mod comments;
-mod decl;
-mod expr;
-mod operators;
-mod place;
-mod space;
-mod table;
-
-use std::collections::HashMap;
+mod expression;
+mod field;
+mod literal;
+mod member;
+mod page;
+mod writer;
 
 use super::names::Names;
 use super::tree::{CommentGroup, DeclId, ExprId, Tree};
-use operators::Mix;
-use space::{Space, blank, newline};
-use table::Level;
+use writer::Writer;
 
 /// The options of the formatter.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,16 +23,6 @@ pub struct Style {
     pub simplify: bool,
     /// If true, lines are indented by four spaces instead of a tab, also inside literals.
     pub spaces: bool,
-}
-
-impl Style {
-    fn level(self) -> Level {
-        if self.spaces {
-            Level::Spaces
-        } else {
-            Level::Tab
-        }
-    }
 }
 
 /// The part of a tree to format.
@@ -53,67 +38,44 @@ pub enum Node {
 
 /// Prints a node. A file ends in a newline, other nodes do not.
 pub fn format(tree: &Tree, names: &Names, node: Node, style: Style) -> String {
-    let mut f = Formatter::new(tree, names, style);
+    let mut formatter = Formatter {
+        tree,
+        names,
+        style,
+        out: Writer::new(style.spaces),
+        later: Vec::new(),
+        is_one_line: false,
+    };
     match node {
-        Node::File => f.file(),
-        Node::Expr(e) => f.expr(e),
-        Node::Decl(d) => f.decl(d),
+        Node::File => formatter.file(),
+        Node::Expr(x) => formatter.value(x),
+        Node::Decl(id) => formatter.member(id, true),
     }
-    f.finish()
-}
+    formatter.end_item(0);
 
-/// A node that is being printed around the current token.
-#[derive(Clone, Copy)]
-struct Frame<'a> {
-    /// Comments of the node that are not printed yet.
-    comments: &'a [CommentGroup],
-    /// The number of tokens of the node that are printed so far.
-    pos: i32,
-    /// The separator between members of the node.
-    node_sep: u32,
-    /// The separator between members of the enclosing node.
-    parent_sep: u32,
+    let mut text = formatter.out.finish();
+    if matches!(node, Node::File) {
+        text.push('\n');
+    }
+    text
 }
 
 struct Formatter<'a> {
     tree: &'a Tree,
     names: &'a Names,
     style: Style,
-    out: Space,
-    stack: Vec<Frame<'a>>,
-    current: Frame<'a>,
-    /// The operators that each binary expression mixes.
-    mixes: HashMap<ExprId, Mix>,
+    out: Writer,
+    /// The comments that wait for the end of a member, an element or an argument.
+    later: Vec<&'a CommentGroup>,
+    /// True in an interpolation of one line, where an expression loses its line breaks.
+    is_one_line: bool,
 }
 
-impl<'a> Formatter<'a> {
-    fn new(tree: &'a Tree, names: &'a Names, style: Style) -> Formatter<'a> {
-        Formatter {
-            tree,
-            names,
-            style,
-            out: Space::new(style.level()),
-            stack: Vec::new(),
-            current: Frame {
-                comments: &[],
-                pos: 0,
-                node_sep: newline,
-                parent_sep: newline,
-            },
-            mixes: HashMap::new(),
-        }
-    }
-
-    fn finish(self) -> String {
-        self.out.finish()
-    }
-
-    /// Returns the strongest break that members here may have.
-    fn formfeed(&self) -> u32 {
-        if self.current.node_sep == blank {
-            blank
-        } else {
-            space::formfeed
-        }
+impl Formatter<'_> {
+    /// Writes a part whose lines are indented from its first line break on.
+    fn indented(&mut self, write: impl FnOnce(&mut Self)) {
+        self.out.open_level();
+        write(self);
+        self.out.close_level();
     }
 }

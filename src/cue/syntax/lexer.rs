@@ -67,13 +67,20 @@ impl<'a> Lexer<'a> {
         });
     }
 
-    /// Returns the next byte that is not a white space, for decisions about what follows.
-    pub(crate) fn peek(&self) -> u8 {
-        let rest = &self.bytes[self.at..];
-        rest.iter()
-            .copied()
-            .find(|b| !matches!(b, b' ' | b'\t' | b'\r' | b'\n'))
-            .unwrap_or(0)
+    /// Returns the kinds of the coming tokens, without reading them. Comments are left out.
+    pub(crate) fn upcoming(&self) -> impl Iterator<Item = Tok> {
+        let mut ahead = Lexer {
+            at: self.at,
+            comma: self.comma,
+            last_end: self.last_end,
+            ..Lexer::new(self.text)
+        };
+        std::iter::repeat_with(move || ahead.next().tok).filter(|it| *it != Tok::Comment)
+    }
+
+    /// Reads on for further problems, up to an interpolation, whose end only the parser can find.
+    pub(crate) fn skip_rest(&mut self) {
+        while self.quotes.is_empty() && self.next().tok != Tok::Eof {}
     }
 
     /// Skips white space; stops at a newline that stands for a comma.

@@ -1,195 +1,143 @@
-//! Removes needless quotes from labels.
+//! Takes the quotes off labels.
 //!
-//! The quotes are kept if a name in scope would then refer to the field.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! A label without quotes declares a name. So it keeps its quotes if a reference in its struct, at
+//! any depth, has that name and means something further out.
 
-use super::literal::is_identifier;
+use super::binding::import_name;
+use super::literal::quote_label;
 use super::names::{Name, Names};
-use super::source::Pos;
-use super::tree::{Clause, Decl, DeclId, Expr, ExprId, LitKind, Tree};
-use std::collections::HashMap;
+use super::source::Rel;
+use super::tree::{Decl, Decls, Expr, ExprId, LitKind, Tree};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+/// The predeclared names, without the sizes of `int8` and the like.
+const PREDECLARED: &str = "string bytes bool int uint float number rune len close and or div mod \
+    quo rem error matchN matchIf self";
+
+/// The names that a struct uses and does not declare. The flag is true if each use is inside a
+/// struct that has this name in quotes.
+type Free = FxHashMap<Name, bool>;
+
+struct Labels<'a> {
+    tree: &'a mut Tree,
+    names: &'a mut Names,
+    /// The names of aliases and `let` clauses, which no field near them may declare.
+    taken: FxHashSet<Name>,
+}
 
 /// Takes the quotes off labels of a tree that do not need them.
 pub fn simplify_labels(tree: &mut Tree, names: &mut Names) {
-    let mut s = Simplifier {
+    let taken = tree.all_decls().filter_map(|(_, decl)| match decl {
+        Decl::Let { name, .. } => Some(name.name),
+        Decl::Field(field) => match tree.expr(field.label) {
+            Expr::Alias(alias) => Some(alias.name),
+            _ => None,
+        },
+        _ => None,
+    });
+
+    let decls = tree.decls;
+    Labels {
+        taken: taken.collect(),
         tree,
         names,
-        scopes: Vec::new(),
-    };
-    match s.tree.root {
-        Some(root) => s.expr(root),
-        None => {
-            let list = s.tree.decl_list(s.tree.decls).to_vec();
-            s.members(&list);
-        }
     }
+    .simplify(decls, true);
 }
 
-struct Simplifier<'a> {
-    tree: &'a mut Tree,
-    names: &'a mut Names,
-    /// Names of the fields around, and whether nothing refers to them.
-    scopes: Vec<HashMap<Name, bool>>,
-}
-
-impl Simplifier<'_> {
-    fn members(&mut self, list: &[DeclId]) {
-        stacker::maybe_grow(96 << 10, 4 << 20, || self.members_inner(list));
-    }
-
-    fn members_inner(&mut self, list: &[DeclId]) {
-        self.scopes.push(HashMap::new());
-        for d in list {
-            if let Decl::Field(f) = self.tree.decl(*d) {
-                self.declare(f.label);
-            }
-        }
-        for d in list {
-            match self.tree.decl(*d) {
-                Decl::Field(f) => self.expr(f.value),
-                Decl::Let { name, value, .. } => {
-                    self.refer(name.name);
-                    self.expr(value);
+impl Labels<'_> {
+    fn simplify(&mut self, decls: Decls, is_file: bool) -> Free {
+        let mut labels = Vec::new();
+        let mut values = Vec::new();
+        for id in self.tree.decl_list(decls) {
+            match self.tree.decl(*id) {
+                Decl::Field(field) => {
+                    let label = match self.tree.expr(field.label) {
+                        Expr::Alias(alias) => alias.expr,
+                        _ => field.label,
+                    };
+                    labels.push(field.label);
+                    values.extend(self.tree.operands(label));
+                    values.push(field.value);
                 }
-                Decl::Embed(x) | Decl::Comprehension(x) => self.expr(x),
+                Decl::Let { value: x, .. } | Decl::Embed(x) | Decl::Comprehension(x) => {
+                    values.push(x)
+                }
                 _ => {}
             }
         }
-        let free = self.scopes.pop().unwrap_or_default();
-        for d in list {
-            let Decl::Field(f) = self.tree.decl(*d) else {
+
+        let mut free = self.free_in(values);
+        if is_file {
+            // Such a use was meant for the inner field, and has no value that could change.
+            free.retain(|name, is_behind_quotes| {
+                !*is_behind_quotes || self.is_outside_package(*name)
+            });
+        }
+
+        for &label in &labels {
+            let Some(name) = as_name(self.tree, self.names, label) else {
                 continue;
             };
-            if let Some(name) = self.quoted(f.label)
-                && free.get(&name) == Some(&true)
-            {
-                let label = f.label.0 as usize;
-                self.tree.exprs[label] = Expr::Ident(name);
-                self.tree.expr_pos[label] = Pos::NONE;
+            match free.get_mut(&name) {
+                Some(is_behind_quotes) => *is_behind_quotes = true,
+                None if self.taken.contains(&name) => {}
+                None => self.unquote(label, name),
             }
         }
-    }
-
-    /// Returns the name that a quoted label could be.
-    fn quoted(&mut self, label: ExprId) -> Option<Name> {
-        let Expr::Literal(LitKind::String, text) = self.tree.expr(label) else {
-            return None;
-        };
-        let inner = self.tree.text(text).strip_prefix('"')?.strip_suffix('"')?;
-        let plain = !inner.starts_with(['#', '_']) && is_identifier(inner);
-        plain.then(|| self.names.intern(inner))
-    }
-
-    fn declare(&mut self, label: ExprId) {
-        let name = match self.tree.expr(label) {
-            Expr::Ident(name) => Some(name),
-            Expr::Literal(..) => self.quoted(label),
-            Expr::Alias(a) => {
-                self.insert(a.name);
-                return self.declare(a.expr);
-            }
-            Expr::Paren(x, _) => return self.declare(x),
-            _ => None,
-        };
-        if let Some(name) = name {
-            self.insert(name);
-        }
-    }
-
-    fn insert(&mut self, name: Name) {
-        if let Some(scope) = self.scopes.last_mut() {
-            scope.insert(name, true);
-        }
-    }
-
-    fn refer(&mut self, name: Name) {
-        let scope = self.scopes.iter_mut().rev().find_map(|s| s.get_mut(&name));
-        if let Some(free) = scope {
-            *free = false;
-        }
-    }
-
-    fn expr(&mut self, x: ExprId) {
-        stacker::maybe_grow(96 << 10, 4 << 20, || self.expr_inner(x));
-    }
-
-    fn expr_inner(&mut self, x: ExprId) {
-        match self.tree.expr(x) {
-            Expr::Bad | Expr::Bottom | Expr::Literal(..) | Expr::Ellipsis(None) => {}
-            Expr::Ident(name) => self.refer(name),
-            Expr::Struct { decls, .. } => {
-                let list = self.tree.decl_list(decls).to_vec();
-                self.members(&list);
-            }
-            Expr::Interpolation(list) | Expr::List { items: list, .. } => {
-                for x in self.tree.list(list).to_vec() {
-                    self.expr(x);
-                }
-            }
-            Expr::Call { fun, args, .. } => {
-                self.expr(fun);
-                for x in self.tree.args(args).to_vec() {
-                    self.expr(x);
-                }
-            }
-            Expr::Comprehension {
-                clauses,
-                body,
-                orelse,
-            } => {
-                let list: Vec<Clause> = self.tree.clause_list(clauses).map(|c| c.1).collect();
-                for clause in list {
-                    self.clause(&clause);
-                }
-                self.expr(body);
-                if let Some(part) = self.tree.else_part(orelse) {
-                    self.expr(part.body);
-                }
-            }
-            Expr::Alias(a) => {
-                self.refer(a.name);
-                self.expr(a.expr);
-            }
-            Expr::Ellipsis(Some(x))
-            | Expr::Unary(_, x)
-            | Expr::Paren(x, _)
-            | Expr::Selector(x, _)
-            | Expr::Open(x, _)
-            | Expr::Optional(x, _) => self.expr(x),
-            Expr::Binary(_, x, y, _) | Expr::Index(x, y, _) => {
-                self.expr(x);
-                self.expr(y);
-            }
-            Expr::Slice { x, ends, .. } => {
-                self.expr(x);
-                for x in self.tree.ends(ends).into_iter().flatten() {
-                    self.expr(x);
-                }
+        for label in labels {
+            if let Expr::Ident(name) = self.tree.expr(label) {
+                free.remove(&name);
             }
         }
+        free
     }
 
-    fn clause(&mut self, clause: &Clause) {
-        match *clause {
-            Clause::For {
-                key, value, source, ..
-            } => {
-                for name in key.into_iter().chain([value]) {
-                    self.refer(name.name);
+    fn free_in(&mut self, mut values: Vec<ExprId>) -> Free {
+        let mut free = Free::default();
+        while let Some(x) = values.pop() {
+            match self.tree.expr(x) {
+                Expr::Ident(name) => _ = free.insert(name, false),
+                Expr::Struct { decls, .. } => {
+                    for (name, is_behind_quotes) in
+                        crate::print::deeper(|| self.simplify(decls, false))
+                    {
+                        *free.entry(name).or_insert(true) &= is_behind_quotes;
+                    }
                 }
-                self.expr(source);
+                _ => values.extend(self.tree.operands(x)),
             }
-            Clause::If { cond, .. } => self.expr(cond),
-            Clause::Let { name, value, .. }
-            | Clause::Try {
-                binding: Some((name, value)),
-                ..
-            } => {
-                self.refer(name.name);
-                self.expr(value);
-            }
-            Clause::Try { binding: None, .. } => {}
+        }
+        free
+    }
+
+    fn is_outside_package(&self, name: Name) -> bool {
+        let name = self.names.get(name);
+        let mut imports = self
+            .tree
+            .imports()
+            .filter_map(|(id, _)| import_name(self.tree, self.names, id));
+        PREDECLARED
+            .split(' ')
+            .any(|it| it == name.trim_end_matches(char::is_numeric))
+            || imports.any(|it| it == name)
+    }
+
+    fn unquote(&mut self, label: ExprId, name: Name) {
+        self.tree.exprs[label.0 as usize] = Expr::Ident(name);
+
+        // In `cue fmt -s`, such a field begins a line.
+        let pos = &mut self.tree.expr_pos[label.0 as usize];
+        if pos.rel() < Rel::Newline {
+            *pos = pos.with_rel(Rel::None);
         }
     }
+}
+
+fn as_name(tree: &Tree, names: &mut Names, label: ExprId) -> Option<Name> {
+    let Expr::Literal(LitKind::String, text) = tree.expr(label) else {
+        return None;
+    };
+    let name = tree.text(text).strip_prefix('"')?.strip_suffix('"')?;
+    (quote_label(name) == name).then(|| names.intern(name))
 }

@@ -4,6 +4,7 @@
 //! recurse. Labels, values and list elements are all expressions. A position includes the white
 //! space before its token, which the formatter uses. Comments are in a side table.
 
+mod children;
 mod nest;
 mod node;
 
@@ -311,6 +312,15 @@ impl Tree {
     /// Returns the comment groups of a node, in order of their position.
     pub fn comments(&self, node: NodeId) -> &[CommentGroup] {
         self.comments.get(&node).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the node that has the comments of a declaration.
+    pub(crate) fn comment_holder(&self, id: DeclId) -> NodeId {
+        match self.decl(id) {
+            Decl::Attribute(attribute) => NodeId::Attr(attribute),
+            Decl::Comprehension(x) => NodeId::Expr(x),
+            _ => NodeId::Decl(id),
+        }
     }
 
     /// Returns true if any node has comments.

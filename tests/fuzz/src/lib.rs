@@ -4,4 +4,5 @@
 //! - [`differential`]: programs under pravo and under the real `cue`, side by side.
 
 pub mod differential;
+mod documents;
 pub mod target;

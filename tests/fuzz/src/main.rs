@@ -15,7 +15,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-const USAGE: &str = "pravo-fuzz parse|evaluate|format [--seconds N] [--seed S] [--corpus DIR]
+const USAGE: &str =
+    "pravo-fuzz parse|evaluate|format|decode [--seconds N] [--seed S] [--corpus DIR]
 pravo-fuzz differential [--programs N] [--seed S] [--pravo FILE] [--cue FILE] [--differences DIR]
 pravo-fuzz show [TARGET] --seed S [--corpus DIR]: prints the program or the input of a seed
 pravo-fuzz check TARGET --input FILE: checks what must hold for one source

@@ -1,5 +1,6 @@
 //! What must hold for any source.
 
+use crate::documents::{decode, document};
 use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
@@ -29,14 +30,17 @@ pub enum Target {
     /// What is formatted stays as it is when it is formatted again, and a value that is exported
     /// reads back as that value.
     Format,
+    /// The readers of YAML and TOML take any text.
+    Decode,
 }
 
 impl Target {
     /// All of them, by name.
-    pub const ALL: [(&'static str, Self); 3] = [
+    pub const ALL: [(&'static str, Self); 4] = [
         ("parse", Self::Parse),
         ("evaluate", Self::Evaluate),
         ("format", Self::Format),
+        ("decode", Self::Decode),
     ];
 
     /// The input of a seed: sources that the corpus holds or that are made up, mostly with
@@ -44,6 +48,7 @@ impl Target {
     pub fn input(self, corpus: &[String], seed: u64) -> Vec<u8> {
         let mut dice = Dice::new(seed);
         let source = |dice: &mut Dice| match dice.below(10) {
+            _ if self == Self::Decode => document(dice),
             0..3 => program(dice.bits()).text,
             3..6 => wild(dice.bits()),
             _ if corpus.is_empty() => wild(dice.bits()),
@@ -68,6 +73,7 @@ impl Target {
             Self::Parse => parse(&text),
             Self::Evaluate => evaluate(&text),
             Self::Format => formats(&text),
+            Self::Decode => decode(&text),
         }));
         checked.unwrap_or_else(|panic| {
             let text = panic.downcast_ref::<String>().cloned();
@@ -354,37 +360,15 @@ fn same_value(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// What a text consists of, wherever it is, without white space and commas.
-fn letters(text: &str) -> Vec<char> {
-    let counts = |c: &char| !c.is_whitespace() && *c != ',';
-    let mut letters: Vec<char> = text.chars().filter(counts).collect();
-    letters.sort_unstable();
-    letters
-}
-
-/// Whether `let` begins a line as a name. Before it stood a clause that is left out, here and by
-/// the reference, and without the clause it is read as one.
-fn has_let_as_name(text: &str) -> bool {
-    let name = |rest: &str| !rest.starts_with(|c: char| c.is_alphabetic() || "_#$".contains(c));
-    text.lines()
-        .filter_map(|line| line.trim_start().strip_prefix("let "))
-        .any(name)
-}
-
 fn formats(text: &str) -> Result<(), String> {
     let Some(once) = formatted(text) else {
         return Ok(());
     };
     match formatted(&once) {
-        // A comment at the end of a line can push what follows it to the next one.
-        None if text.contains("//") || has_let_as_name(&once) => return Ok(()),
-        None => return Err(format!("what was formatted cannot be read:\n{once}")),
-        // It may move again, and swallow a comma: all else stays.
-        Some(twice) if text.contains("//") && letters(&twice) == letters(&once) => {}
-        Some(twice) if twice != once => return Err(format!("once:\n{once}twice:\n{twice}")),
-        Some(_) => {}
+        None => Err(format!("what was formatted cannot be read:\n{once}")),
+        Some(twice) if twice != once => Err(format!("once:\n{once}twice:\n{twice}")),
+        Some(_) => exports(text),
     }
-    exports(text)
 }
 
 /// What is exported reads back as the same data, though maybe in another order.

@@ -337,7 +337,7 @@ pub(super) fn line_group() -> CommentGroup {
     CommentGroup {
         doc: false,
         line: true,
-        position: 2,
+        position: CommentGroup::AFTER,
         list: Vec::new(),
     }
 }

@@ -1,30 +1,34 @@
 //! Parses comprehensions.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
 
+use super::{Parser, Result};
+use crate::syntax::source::Pos;
+use crate::syntax::token::Tok;
+use crate::syntax::tree::{
+    Clause, ClauseId, CommentGroup, Else, ElseKind, Expr, ExprId, Ident, NodeId,
+};
 use std::num::NonZeroU32;
 
-use super::Parser;
-use crate::syntax::token::Tok;
-use crate::syntax::tree::{Clause, ClauseId, Else, ElseKind, Expr, ExprId, Ident, NodeId};
-
 impl Parser<'_> {
-    /// Parses a comprehension, or its keyword as an identifier if it is used as a name.
-    pub(super) fn comprehension_or_word(&mut self) -> Result<ExprId, ExprId> {
-        let (tok, pos) = (self.tok(), self.pos());
-        let mut clauses = Vec::new();
-        if !self.clauses(&mut clauses) {
-            let name = self.intern(tok.keyword().unwrap_or("_"));
-            let word = self.push(Expr::Ident(name), pos);
-            self.close_expr(word);
-            return Err(word);
+    pub(super) fn is_at_comprehension(&self) -> bool {
+        self.is_at(Tok::Try) || matches!(self.token.tok, Tok::For | Tok::If) && self.is_at_keyword()
+    }
+
+    pub(super) fn comprehension(&mut self) -> Result<ExprId> {
+        let pos = self.pos();
+        let mut ids = Vec::new();
+        while matches!(self.token.tok, Tok::For | Tok::If | Tok::Try | Tok::Let) {
+            let id = self.with_comments(Self::clause, |_, id| NodeId::Clause(id))?;
+            ids.push(id);
+            self.take(Tok::Comma);
+            self.give_comments(NodeId::Clause(id), CommentGroup::AFTER);
         }
-        self.open();
-        let body = self.deeper(Self::struct_lit);
-        self.close_expr(body);
-        let orelse = self.else_part(&clauses);
-        let clauses = self.tree.push_clauses(&clauses);
-        Ok(self.push(
+
+        let body = self.with_comments(|it| it.nested(Self::structure), |_, x| NodeId::Expr(x))?;
+        let is_condition =
+            ids.len() == 1 && !matches!(self.tree.clause(ids[0]), Clause::For { .. });
+        let orelse = self.alternative(is_condition)?;
+        let clauses = self.tree.push_clauses(&ids);
+        Ok(self.tree.push_expr(
             Expr::Comprehension {
                 clauses,
                 body,
@@ -34,130 +38,84 @@ impl Parser<'_> {
         ))
     }
 
-    fn else_part(&mut self, clauses: &[ClauseId]) -> Option<NonZeroU32> {
-        let kind = match self.tok() {
-            Tok::Else => ElseKind::Else,
-            Tok::Otherwise => ElseKind::Otherwise,
-            Tok::Fallback => ElseKind::Fallback,
-            _ => return None,
-        };
-        let (pos, word) = (self.pos(), self.lit());
-        if !self.tree.experiments.try_ {
-            self.error(pos, format!("{word} requires @experiment(try)"));
-        }
-        let single = match clauses {
-            [one] => matches!(
-                self.tree.clause(*one),
-                Clause::If { .. } | Clause::Try { .. }
-            ),
-            _ => false,
-        };
-        match kind {
-            ElseKind::Else if !single => self.error(
+    fn clause(&mut self) -> Result<ClauseId> {
+        let keyword = self.token.tok;
+        let pos = self.advance();
+        let clause = match keyword {
+            Tok::For => self.for_clause(pos)?,
+            Tok::If => Clause::If {
                 pos,
-                "use 'otherwise' for comprehensions with multiple clauses or 'for' clauses",
-            ),
-            ElseKind::Otherwise if single => {
-                self.error(pos, "use 'else' with single 'if' or 'try' clause");
-            }
-            _ => {}
-        }
-        self.next();
-        self.open();
-        let body = self.deeper(Self::struct_lit);
-        self.close_expr(body);
-        self.tree.elses.push(Else { kind, pos, body });
-        NonZeroU32::new(self.tree.elses.len() as u32)
+                cond: self.expression()?,
+            },
+            Tok::Let => self
+                .binding()
+                .map(|(name, _, value)| Clause::Let { pos, name, value })?,
+            _ if !self.is_at(Tok::Ident) => Clause::Try { pos, binding: None },
+            _ => self.binding().map(|(name, _, value)| Clause::Try {
+                pos,
+                binding: Some((name, value)),
+            })?,
+        };
+
+        self.tree.clauses.push(clause);
+        Ok(ClauseId(self.tree.clauses.len() as u32 - 1))
     }
 
-    /// Returns true if the keyword of the first clause is used as a name. The node then stays open.
-    /// A condition may begin with `!`.
-    fn is_name(&self, keyword: Tok) -> bool {
-        match self.tok() {
-            Tok::Colon | Tok::Bind | Tok::Option | Tok::Comma | Tok::Eof => true,
-            Tok::Not => keyword == Tok::For || self.lexer.peek() == b':',
-            _ => false,
-        }
-    }
-
-    /// Reads clauses. Returns false, with a node still open, if the first keyword is a name.
-    fn clauses(&mut self, list: &mut Vec<ClauseId>) -> bool {
-        loop {
-            let pos = self.pos();
-            let tok = self.tok();
-            match tok {
-                Tok::For | Tok::If | Tok::Let | Tok::Try => {}
-                _ => return true,
-            }
-            self.open();
-            self.next();
-            let may_be_name = matches!(tok, Tok::For | Tok::If);
-            if list.is_empty() && may_be_name && self.is_name(tok) {
-                return false;
-            }
-            let clause = match tok {
-                Tok::For => self.for_clause(pos),
-                Tok::If => Clause::If {
-                    pos,
-                    cond: self.rhs(),
-                },
-                Tok::Let => {
-                    let name = self.declared();
-                    self.expect(Tok::Bind);
-                    Clause::Let {
-                        pos,
-                        name,
-                        value: self.rhs(),
-                    }
-                }
-                _ => self.try_clause(pos),
-            };
-            self.tree.clauses.push(clause);
-            let id = ClauseId(self.tree.clauses.len() as u32 - 1);
-            list.push(id);
-            self.close(Some(NodeId::Clause(id)));
-            if self.tok() == Tok::Comma {
-                self.next();
-            }
-        }
-    }
-
-    fn declared(&mut self) -> Ident {
-        let ident = self.ident();
-        self.check_reserved(ident);
-        ident
-    }
-
-    fn for_clause(&mut self, pos: crate::syntax::source::Pos) -> Clause {
-        let mut value = self.declared();
+    fn for_clause(&mut self, pos: Pos) -> Result<Clause> {
         let mut key = None;
-        if self.tok() == Tok::Comma {
-            self.next();
+        let mut value = self.new_name("'IDENT'")?;
+        if self.take(Tok::Comma).is_some() {
             key = Some(value);
-            value = self.declared();
+            value = self.new_name("'IDENT'")?;
         }
-        self.count(4);
-        let in_pos = self.expect(Tok::In);
-        let source = self.rhs();
-        Clause::For {
+        let in_pos = self.expect(Tok::In)?;
+
+        // No line may end after `in`, so a comment between the names waits for the end.
+        let between = std::mem::take(&mut self.comments);
+        let source = self.expression()?;
+        self.comments.splice(..0, between);
+        Ok(Clause::For {
             pos,
             key,
             value,
             in_pos,
             source,
-        }
+        })
     }
 
-    fn try_clause(&mut self, pos: crate::syntax::source::Pos) -> Clause {
-        if self.tok() != Tok::Ident {
-            return Clause::Try { pos, binding: None };
+    /// Reads `name = value`.
+    pub(super) fn binding(&mut self) -> Result<(Ident, Pos, ExprId)> {
+        Ok((
+            self.new_name("'IDENT'")?,
+            self.expect(Tok::Bind)?,
+            self.expression()?,
+        ))
+    }
+
+    /// Reads the `else` of a single condition, or the `otherwise` of any other comprehension.
+    fn alternative(&mut self, is_condition: bool) -> Result<Option<NonZeroU32>> {
+        let kind = match self.token.tok {
+            Tok::Else => ElseKind::Else,
+            Tok::Otherwise => ElseKind::Otherwise,
+            Tok::Fallback => ElseKind::Fallback,
+            _ => return Ok(None),
+        };
+
+        let word = self.word();
+        let pos = self.advance();
+        if !self.tree.experiments.try_ {
+            self.report(pos, format!("{word} requires @experiment(try)"));
+        } else if is_condition && kind != ElseKind::Else {
+            self.report(pos, "use 'else' with single 'if' or 'try' clause");
+        } else if !is_condition && kind == ElseKind::Else {
+            self.report(
+                pos,
+                "use 'otherwise' for comprehensions with multiple clauses or 'for' clauses",
+            );
         }
-        let name = self.declared();
-        self.expect(Tok::Bind);
-        let value = self.rhs();
-        Clause::Try {
-            pos,
-            binding: Some((name, value)),
-        }
+
+        let body = self.nested(Self::structure)?;
+        self.tree.elses.push(Else { kind, pos, body });
+        Ok(NonZeroU32::new(self.tree.elses.len() as u32))
     }
 }

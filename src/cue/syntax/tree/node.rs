@@ -421,10 +421,17 @@ pub struct CommentGroup {
     pub doc: bool,
     /// True if the group is on the line of the previous token.
     pub line: bool,
-    /// The number of tokens of the node that come before the group.
+    /// 0 if the group comes before the node, 1 if it follows the opening bracket, and more if it
+    /// follows the node.
     pub position: u8,
     /// The comments.
     pub list: Vec<Comment>,
+}
+
+impl CommentGroup {
+    pub(crate) const BEFORE: u8 = 0;
+    pub(crate) const INSIDE: u8 = 1;
+    pub(crate) const AFTER: u8 = 2;
 }
 
 #[allow(dead_code, reason = "keeps the sizes the memory budget counts on")]

@@ -3,7 +3,9 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 mod builtin;
+mod decode;
 mod eval;
+mod format;
 mod jsonschema;
 mod number;
 mod print;

@@ -33,14 +33,14 @@ fn errors(text: &str) -> String {
     out
 }
 
-fn formatted(text: &str) -> Option<String> {
+pub(crate) fn formatted(text: &str) -> Option<String> {
     let (_, names, parsed) = parse(text);
     let done = parsed.errors.is_empty();
     done.then(|| format(&parsed.tree, &names, Node::File, Style::default()))
 }
 
 /// Runs all cases of a file: an input section followed by an output section.
-fn golden(name: &str, run: impl Fn(&str) -> String) {
+pub(crate) fn golden(name: &str, run: impl Fn(&str) -> String) {
     let path = format!(
         "{}/../../tests/cue/syntax/{name}.txtar",
         env!("CARGO_MANIFEST_DIR")
@@ -79,9 +79,7 @@ fn formatting_twice_changes_nothing() {
         env!("CARGO_MANIFEST_DIR")
     );
     let text = std::fs::read_to_string(path).unwrap();
-    // The reference implementation changes the cases in `moving` again when it formats them twice.
-    let steady = |s: &&str| s.contains(".out --\n") && !s.starts_with("moving");
-    for section in text.split("\n-- ").filter(steady) {
+    for section in text.split("\n-- ").filter(|it| it.contains(".out --\n")) {
         let (_, body) = section.split_once(".out --\n").unwrap();
         let body = format!("{}\n", body.trim_end_matches('\n'));
         assert_eq!(formatted(&body).as_deref(), Some(body.as_str()));
