@@ -4,6 +4,7 @@
 
 mod layout;
 mod rewrite;
+mod spacing;
 #[cfg(test)]
 mod tests;
 mod tokens;

@@ -1,14 +1,9 @@
-//! Chooses the spaces: the indentation of each line, those between tokens, and the alignment of `=`
-//! and of comments over adjoining lines.
+//! Chooses the spaces: the indentation of each line, and the alignment of `=` and of comments
+//! over adjoining lines.
 
+use super::spacing::spaced;
 use super::tokens::{Kind, Token};
 use unicode_segmentation::UnicodeSegmentation;
-
-/// The signs after which a minus belongs to its operand.
-const BEFORE_NEGATION: [&str; 21] = [
-    "(", "{", "[", "=", ":", ",", "?", "+", "*", "/", "%", "-", "==", "!=", ">", ">=", "<", "<=",
-    "&&", "||", "!",
-];
 
 /// The text of a line so far, and the parts that are still to be aligned.
 struct Line {
@@ -99,51 +94,5 @@ fn align(lines: &mut [Line], part: fn(&mut Line) -> &mut Option<String>) {
             line.text += &" ".repeat(widest - width + 1);
             line.text.extend(part.take());
         }
-    }
-}
-
-fn spaced(tokens: &[Token<'_>]) -> String {
-    let mut text = String::new();
-    for (index, token) in tokens.iter().enumerate() {
-        if index > 0
-            && has_space(
-                index.checked_sub(2).map(|at| &tokens[at]),
-                &tokens[index - 1],
-                token,
-            )
-        {
-            text.push(' ');
-        }
-        text += token.text;
-    }
-    text
-}
-
-/// Returns true if a space stands between two tokens. `earlier` comes before both.
-fn has_space(earlier: Option<&Token<'_>>, left: &Token<'_>, right: &Token<'_>) -> bool {
-    let is_call = left.kind == Kind::Name && right.is(&["(", "::"]) || left.is(&["::"]);
-    let is_access = left.is(&["."]) || right.is(&["."]);
-    if right.kind == Kind::LineEnd || right.is(&[",", "..."]) || is_call || is_access {
-        return false;
-    }
-
-    let is_in_template = matches!(left.kind, Kind::Text | Kind::OpenQuote | Kind::OpenHeredoc)
-        || matches!(
-            right.kind,
-            Kind::Text | Kind::CloseQuote | Kind::CloseHeredoc
-        )
-        || left.kind == Kind::CloseSequence && right.kind == Kind::OpenSequence;
-    let is_keyword_in = left.text == "in" && earlier.is_some_and(|it| it.kind == Kind::Name);
-    let can_be_indexed = matches!(left.kind, Kind::Name | Kind::Number) || left.nesting() < 0;
-
-    match (left.kind, right.kind) {
-        _ if is_in_template => false,
-        _ if left.is(&[","]) || is_keyword_in => true,
-        _ if can_be_indexed && right.is(&["["]) || left.is(&["!"]) => false,
-        _ if left.is(&["-"]) => earlier.is_some_and(|it| !it.is(&BEFORE_NEGATION)),
-        _ if left.is(&["{"]) || right.is(&["}"]) => !(left.is(&["{"]) && right.is(&["}"])),
-        (Kind::OpenSequence, _) => right.is(&["{"]),
-        (_, Kind::CloseSequence) => left.is(&["}"]),
-        _ => left.nesting() <= 0 && right.nesting() >= 0,
     }
 }

@@ -51,7 +51,7 @@ impl<'t, 'a> Rewriter<'t, 'a> {
             return;
         }
         let mut value = value.to_vec();
-        while let Some(inner) = unwrapped(&value) {
+        while let Some(inner) = without_quotes(&value) {
             value = inner;
         }
         self.out.extend(value);
@@ -115,51 +115,47 @@ fn modern_type<'a>(tokens: &[Token<'a>]) -> Vec<Token<'a>> {
     }
 }
 
-/// Returns the expression in a string that is one interpolation and nothing else.
-fn unwrapped<'a>(tokens: &[Token<'a>]) -> Option<Vec<Token<'a>>> {
-    let [open_quote, open, inside @ .., close, close_quote] = tokens else {
+/// Returns the expression of a value that is only `"${…}"`. An expression of several lines gets
+/// parentheses, unless it has them.
+fn without_quotes<'a>(tokens: &[Token<'a>]) -> Option<Vec<Token<'a>>> {
+    let [quote, sequence @ .., _] = tokens else {
         return None;
     };
-    let is_wrapped = open_quote.kind == Kind::OpenQuote
-        && open.kind == Kind::OpenSequence
-        && open.text.starts_with('$')
-        && close.kind == Kind::CloseSequence
-        && close_quote.kind == Kind::CloseQuote;
-    if !is_wrapped || has_own_sequence(inside) {
+    let inner = inside(sequence, "${").filter(|_| quote.kind == Kind::OpenQuote)?;
+
+    // OpenTofu leaves the quotes around a heredoc that is a template.
+    let heredocs = inner.split(|it| it.kind == Kind::OpenHeredoc).skip(1);
+    if heredocs
+        .filter_map(|it| it.iter().find(|it| it.kind != Kind::Text))
+        .any(|it| it.kind == Kind::OpenSequence)
+    {
         return None;
     }
 
-    let first = inside.iter().position(|it| it.kind != Kind::LineEnd)?;
-    let last = inside.iter().rposition(|it| it.kind != Kind::LineEnd)?;
-    let mut value = inside[first..=last].to_vec();
-    if needs_parentheses(&value) {
+    let first = inner.iter().position(|it| it.kind != Kind::LineEnd)?;
+    let last = inner.iter().rposition(|it| it.kind != Kind::LineEnd)?;
+    let mut value = inner[first..=last].to_vec();
+
+    let mut depth = 0;
+    let has_lines = inner[first..last].iter().any(|it| {
+        depth += it.nesting();
+        it.kind == Kind::LineEnd || it.ends_line() && depth == 0
+    });
+    if has_lines && inside(&value, "(").is_none() {
         value.insert(0, Token::new(Kind::Sign, "("));
         value.push(Token::new(Kind::Sign, ")"));
     }
     Some(value)
 }
 
-/// Returns true if a sequence begins or ends among the tokens, outside of the strings in them.
-fn has_own_sequence(tokens: &[Token<'_>]) -> bool {
-    let mut quotes = 0;
-    tokens.iter().any(|token| {
-        quotes += isize::from(token.kind == Kind::OpenQuote);
-        quotes -= isize::from(token.kind == Kind::CloseQuote);
-        quotes <= 0 && matches!(token.kind, Kind::OpenSequence | Kind::CloseSequence)
-    })
-}
-
-/// Returns true if an expression has several lines, and no parentheses that hold them together.
-fn needs_parentheses(tokens: &[Token<'_>]) -> bool {
-    let [first, .., last] = tokens else {
-        return false;
-    };
-
+/// Returns the tokens between a bracket and its partner, if those are the first and the last.
+fn inside<'t, 'a>(tokens: &'t [Token<'a>], bracket: &str) -> Option<&'t [Token<'a>]> {
     let mut depth = 0;
-    let would_end_early = tokens[..tokens.len() - 1].iter().any(|token| {
-        depth += token.nesting();
-        depth == 0 && token.ends_line()
-    });
-    let has_line_end = tokens.iter().any(|it| it.kind == Kind::LineEnd);
-    would_end_early || has_line_end && !(first.is(&["("]) && last.is(&[")"]))
+    let partner = tokens.iter().position(|it| {
+        depth += it.nesting();
+        depth == 0
+    })?;
+    tokens
+        .get(1..partner)
+        .filter(|_| tokens[0].text.starts_with(bracket) && partner + 1 == tokens.len())
 }
