@@ -75,8 +75,8 @@ pub struct Evaluator {
     /// The vertices that a reset has dropped, but that their readers may still point to.
     discarded: Vec<VId>,
 
-    pub(crate) vertices: Vertices,
-    pub(crate) frames: Frames,
+    vertices: Vertices,
+    frames: Frames,
     pub(crate) values: Values,
     pub(crate) errors: Errors,
     groups: Groups,

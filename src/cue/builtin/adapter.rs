@@ -20,7 +20,7 @@ use crate::eval::program::{self, Decl, Elem, Expr, StructLit, XId};
 use crate::eval::solve::expr::equal::REGULAR;
 use crate::eval::validate::Config;
 use crate::eval::value::{Data as Of, Val};
-use crate::eval::vertex::{CloseInfo, Conjunct, EnvId, Item, VId, Vertex};
+use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
 use crate::openapi::{self, Request, Stop};
 use crate::print::{DataError, DataStyle, deeper, to_data};
 use crate::syntax::source::Pos;
@@ -151,9 +151,9 @@ impl EvaluatorHost<'_> {
     fn plain(&self, h: Handle) -> Val {
         let v = self.ev.view().plain_default(self.val(h));
         match v.data {
-            Of::Vertex(x) => match self.ev.vertices[x].base.data {
+            Of::Vertex(x) => match self.ev.node(x).base().data {
                 Of::Struct | Of::List(_) | Of::Unset => v,
-                _ => self.ev.vertices[x].base,
+                _ => self.ev.node(x).base(),
             },
             _ => v,
         }
@@ -259,29 +259,6 @@ impl EvaluatorHost<'_> {
         program.add_made(file, Pos::NONE)
     }
 
-    /// Returns the vertex of a document, at the path of the call.
-    fn document(&mut self, x: XId) -> VId {
-        let (env, info) = (EnvId::NONE, self.ev.reg.info);
-        let item = Item::Expr(x);
-        let v = self
-            .ev
-            .inserter()
-            .inline_vertex([Conjunct { item, env, info }]);
-        let at = self.ev.reg.vertex;
-        if at.is_some() {
-            let (parent, label) = (self.ev.vertices[at].parent, self.ev.vertices[at].label);
-            let made = &mut self.ev.vertices[v];
-            made.parent = parent;
-            made.label = label;
-            // It is not a field of that struct, so it does not inherit its closedness.
-            self.ev.scheduler().create_state(v);
-            self.ev
-                .vertices
-                .if_unfinished(v, |state| state.drop_parent_reqs = true);
-        }
-        v
-    }
-
     fn unified(&mut self, a: Val, b: Val) -> VId {
         let r = self.ev.unify_values(a, b);
         self.or_stop(r, VId::NONE)
@@ -317,7 +294,7 @@ impl Host for EvaluatorHost<'_> {
         // An element that a slice copied may not have been looked at yet.
         if let Of::Vertex(x) = self.val(value).data {
             let x = self.ev.deref(x);
-            if self.ev.vertices[x].base.is_unset() {
+            if self.ev.node(x).base().is_unset() {
                 self.finalize(x);
             }
         }
@@ -361,8 +338,8 @@ impl Host for EvaluatorHost<'_> {
         let Some(x) = self.composite(value) else {
             return Ok(None);
         };
-        let Of::List(open) = self.ev.vertices[x].base.data else {
-            return match self.ev.vertices[x].base.data {
+        let Of::List(open) = self.ev.node(x).base().data else {
+            return match self.ev.node(x).base().data {
                 Of::Err(e) => Err(told(e)),
                 _ => Ok(None),
             };
@@ -377,19 +354,19 @@ impl Host for EvaluatorHost<'_> {
 
     fn shape(&mut self, value: Handle) -> Option<StructShape> {
         let x = self.composite(value)?;
-        if self.ev.vertices[x].base.data != Of::Struct {
+        if self.ev.node(x).base().data != Of::Struct {
             return None;
         }
-        let vertex = &self.ev.vertices[x];
-        let arcs = || vertex.arcs.iter().map(|a| &self.ev.vertices[*a]);
+        let vertex = self.ev.node(x);
+        let arcs = || vertex.arcs().iter().map(|a| self.ev.node(*a));
         let fields = arcs()
-            .filter(|a| a.label.is_string())
-            .filter(|a| !matches!(a.arc, ArcType::Optional | ArcType::Required))
+            .filter(|a| a.label().is_string())
+            .filter(|a| !matches!(a.arc(), ArcType::Optional | ArcType::Required))
             .count();
         let constraints = arcs()
-            .filter(|a| a.label.is_regular() && a.arc != ArcType::Member)
+            .filter(|a| a.label().is_regular() && a.arc() != ArcType::Member)
             .count();
-        let open = self.ev.vertices.is_open_struct(x) || !vertex.patterns().is_empty();
+        let open = self.ev.node(x).is_open_struct() || !vertex.patterns().is_empty();
         Some(StructShape {
             fields,
             constraints,
@@ -399,14 +376,14 @@ impl Host for EvaluatorHost<'_> {
 
     fn fields(&mut self, value: Handle) -> Option<Vec<(String, Handle)>> {
         let x = self.composite(value)?;
-        if self.ev.vertices[x].base.data != Of::Struct {
+        if self.ev.node(x).base().data != Of::Struct {
             return None;
         }
         let mut out = Vec::new();
         for a in self.ev.printed_arcs(x) {
-            let arc = &self.ev.vertices[a];
-            if arc.label.is_string() && arc.arc == ArcType::Member {
-                let name = self.ev.names.get(arc.label.name()).to_owned();
+            let arc = self.ev.node(a);
+            if arc.label().is_string() && arc.arc() == ArcType::Member {
+                let name = self.ev.names.get(arc.label().name()).to_owned();
                 out.push((name, self.handle(Val::bare(Of::Vertex(a)))));
             }
         }
@@ -426,7 +403,7 @@ impl Host for EvaluatorHost<'_> {
         match self.ev.view().plain_default(b).data {
             Of::Vertex(x) if !self.is_final(x) => Equality::SoFar,
             Of::Vertex(_) => Equality::Final,
-            _ if self.ev.vertices.is_concrete(b) => Equality::Final,
+            _ if self.ev.view().is_concrete(b) => Equality::Final,
             _ => Equality::SoFar,
         }
     }
@@ -444,7 +421,7 @@ impl Host for EvaluatorHost<'_> {
             }
             Err(DataError::Error(e)) => Err(Failure::Error(told(e))),
             Err(DataError::NotData(e)) => {
-                let pos = self.ev.vertices.pos_of(e.value);
+                let pos = self.ev.view().pos_of(e.value);
                 Err(self.not_data(e.incomplete, e.text, pos))
             }
         }
@@ -458,7 +435,7 @@ impl Host for EvaluatorHost<'_> {
         let made = self.make(data.clone());
         let value = self.or_stop(made, Val::UNSET);
         let v = self.unified(self.val(schema), value);
-        !self.valid(v, Check::Partial).is_some() && !self.stopped && !self.ev.vertices.is_err(v)
+        !self.valid(v, Check::Partial).is_some() && !self.stopped && !self.ev.node(v).is_error()
     }
 
     fn matches(&mut self, schema: Handle, value: Handle) -> bool {
@@ -484,8 +461,7 @@ impl Host for EvaluatorHost<'_> {
             }
             let is_file = format == Format::JsonFile;
             let x = if is_file { self.as_file(x) } else { x };
-            let v = self.document(x);
-            self.ev.vertices[v].set_dynamic(!is_file);
+            let v = self.ev.add_document(x, is_file);
             self.finalize(v);
             out.push(self.handle(Val::bare(Of::Vertex(v))));
         }
@@ -541,10 +517,7 @@ impl Host for EvaluatorHost<'_> {
         if let Some(less) = self.ev.fast_paths().compare_finished(c, expr, val) {
             return Some(Ok(less));
         }
-        let c = &self.ev.vertices[c];
-        let mut copy = Vertex::new(c.parent, c.label, ArcType::Member);
-        copy.conjuncts = c.conjuncts.clone();
-        let v = self.ev.new_vertex(copy);
+        let v = self.ev.unevaluated_copy(c);
         let made = self.compared(v, x, y);
         let less = self.or_stop(made, VId::NONE);
         if !less.is_some() {
@@ -599,8 +572,8 @@ impl Host for EvaluatorHost<'_> {
     fn field(&mut self, value: Handle, name: &str) -> Option<Handle> {
         let x = self.composite(value)?;
         let label = self.ev.string_label(name);
-        let arc = self.ev.vertices.arc_raw(x, label)?;
-        if self.ev.vertices[arc].arc != ArcType::Member {
+        let arc = self.ev.node(x).field(label)?;
+        if self.ev.node(arc).arc() != ArcType::Member {
             return None;
         }
         Some(self.handle(Val::bare(Of::Vertex(arc))))
@@ -614,16 +587,8 @@ impl EvaluatorHost<'_> {
         self.ev.scheduler().start(comparator)?;
         for (name, value) in [("x", x), ("y", y)] {
             let label = self.ev.string_label(name);
-            let (arc, _) = self
-                .ev
-                .inserter()
-                .get_arc(comparator, label, ArcType::Member);
-            let conjunct = Conjunct {
-                item: Item::Val(self.val(value)),
-                env: EnvId::NONE,
-                info: CloseInfo::default(),
-            };
-            self.ev.vertices[arc].conjuncts.push(conjunct);
+            let value = self.val(value);
+            self.ev.add_to_field(comparator, label, value);
         }
         let label = self.ev.string_label("less");
         let (less, _) = self
@@ -639,28 +604,28 @@ impl EvaluatorHost<'_> {
     fn is_final(&mut self, v: VId) -> bool {
         deeper(|| {
             let v = self.ev.deref(v);
-            let x = &self.ev.vertices[v];
-            match x.base.data {
-                Of::Struct if !self.ev.vertices.is_closed_struct(v) => return false,
+            let x = self.ev.node(v);
+            match x.base().data {
+                Of::Struct if !self.ev.node(v).is_closed_struct() => return false,
                 Of::List(true) => return false,
                 Of::Struct | Of::List(_) => {}
                 Of::Err(_) => return true,
-                _ => return self.ev.vertices.is_concrete(x.base),
+                _ => return self.ev.view().is_concrete(x.base()),
             }
-            let arcs = x.arcs.clone();
+            let arcs = x.arcs().to_vec();
             arcs.into_iter().all(|a| self.is_final_field(a))
         })
     }
 
     fn is_final_field(&mut self, a: VId) -> bool {
-        let x = &self.ev.vertices[a];
-        let (label, arc) = (x.label, x.arc);
+        let x = self.ev.node(a);
+        let (label, arc) = (x.label(), x.arc());
         if !label.is_regular() {
             return true;
         }
         if arc > ArcType::Member {
             self.finalize(a);
-            if !self.ev.vertices.is_err(a) {
+            if !self.ev.node(a).is_error() {
                 return false;
             }
         }

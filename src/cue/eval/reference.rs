@@ -139,11 +139,11 @@ impl Evaluator {
         path: &[Label],
     ) -> Vec<Reference> {
         let target = self.vertex_at(root, path);
-        let is_there = |v: &VId| self.vertices[*v].arc == ArcType::Member;
+        let is_there = |v: &VId| self.node(*v).arc() == ArcType::Member;
         let base = target
             .filter(is_there)
-            .map(|v| self.vertices[self.deref(v)].base);
-        if base.is_some_and(|base| self.vertices.is_plain_scalar(base)) {
+            .map(|v| self.node(self.deref(v)).base());
+        if base.is_some_and(|base| self.view().is_plain_scalar(base)) {
             return Vec::new();
         }
         walk_by_round(guards, root, |walk| walk.clauses_around(self, path))
@@ -164,12 +164,12 @@ impl Evaluator {
     /// Returns true if a field is declared by a definition, and not only where the definition is
     /// used.
     pub fn is_from_definition(&self, v: VId) -> bool {
-        self.vertices[v].conjuncts.iter().any(|c| c.info.from_def)
+        self.node(v).conjuncts().iter().any(|c| c.info.from_def)
     }
 
     /// Returns true if a field is declared once, as a reference and nothing else.
     pub fn is_only_reference(&self, v: VId) -> bool {
-        let [conjunct] = &self.vertices[v].conjuncts[..] else {
+        let [conjunct] = self.node(v).conjuncts() else {
             return false;
         };
         let x = self.program.conjunct_expr(conjunct);
@@ -179,10 +179,10 @@ impl Evaluator {
     /// Returns the paths of the structs of a package in which the conjuncts of a vertex are
     /// written.
     pub fn written_in(&self, root: VId, v: VId) -> Vec<Vec<Label>> {
-        let outer = |env: &EnvId| Some(self.frames[*env].up).filter(|up| up.is_some());
-        let frames = self.vertices[v].conjuncts.iter();
+        let outer = |env: &EnvId| Some(self.view().frame(*env).up).filter(|up| up.is_some());
+        let frames = self.node(v).conjuncts().iter();
         let frames = frames.flat_map(|c| std::iter::successors(Some(c.env), outer));
-        let structs = frames.map(|env| self.frames[env].vertex);
+        let structs = frames.map(|env| self.view().frame(env).vertex);
         let is_in_package = |v: &VId| {
             let above = std::iter::successors(Some(*v), |v| self.parent(*v));
             above.last() == Some(root)
@@ -255,7 +255,7 @@ impl Tracer<'_> {
     fn nearest(&self, root: VId, path: &[Label]) -> VId {
         let mut v = root;
         for label in path {
-            match self.ev.vertices.arc_raw(self.ev.chosen(v), *label) {
+            match self.ev.node(self.ev.chosen(v)).field(*label) {
                 Some(arc) => v = arc,
                 None => break,
             }

@@ -3,6 +3,7 @@
 
 pub mod counters;
 pub mod inspect;
+mod node;
 pub(super) mod source_text;
 pub(super) mod text;
 mod values;

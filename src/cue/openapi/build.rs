@@ -76,7 +76,7 @@ impl Generator<'_> {
     }
 
     pub(super) fn describe(&mut self, b: BId, v: VId) {
-        if self.ev.vertices[v].is_disjunct() {
+        if self.ev.node(v).is_disjunct() {
             return;
         }
         let docs = self.ev.origins().doc_texts(v);
@@ -208,7 +208,7 @@ impl Generator<'_> {
         if !is_default || !view::is_concrete(self.ev, d) || self.is_part(b) {
             return Ok(());
         }
-        if self.ev.vertices.is_list(d) && self.ev.elements(d).next().is_none() {
+        if self.ev.node(d).is_list() && self.ev.elements(d).next().is_none() {
             return Ok(());
         }
         let value = view::data(self.ev, d)?;

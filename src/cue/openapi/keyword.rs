@@ -307,7 +307,7 @@ impl Generator<'_> {
         if !self.expand {
             return Ok(true);
         }
-        for c in self.ev.vertices[v].conjuncts.clone() {
+        for c in self.ev.node(v).conjuncts().to_vec() {
             let x = self.ev.program.conjunct_expr(&c);
             if x.is_some() && self.leads_back(v, c.env, x)? {
                 return self.cyclic(v);

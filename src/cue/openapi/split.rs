@@ -37,13 +37,13 @@ pub(super) fn split(ev: &mut Evaluator, v: VId) -> R<(Made, Vec<VId>)> {
         let value = ev.value(v);
         return split_value(ev, v, value);
     }
-    let conjuncts = ev.vertices[v].conjuncts.clone();
+    let conjuncts = ev.node(v).conjuncts().to_vec();
     let c = match &conjuncts[..] {
         [one] => *one,
         many => {
             let mut parts = Vec::with_capacity(many.len());
             for c in many {
-                let (parent, label) = (ev.vertices[v].parent, ev.vertices[v].label);
+                let (parent, label) = (ev.node(v).parent(), ev.node(v).label());
                 let mut x = Vertex::new(parent, label, ArcType::Member);
                 x.conjuncts.push(*c);
                 let part = ev.new_vertex(x);
@@ -229,7 +229,7 @@ fn split_struct(ev: &mut Evaluator, v: VId, env: EnvId, s: program::SId) -> R<(M
     for d in embeds {
         let Some(x) = embedded(ev, d) else { continue };
         let part = alone(ev, v, inner, Item::Expr(x))?;
-        ev.vertices[part].parent = ev.vertices[v].parent;
+        ev.place_beside(part, v);
         parts.push(part);
     }
     parts.extend(rest);
@@ -263,6 +263,6 @@ fn without_embeds(
     let s = program::SId(ev.program.structs.len() as u32 - 1);
     let x = ev.program.add_made(Expr::Struct(s), lit.pos);
     let rest = alone(ev, v, env, Item::Expr(x))?;
-    ev.vertices[rest].parent = ev.vertices[v].parent;
+    ev.place_beside(rest, v);
     Ok(rest)
 }

@@ -132,7 +132,7 @@ impl Comparison<'_> {
             Data::Null => self.ev.kind(b) == Kind::NULL,
             Data::Bool(_) | Data::Int(_) | Data::Num(_) | Data::Str(_) | Data::Bytes(_) => {
                 self.ev.kind(a) == self.ev.kind(b)
-                    && self.ev.vertices.is_concrete(b)
+                    && self.ev.view().is_concrete(b)
                     && self.ev.view().scalar_op(Op::Equal, a, b) == Some(true)
             }
             Data::Vertex(x) => {
@@ -221,7 +221,7 @@ impl Comparison<'_> {
             _ => return Ok(false),
         };
         let (kx, ky) = (self.ev.view().bound_kind(x), self.ev.view().bound_kind(y));
-        if !self.ev.vertices.is_concrete(y.value) || !(kx & ky).within(kx) {
+        if !self.ev.view().is_concrete(y.value) || !(kx & ky).within(kx) {
             return Ok(false);
         }
         let op = match (x.op, y.op) {
@@ -250,7 +250,7 @@ impl Comparison<'_> {
         if self.profile.defaults {
             y = self.ev.default_vertex(y);
         }
-        let e = self.ev.vertices.bottom(y);
+        let e = self.ev.node(y).error();
         if e.is_some() {
             return Ok(!self.ev.errors.incomplete(e));
         }
@@ -258,7 +258,7 @@ impl Comparison<'_> {
         match self.ev.base(x).data {
             Data::Err(_) | Data::Unset => return Ok(false),
             Data::List(_) => {
-                return Ok(self.ev.vertices.is_list(y) && self.lists(x, y)?);
+                return Ok(self.ev.node(y).is_list() && self.lists(x, y)?);
             }
             Data::Struct if self.ev.base(y).data != Data::Struct => return Ok(false),
             Data::Struct => {}
@@ -276,15 +276,15 @@ impl Comparison<'_> {
     }
 
     fn structs(&mut self, x: VId, y: VId, is_final: bool) -> R<bool> {
-        let closed = self.ev.vertices.is_closed_struct(x) && !self.profile.open;
+        let closed = self.ev.node(x).is_closed_struct() && !self.profile.open;
         let other_closed =
-            self.profile.defaults || self.ev.vertices.is_closed_struct(y) && !self.profile.open;
+            self.profile.defaults || self.ev.node(y).is_closed_struct() && !self.profile.open;
         if closed && !other_closed {
             return Ok(false);
         }
         let (own, other) = (
-            self.ev.vertices[x].arcs.clone(),
-            self.ev.vertices[y].arcs.clone(),
+            self.ev.node(x).arcs().to_vec(),
+            self.ev.node(y).arcs().to_vec(),
         );
         for a in own {
             if !self.field(a, y)? {
@@ -293,7 +293,7 @@ impl Comparison<'_> {
         }
         for b in other {
             let label = self.ev.label(b);
-            if self.ev.vertices.arc_raw(x, label).is_some() {
+            if self.ev.node(x).field(label).is_some() {
                 continue;
             }
             if !self.ev.resolver().accepts(x, label)? {
@@ -318,7 +318,7 @@ impl Comparison<'_> {
         if constraint && self.ev.view().vertex_kind(a) == Kind::TOP {
             return Ok(true);
         }
-        let b = match self.ev.vertices.arc_raw(y, label) {
+        let b = match self.ev.node(y).field(label) {
             Some(b) => self.ev.deref(b),
             None if !constraint => return Ok(false),
             None => {
@@ -345,9 +345,9 @@ impl Comparison<'_> {
     /// Returns the constraint that the patterns of a struct or list put on a label.
     fn constrained(&mut self, v: VId, label: Label) -> R<Option<VId>> {
         let mut x = Vertex::new(VId::NONE, label, ArcType::Member);
-        for p in self.ev.vertices[v].patterns().to_vec() {
+        for p in self.ev.node(v).patterns().to_vec() {
             if self.ev.inserter().matches_pattern(p.pattern, label)? {
-                let conjuncts = &self.ev.vertices[p.constraint].conjuncts;
+                let conjuncts = self.ev.node(p.constraint).conjuncts();
                 x.conjuncts.extend(conjuncts.iter().copied());
             }
         }
@@ -361,15 +361,15 @@ impl Comparison<'_> {
 
     fn patterns(&mut self, x: VId, y: VId, is_final: bool) -> R<bool> {
         let (own, others) = (
-            self.ev.vertices[x].patterns().to_vec(),
-            self.ev.vertices[y].patterns().to_vec(),
+            self.ev.node(x).patterns().to_vec(),
+            self.ev.node(y).patterns().to_vec(),
         );
         if own.is_empty() {
             return Ok(true);
         }
         if others.is_empty() {
-            return Ok(self.ev.vertices.is_closed_struct(y)
-                || self.ev.vertices.is_closed_list(y)
+            return Ok(self.ev.node(y).is_closed_struct()
+                || self.ev.node(y).is_closed_list()
                 || is_final);
         }
         if own.len() > others.len() {
@@ -400,8 +400,8 @@ impl Comparison<'_> {
     }
 
     fn lists(&mut self, x: VId, y: VId) -> R<bool> {
-        let closed = self.ev.vertices.is_closed_list(x);
-        if !super::view::is_bare(self.ev, y) && closed && !self.ev.vertices.is_closed_list(y) {
+        let closed = self.ev.node(x).is_closed_list();
+        if !super::view::is_bare(self.ev, y) && closed && !self.ev.node(y).is_closed_list() {
             return Ok(false);
         }
         let own: Vec<VId> = self.ev.elements(x).collect();

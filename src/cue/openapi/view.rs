@@ -32,17 +32,16 @@ pub(super) fn kind(ev: &Evaluator, v: VId) -> Kind {
 
 /// Returns the error of a value.
 pub(super) fn error(ev: &Evaluator, v: VId) -> ErrId {
-    ev.vertices.bottom(v)
+    ev.node(v).error()
 }
 
 /// Returns true if a value is concrete; an error is, if nothing can remove it.
 pub(super) fn is_concrete(ev: &Evaluator, v: VId) -> bool {
-    let e = ev.vertices.bottom(v);
+    let e = ev.node(v).error();
     if e.is_some() {
         return !ev.errors.incomplete(e);
     }
-    ev.vertices
-        .is_concrete(Val::bare(Data::Vertex(ev.deref(v))))
+    ev.view().is_concrete(Val::bare(Data::Vertex(ev.deref(v))))
 }
 
 /// Returns true if a value is concrete and neither struct nor list.
@@ -59,7 +58,7 @@ pub(super) fn default(ev: &mut Evaluator, v: VId) -> (VId, bool) {
 /// Returns a value without its conjuncts.
 pub(super) fn eval(ev: &mut Evaluator, v: VId) -> VId {
     let v = ev.deref(v);
-    let mut copy = ev.vertices[v].clone();
+    let mut copy = ev.vertex_for_editing(v);
     copy.set_is_data(true);
     copy.state = crate::eval::vertex::NId::NONE;
     copy.status = Status::Finalized;
@@ -132,13 +131,13 @@ pub(super) fn all_fields(ev: &mut Evaluator, v: VId, definitions: bool) -> Vec<V
 
 /// Returns true if the conjuncts of a value are not known, as for an alternative.
 pub(super) fn is_bare(ev: &Evaluator, v: VId) -> bool {
-    ev.vertices.is_data(v) || ev.vertices[v].is_disjunct()
+    ev.node(v).is_data() || ev.node(v).is_disjunct()
 }
 
 /// Returns the conjunct of a value, if it has just one.
 fn single(ev: &Evaluator, v: VId) -> Option<Conjunct> {
-    match &ev.vertices[v].conjuncts[..] {
-        [one] => Some(*one),
+    match ev.node(v).conjuncts()[..] {
+        [one] => Some(one),
         _ => None,
     }
 }
@@ -157,18 +156,18 @@ pub(super) fn remake(ev: &mut Evaluator, base: VId, env: EnvId, item: Item) -> R
         data: Data::Vertex(w),
         ..
     }) = val
-        && ev.vertices[w].status != Status::Unprocessed
+        && ev.node(w).status() != Status::Unprocessed
     {
         return Ok(w);
     }
     let v = alone(ev, base, env, item)?;
-    ev.vertices[v].parent = ev.vertices[base].parent;
+    ev.place_beside(v, base);
     Ok(v)
 }
 
 /// Evaluates one conjunct under the label of another value, without a parent.
 pub(super) fn alone(ev: &mut Evaluator, base: VId, env: EnvId, item: Item) -> R<VId> {
-    let mut x = Vertex::new(VId::NONE, ev.vertices[base].label, ArcType::Member);
+    let mut x = Vertex::new(VId::NONE, ev.node(base).label(), ArcType::Member);
     x.conjuncts.push(Conjunct {
         item,
         env,
@@ -205,22 +204,22 @@ pub(super) fn reference(ev: &mut Evaluator, v: VId) -> R<Option<(VId, Vec<Step>)
 fn path_to(ev: &Evaluator, v: VId) -> (VId, Vec<Step>) {
     let mut path = Vec::new();
     let mut root = v;
-    while ev.vertices[root].parent.is_some() {
-        path.push(Step::Label(ev.vertices[root].label));
-        root = ev.vertices[root].parent;
+    while ev.node(root).parent().is_some() {
+        path.push(Step::Label(ev.node(root).label()));
+        root = ev.node(root).parent();
     }
     path.reverse();
     (root, path)
 }
 
 fn reference_of(ev: &mut Evaluator, env: EnvId, x: XId) -> R<Option<(VId, Vec<Step>)>> {
-    let up_vertex = |ev: &Evaluator, up| ev.frames[ev.frames.outer(env, up)].vertex;
+    let up_vertex = |ev: &Evaluator, up| ev.view().frame(ev.view().outer_frame(env, up)).vertex;
     let (mut at, step) = match ev.program.expr(x) {
         Expr::Field { up, label, .. } => (path_to(ev, up_vertex(ev, up)), Some(label)),
         Expr::LabelRef { up, .. } => (path_to(ev, up_vertex(ev, up)), None),
         Expr::DynamicRef { up, label, .. } => {
-            let outer = ev.frames.outer(env, up);
-            let name = remake(ev, ev.frames[outer].vertex, outer, Item::Expr(label))?;
+            let outer = ev.view().outer_frame(env, up);
+            let name = remake(ev, ev.view().frame(outer).vertex, outer, Item::Expr(label))?;
             let label = label_of(ev, name);
             (path_to(ev, up_vertex(ev, up)), label)
         }
@@ -289,7 +288,7 @@ pub(super) fn dereference(ev: &mut Evaluator, v: VId) -> Done<VId> {
 
 /// Returns true if a closed value allows all fields of another.
 pub(super) fn allowed(ev: &mut Evaluator, parent: VId, v: VId) -> R<bool> {
-    if !ev.vertices.is_closed_list(parent) && ev.vertices.is_open_struct(parent) {
+    if !ev.node(parent).is_closed_list() && ev.node(parent).is_open_struct() {
         return Ok(true);
     }
     for a in ev.arcs(v).to_vec() {
@@ -312,12 +311,12 @@ pub(super) fn unify_accept(ev: &mut Evaluator, a: VId, b: VId, accept: VId) -> D
             .new_requirement(v, Pos::NONE, info, ReqKind::Embedding);
         let item = Item::Val(Val::bare(Data::Vertex(part)));
         let env = EnvId::NONE;
-        ev.vertices[v].conjuncts.push(Conjunct { item, env, info });
+        ev.add_conjunct(v, Conjunct { item, env, info });
     }
     ev.unifier().finalize_inner(v)?;
-    ev.vertices[v].parent = ev.vertices[a].parent;
-    ev.vertices[v].label = ev.vertices[a].label;
-    if !ev.vertices.is_err(v) && !allowed(ev, accept, v)? {
+    ev.place_beside(v, a);
+    ev.set_label(v, ev.node(a).label());
+    if !ev.node(v).is_error() && !allowed(ev, accept, v)? {
         return Err(Stop::Text("field not allowed".to_owned(), Pos::NONE));
     }
     Ok(v)
@@ -354,9 +353,9 @@ pub(super) fn any(ev: &mut Evaluator, v: VId, element: bool) -> R<Option<VId>> {
         return Ok(None);
     }
     let mut conjuncts = Vec::new();
-    for p in ev.vertices[holder].patterns().to_vec() {
+    for p in ev.node(holder).patterns().to_vec() {
         if matches_any(ev, p.pattern, element)? {
-            conjuncts.extend(ev.vertices[p.constraint].conjuncts.iter().copied());
+            conjuncts.extend(ev.node(p.constraint).conjuncts().iter().copied());
         }
     }
     if conjuncts.is_empty() {

@@ -75,7 +75,7 @@ impl Converter<'_> {
         self.take(v, 1 + self.depth / PART_BYTES as usize)?;
         if let Of::Vertex(x) = v.data
             && let Some(unknown) = ev.noted_unknown(x)
-            && !ev.vertices.is_plain_scalar(ev.base(ev.deref(x)))
+            && !ev.view().is_plain_scalar(ev.base(ev.deref(x)))
         {
             return Err(DataError::Error(unknown));
         }
@@ -84,8 +84,8 @@ impl Converter<'_> {
             match (plain.data, v.data) {
                 (Of::Vertex(x), Of::Vertex(owner)) => {
                     // A disjunct has its own literals, but its owner knows how they were joined.
-                    let owner = ev.vertices.deref_non_disjunct(owner);
-                    let chosen = matches!(ev.vertices[owner].base.data, Of::Disj(_));
+                    let owner = ev.node(owner).shared();
+                    let chosen = matches!(ev.node(owner).base().data, Of::Disj(_));
                     let joins = (!chosen || !self.style.literals).then_some(owner);
                     self.vertex(x, Around { literals: x, joins })
                 }
@@ -135,14 +135,14 @@ impl Converter<'_> {
     fn members(&mut self, v: VId, around: Around) -> Result<Data, DataError> {
         let ev = self.ev;
         let v = ev.deref(v);
-        let x = &ev.vertices[v];
-        match x.base.data {
+        let x = ev.node(v);
+        match x.base().data {
             Of::Struct => {
-                let mut fields = Vec::with_capacity(x.arcs.len());
+                let mut fields = Vec::with_capacity(x.arcs().len());
                 for a in self.orders.printed_arcs(ev, v, around) {
-                    let arc = &ev.vertices[a];
-                    if arc.label.is_string() && arc.arc == ArcType::Member {
-                        let name = ev.names.get(arc.label.name()).to_owned();
+                    let arc = ev.node(a);
+                    if arc.label().is_string() && arc.arc() == ArcType::Member {
+                        let name = ev.names.get(arc.label().name()).to_owned();
                         let mut value = self.data(Val::bare(Of::Vertex(a)))?;
                         if self.style.literals
                             && let Some(tag) = yaml_tag(ev, a)
@@ -155,7 +155,7 @@ impl Converter<'_> {
                 Ok(Data::Struct(fields))
             }
             Of::List(_) => {
-                let mut items = Vec::with_capacity(x.arcs.len());
+                let mut items = Vec::with_capacity(x.arcs().len());
                 for a in ev.elements(v) {
                     let item = self.data(Val::bare(Of::Vertex(a)))?;
                     items.push(match (item, ev.origins().basic_literal(a)) {
@@ -167,7 +167,7 @@ impl Converter<'_> {
                 }
                 Ok(Data::List(items))
             }
-            _ => self.scalar(ev.view().plain_default(x.base), v),
+            _ => self.scalar(ev.view().plain_default(x.base()), v),
         }
     }
 }

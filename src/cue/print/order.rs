@@ -96,8 +96,8 @@ impl Orders {
         if let Some(out) = ev.origins().evident_order(v, around) {
             return out;
         }
-        let arcs = &ev.vertices[v].arcs;
-        let few = ev.vertices[around.literals].structs.len() <= ALIKE && arcs.len() <= ALIKE;
+        let arcs = ev.node(v).arcs();
+        let few = ev.node(around.literals).structs().len() <= ALIKE && arcs.len() <= ALIKE;
         let remember = few && (self.known.len() < TRIED || self.hits > self.known.len());
         if !remember {
             return ev.origins().found_order(v, around).1;
@@ -118,17 +118,17 @@ impl Orders {
     fn note_key(&mut self, ev: &Evaluator, v: VId, around: Around) {
         let key = &mut self.key;
         key.clear();
-        let structs = ev.vertices[around.literals].structs.as_slice();
+        let structs = ev.node(around.literals).structs();
         for (i, info) in structs.iter().enumerate() {
             // Two runs are alike if the same literals share them.
             let first = structs.iter().position(|s| s.run == info.run).unwrap_or(i);
             let run = if info.run == 0 { 0 } else { first as u32 + 1 };
             key.extend([info.lit.0, info.repeats, run]);
         }
-        for a in &ev.vertices[v].arcs {
-            let arc = &ev.vertices[*a];
-            key.extend([u32::MAX, arc.label.bits()]);
-            for c in &arc.conjuncts {
+        for a in ev.node(v).arcs() {
+            let arc = ev.node(*a);
+            key.extend([u32::MAX, arc.label().bits()]);
+            for c in arc.conjuncts() {
                 if let Item::Decl(d) = c.item {
                     let reference = ev.origins().outermost(c.info.refs).unwrap_or(XId::NONE);
                     key.extend([d.0, reference.0]);
@@ -161,7 +161,7 @@ impl Origins<'_> {
     /// Returns the order in the simple cases: a single field, one literal that declares all fields,
     /// or one that precedes another.
     fn evident_order(&self, v: VId, around: Around) -> Option<Arcs> {
-        let arcs = &self.ev.vertices[v].arcs;
+        let arcs = self.ev.node(v).arcs();
         if arcs.len() < 2 {
             return Some(Arcs::from_slice(arcs));
         }
@@ -183,7 +183,7 @@ impl Origins<'_> {
 
     /// Sorts the fields with the graph. Returns their order as indices, and the fields.
     fn found_order(&self, v: VId, around: Around) -> (Sorted, Arcs) {
-        let arcs = &self.ev.vertices[v].arcs;
+        let arcs = self.ev.node(v).arcs();
         let mut order = Order::new(self.ev, v, around).sorted();
         order.retain(|at| (*at as usize) < arcs.len());
         let out = order.iter().map(|at| arcs[*at as usize]).collect();
@@ -215,7 +215,7 @@ struct Order<'a> {
 
 impl<'a> Order<'a> {
     fn new(ev: &'a Evaluator, v: VId, around: Around) -> Self {
-        let structs = &ev.vertices[around.literals].structs;
+        let structs = ev.node(around.literals).structs();
         let mut literals = Short::default();
         let sources = structs
             .iter()
@@ -304,15 +304,15 @@ impl<'a> Order<'a> {
         // Remember the previous conjunct's reference and literal, because most fields come
         // together.
         let mut moved = None;
-        for a in &ev.vertices[self.v].arcs {
-            let arc = &ev.vertices[*a];
-            self.graph.add(arc.label);
-            for c in &arc.conjuncts {
+        for a in ev.node(self.v).arcs() {
+            let arc = ev.node(*a);
+            self.graph.add(arc.label());
+            for c in arc.conjuncts() {
                 let Item::Decl(d) = c.item else {
                     continue;
                 };
                 if matches!(ev.program.decl(d), Decl::Dynamic { .. }) {
-                    self.produced.entry(d).or_default().push_back(arc.label);
+                    self.produced.entry(d).or_default().push_back(arc.label());
                 }
                 let Some(literal) = self.literals.find(ev.program.decl_struct(d)) else {
                     continue;

@@ -23,7 +23,7 @@ impl<'e> Origins<'e> {
     /// Returns the texts of the attributes of a field, without repetitions.
     pub(super) fn field_attribute_texts(&self, v: VId) -> Vec<String> {
         let mut out: Vec<String> = Vec::new();
-        for c in &self.ev.vertices[v].conjuncts {
+        for c in self.ev.node(v).conjuncts() {
             if let Item::Decl(d) = c.item {
                 for text in self.attributes_of_decl(d) {
                     if !out.contains(&text) {
@@ -38,7 +38,7 @@ impl<'e> Origins<'e> {
     /// Returns the attributes that stand as members of the literals of a struct.
     pub(super) fn member_attributes(&self, v: VId) -> Vec<Attribute> {
         let mut out = Vec::new();
-        for info in &self.ev.vertices[v].structs {
+        for info in self.ev.node(v).structs() {
             add_new(&mut out, self.attributes_of_literal(info.lit));
         }
         out
@@ -187,7 +187,7 @@ impl<'e> Origins<'e> {
     /// Returns the distinct doc comments of a field, without their slashes.
     pub(crate) fn doc_texts(&self, v: VId) -> Vec<String> {
         let mut out: Vec<String> = Vec::new();
-        for c in &self.ev.vertices[v].conjuncts {
+        for c in self.ev.node(v).conjuncts() {
             let Item::Decl(d) = c.item else { continue };
             for doc in self.docs_of(d, true) {
                 let text = doc.text();

@@ -337,7 +337,7 @@ impl<'a> Printer<'a> {
     /// Returns a value that is not printed as its source.
     fn plain(&mut self, v: Val) -> ExprId {
         if let Data::Vertex(x) = v.data {
-            if self.ev.origins().is_expression(x) && self.ev.vertices.is_value_alone(x) {
+            if self.ev.origins().is_expression(x) && self.ev.node(x).is_value_alone() {
                 let base = self.ev.base(x);
                 return self.value(base, None);
             }

@@ -57,7 +57,7 @@ impl Selector<'_> {
     }
 
     fn selected_target(&mut self, v: VId) -> Option<VId> {
-        let [c] = self.ev.vertices[v].conjuncts[..] else {
+        let [c] = self.ev.node(v).conjuncts()[..] else {
             return None;
         };
         let Item::Expr(x) = c.item else {
@@ -78,25 +78,25 @@ impl Selector<'_> {
     pub(super) fn target(&mut self, env: EnvId, x: XId, imports: bool) -> Option<VId> {
         let member = |ev: &Evaluator, owner: VId, label: Label| {
             let found = ev
-                .vertices
-                .arc_raw(owner, label)
+                .node(owner)
+                .field(label)
                 .or_else(|| ev.field(owner, label))?;
-            let x = &ev.vertices[found];
-            match x.base.data {
+            let x = ev.node(found);
+            match x.base().data {
                 // The value variable of a loop stands for the element itself.
                 Data::Vertex(element) if x.anonymous() && x.dynamic() => Some(element),
-                _ => (x.arc == crate::eval::kind::ArcType::Member).then_some(found),
+                _ => (x.arc() == crate::eval::kind::ArcType::Member).then_some(found),
             }
         };
         match self.ev.program.expr(x) {
             Expr::Field { up, label, .. } => {
-                let frame = self.ev.frames.outer(env, up);
-                let owner = self.ev.frames[frame].vertex;
+                let frame = self.ev.view().outer_frame(env, up);
+                let owner = self.ev.view().frame(frame).vertex;
                 member(self.ev, owner, label)
             }
             Expr::ValueRef { up, .. } => {
-                let frame = self.ev.frames.outer(env, up.saturating_sub(1));
-                let owner = self.ev.frames[frame].vertex;
+                let frame = self.ev.view().outer_frame(env, up.saturating_sub(1));
+                let owner = self.ev.view().frame(frame).vertex;
                 (owner.is_some() && owner != VId::EMPTY).then_some(owner)
             }
             Expr::Selector { x, sel, .. } => {
@@ -131,10 +131,10 @@ impl Origins<'_> {
     /// Returns true if a vertex is the value of an expression on its own, not of a package or
     /// field.
     pub(super) fn is_expression(&self, v: VId) -> bool {
-        let x = &self.ev.vertices[v];
-        !x.parent.is_some()
-            && x.label == Label::NONE
-            && x.conjuncts.iter().all(|c| match c.item {
+        let x = self.ev.node(v);
+        !x.parent().is_some()
+            && x.label() == Label::NONE
+            && x.conjuncts().iter().all(|c| match c.item {
                 Item::Expr(x) => match self.ev.program.expr(x) {
                     Expr::Struct(s) => !self.ev.program.struct_lit(s).is_file,
                     _ => true,

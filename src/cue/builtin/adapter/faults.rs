@@ -66,7 +66,7 @@ impl EvaluatorHost<'_> {
         let mut places = Vec::new();
         for place in at {
             match place {
-                Place::Value(h) => places.push(self.ev.vertices.pos_of(self.plain(*h))),
+                Place::Value(h) => places.push(self.ev.view().pos_of(self.plain(*h))),
                 Place::Parts(h) => {
                     self.ev.view().positions_of(self.val(*h), &mut places);
                 }
@@ -84,21 +84,21 @@ impl EvaluatorHost<'_> {
     pub(super) fn no_data(&mut self, v: Val, out: &mut Vec<ErrorHandle>) {
         let plain = self.ev.view().plain_default(v);
         let base = match plain.data {
-            Of::Vertex(x) => self.ev.vertices[x].base,
+            Of::Vertex(x) => self.ev.node(x).base(),
             _ => plain,
         };
         match (plain.data, base.data) {
             (Of::Vertex(x), Of::Struct | Of::List(_)) => {
                 for a in self.ev.printed_arcs(x) {
-                    let arc = &self.ev.vertices[a];
-                    let field = arc.label.is_string() || arc.label.is_int();
-                    if field && arc.arc == ArcType::Member {
+                    let arc = self.ev.node(a);
+                    let field = arc.label().is_string() || arc.label().is_int();
+                    if field && arc.arc() == ArcType::Member {
                         deeper(|| self.no_data(Val::bare(Of::Vertex(a)), out));
                     }
                 }
             }
             (_, Of::Err(e)) if !self.ev.errors.incomplete(e) => out.push(told(e)),
-            (_, data) if !matches!(data, Of::Err(_)) && self.ev.vertices.is_concrete(base) => {}
+            (_, data) if !matches!(data, Of::Err(_)) && self.ev.view().is_concrete(base) => {}
             _ => {
                 let mut places = Vec::new();
                 if let Of::Vertex(x) = v.data {
@@ -107,7 +107,7 @@ impl EvaluatorHost<'_> {
                         .conjunct_positions(self.ev.deref(x), &mut places);
                 }
                 let pos = places.first().copied();
-                let pos = pos.unwrap_or_else(|| self.ev.vertices.pos_of(v));
+                let pos = pos.unwrap_or_else(|| self.ev.view().pos_of(v));
                 let text = format!("cannot convert non-concrete value {}", self.shown(plain));
                 out.push(self.fault_at(Code::Incomplete, text, &[pos]));
             }

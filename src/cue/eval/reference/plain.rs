@@ -28,7 +28,7 @@ impl Proof<'_> {
     /// Returns a value is the unification of its conjuncts, so one plain conjunct is enough.
     fn vertex(&mut self, v: VId) -> bool {
         let target = self.ev.deref(v);
-        let conjuncts = self.ev.vertices[target].conjuncts.clone();
+        let conjuncts = self.ev.node(target).conjuncts().to_vec();
         self.is_scalar(self.ev.base(target))
             || conjuncts
                 .iter()
@@ -130,15 +130,16 @@ impl Proof<'_> {
     fn target(&self, x: XId, env: EnvId) -> Option<VId> {
         let ev = &*self.ev;
         let (holder, label) = match ev.program.expr(x) {
-            Expr::Field { up, label, .. } | Expr::Let { up, label } => {
-                (ev.frames[ev.frames.outer(env, up)].vertex, label)
-            }
+            Expr::Field { up, label, .. } | Expr::Let { up, label } => (
+                ev.view().frame(ev.view().outer_frame(env, up)).vertex,
+                label,
+            ),
             Expr::Selector { x, sel, .. } => (self.target(x, env)?, sel),
             _ => return None,
         };
         holder
             .is_some()
-            .then(|| ev.vertices.arc_raw(ev.deref(holder), label))?
+            .then(|| ev.node(ev.deref(holder)).field(label))?
     }
 }
 

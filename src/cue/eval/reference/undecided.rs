@@ -20,7 +20,7 @@ impl Evaluator {
     /// Returns the undecided parts of a vertex, in the order of evaluation. They are only recorded
     /// if [`Evaluator::partial`] is set.
     pub fn undecided(&self, v: VId) -> &[Undecided] {
-        self.vertices[self.deref(v)].undecided()
+        self.node(self.deref(v)).undecided()
     }
 
     /// Returns the position of an undecided part.
@@ -78,7 +78,7 @@ impl Evaluator {
     /// Evaluates each operand of an interpolation or a calculation alone, and returns their errors.
     /// Normal evaluation stops at the first incomplete operand, and misses mistakes in the others.
     pub fn part_errors(&mut self, v: VId) -> Vec<ErrId> {
-        let conjuncts = self.vertices[v].conjuncts.clone();
+        let conjuncts = self.node(v).conjuncts().to_vec();
         let whole = conjuncts
             .iter()
             .map(|c| (self.program.conjunct_expr(c), c.env));
@@ -126,7 +126,7 @@ impl Evaluator {
         let saved = std::mem::take(&mut self.reg);
         let body = self.inserter().inline_vertex([conjunct]);
         // Messages use the path that the body would have.
-        let owner = self.frames[undecided.env].vertex;
+        let owner = self.view().frame(undecided.env).vertex;
         self.vertices[body].parent = owner;
         if self.expects_answers() {
             self.unknown_values().note_copy(body, owner);
@@ -172,7 +172,7 @@ impl Evaluator {
             let mut around = std::iter::successors(guards.of_decl(d), outer);
             around.any(|guard| guard.comprehension == c)
         };
-        let mut conjuncts = self.vertices[v].conjuncts.iter().filter(brings).peekable();
+        let mut conjuncts = self.node(v).conjuncts().iter().filter(brings).peekable();
         conjuncts.peek().is_some() && conjuncts.all(within)
     }
 
@@ -251,8 +251,8 @@ impl Tracer<'_> {
             }
             _ => return Ok(false),
         };
-        let field = self.ev.vertices.arc_raw(self.ev.deref(v), label);
-        Ok(field.is_some_and(|field| self.ev.vertices[field].arc == ArcType::Member))
+        let field = self.ev.node(self.ev.deref(v)).field(label);
+        Ok(field.is_some_and(|field| self.ev.node(field).arc() == ArcType::Member))
     }
 
     /// Records whether a finished task decided its part or left it open.

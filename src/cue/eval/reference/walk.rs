@@ -123,7 +123,7 @@ impl<'a> Walk<'a> {
         };
         let mut stack = vec![top];
         while let Some(v) = stack.pop() {
-            let conjuncts = ev.vertices[v].conjuncts.clone();
+            let conjuncts = ev.node(v).conjuncts().to_vec();
             for c in &conjuncts {
                 self.conjunct(ev, c, v, self.deep || v == top);
             }
@@ -131,15 +131,15 @@ impl<'a> Walk<'a> {
             if extent == Extent::Own {
                 return;
             }
-            let holder = ev.vertices.deref_disjunct(v);
+            let holder = ev.node(v).alternative();
             if extent == Extent::Shape {
                 self.names(ev, holder);
                 return;
             }
-            let arcs = ev.vertices[holder].arcs.iter().rev().copied();
+            let arcs = ev.node(holder).arcs().iter().rev().copied();
             let below = arcs.filter(|a| {
-                let arc = &ev.vertices[*a];
-                (extent == Extent::All || arc.label.is_regular()) && arc.arc <= last_kind
+                let arc = ev.node(*a);
+                (extent == Extent::All || arc.label().is_regular()) && arc.arc() <= last_kind
             });
             stack.extend(below);
         }
@@ -157,8 +157,8 @@ impl<'a> Walk<'a> {
 
     /// Walks what decides the names of the fields of a vertex.
     fn names(&mut self, ev: &mut Evaluator, v: VId) {
-        for arc in ev.vertices[v].arcs.clone() {
-            for c in ev.vertices[arc].conjuncts.clone() {
+        for arc in ev.node(v).arcs().to_vec() {
+            for c in ev.node(arc).conjuncts().to_vec() {
                 self.label(ev, &c);
             }
         }
@@ -250,7 +250,7 @@ impl<'a> Walk<'a> {
 
     /// Walks the computed labels of the conjuncts of a vertex.
     pub(super) fn computed_labels(&mut self, ev: &mut Evaluator, v: VId) {
-        for c in ev.vertices[v].conjuncts.clone() {
+        for c in ev.node(v).conjuncts().to_vec() {
             if let Item::Decl(d) = c.item {
                 self.computed_label(ev, d, c.env);
             }
@@ -263,11 +263,11 @@ impl<'a> Walk<'a> {
         let mut next = self.guards.of_decl(d);
         let mut env = env;
         while let Some(guard) = next {
-            env = ev.frames.outer(env, guard.frames);
+            env = ev.view().outer_frame(env, guard.frames);
             let clauses = ev.program.comprehension(guard.comprehension).clauses;
             for clause in ev.program.clause_list(clauses).to_vec().iter().rev() {
                 if opens_frame(clause) {
-                    env = ev.frames.outer(env, 1);
+                    env = ev.view().outer_frame(env, 1);
                 }
                 let new = self.guarded.insert((guard.comprehension, env)) || !opens_frame(clause);
                 if new {
@@ -414,7 +414,7 @@ impl<'a> Walk<'a> {
     fn literal_scope(&mut self, ev: &mut Evaluator, work: Work) -> Scope {
         match work.scope {
             Scope::Frame(env) if work.at.is_some() => {
-                Scope::Frame(ev.new_env(env, ev.vertices.deref_disjunct(work.at)))
+                Scope::Frame(ev.new_env(env, ev.node(work.at).alternative()))
             }
             scope => self.local(scope, None),
         }
@@ -422,17 +422,17 @@ impl<'a> Walk<'a> {
 
     /// Returns true if a declaration is an arc of the vertex, so that its value is walked there.
     fn is_arc(&self, ev: &Evaluator, at: VId, decl: Decl) -> bool {
-        let holder = ev.vertices.deref_disjunct(at);
+        let holder = ev.node(at).alternative();
         match decl {
             Decl::Field { label, arc, .. } => {
                 !label.is_regular()
                     || arc == ArcType::Optional && !self.is_template
                     || ev
-                        .vertices
-                        .arc_raw(holder, label)
-                        .is_some_and(|a| !ev.vertices[a].conjuncts.is_empty())
+                        .node(holder)
+                        .field(label)
+                        .is_some_and(|a| !ev.node(a).conjuncts().is_empty())
             }
-            Decl::Dynamic { .. } => !ev.vertices[holder].arcs.is_empty(),
+            Decl::Dynamic { .. } => !ev.node(holder).arcs().is_empty(),
             _ => false,
         }
     }
@@ -440,10 +440,10 @@ impl<'a> Walk<'a> {
     /// Returns true if a comprehension added arcs to a vertex. These are then walked in their own
     /// frames.
     fn fired(&self, ev: &Evaluator, at: VId, c: CId) -> bool {
-        let holder = ev.vertices.deref_disjunct(at);
-        ev.vertices[holder].arcs.iter().any(|a| {
-            ev.vertices[*a]
-                .conjuncts
+        let holder = ev.node(at).alternative();
+        ev.node(holder).arcs().iter().any(|a| {
+            ev.node(*a)
+                .conjuncts()
                 .iter()
                 .any(|conjunct| match conjunct.item {
                     Item::Decl(d) => self.guards.of_decl(d).is_some_and(|g| g.comprehension == c),
@@ -487,8 +487,8 @@ impl<'a> Walk<'a> {
     /// Walks a list literal. If it is a conjunct of a vertex, its elements are walked as arcs
     /// instead.
     fn list(&mut self, ev: &mut Evaluator, run: crate::eval::model::program::Run, work: Work) {
-        let holder = ev.vertices.deref_disjunct(work.at);
-        let arcs = work.at.is_some() && !ev.vertices[holder].arcs.is_empty();
+        let holder = ev.node(work.at).alternative();
+        let arcs = work.at.is_some() && !ev.node(holder).arcs().is_empty();
         let scope = self.local(work.scope, None);
         let own = self.deep && work.own;
         let inner = Work {

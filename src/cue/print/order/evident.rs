@@ -14,9 +14,9 @@ use crate::syntax::source::Pos;
 impl Origins<'_> {
     /// Returns the order of the only literal that declares fields, if all are declared in it.
     pub(super) fn declared_order(&self, v: VId) -> Option<Arcs> {
-        let vertex = &self.ev.vertices[v];
+        let vertex = self.ev.node(v);
         let mut declaring = vertex
-            .structs
+            .structs()
             .iter()
             .filter(|s| !self.declares_nothing(s.lit));
         let (info, None) = (declaring.next()?, declaring.next()) else {
@@ -25,7 +25,7 @@ impl Origins<'_> {
         if info.repeats > 0 {
             return None;
         }
-        let arcs = vertex.arcs.as_slice();
+        let arcs = vertex.arcs();
         let mut placed = 0;
         for d in self.ev.program.struct_decls(info.lit) {
             let label = match self.ev.program.decl(*d) {
@@ -35,13 +35,13 @@ impl Origins<'_> {
             };
             if arcs
                 .get(placed)
-                .is_some_and(|a| self.ev.vertices[*a].label == label)
+                .is_some_and(|a| self.ev.node(*a).label() == label)
             {
                 placed += 1;
             } else if !arcs[..placed]
                 .iter()
                 .rev()
-                .any(|a| self.ev.vertices[*a].label == label)
+                .any(|a| self.ev.node(*a).label() == label)
             {
                 return None;
             }
@@ -52,8 +52,8 @@ impl Origins<'_> {
     /// Returns the order of the first of two literals, if it declares all fields and the second
     /// declares some of them in the same order. The second then adds nothing to the graph.
     pub(super) fn led_order(&self, v: VId) -> Option<Arcs> {
-        let vertex = &self.ev.vertices[v];
-        let [one, other] = vertex.structs.as_slice() else {
+        let vertex = self.ev.node(v);
+        let [one, other] = vertex.structs() else {
             return None;
         };
         let plain = |lit| !self.ev.program.struct_lit(lit).embeds;
@@ -79,22 +79,24 @@ impl Origins<'_> {
         let mut later = self.labels(second).peekable();
         for label in self.labels(first) {
             let label = label?;
-            if arcs.iter().any(|a| self.ev.vertices[*a].label == label) {
+            if arcs.iter().any(|a| self.ev.node(*a).label() == label) {
                 return None;
             }
             if later.peek() == Some(&Some(label)) {
                 later.next();
             }
-            arcs.extend(self.ev.vertices.arc_raw(v, label));
+            arcs.extend(self.ev.node(v).field(label));
         }
-        let all = later.next().is_none() && arcs.len() == vertex.arcs.len();
+        let all = later.next().is_none() && arcs.len() == vertex.arcs().len();
         all.then_some(arcs)
     }
 
     /// Returns true if a literal, or the reference to it, is joined by an explicit `&`.
     fn is_joined(&self, v: VId, place: LiteralPosition) -> bool {
-        let mut work: SmallVec<[XId; 8]> = self.ev.vertices[v]
-            .conjuncts
+        let mut work: SmallVec<[XId; 8]> = self
+            .ev
+            .node(v)
+            .conjuncts()
             .iter()
             .map(|c| self.ev.program.conjunct_expr(c))
             .collect();
@@ -128,8 +130,8 @@ impl Origins<'_> {
     /// through none.
     fn place_of(&self, v: VId, lit: SId) -> Option<LiteralPosition> {
         let mut place: Option<LiteralPosition> = None;
-        for a in &self.ev.vertices[v].arcs {
-            for c in &self.ev.vertices[*a].conjuncts {
+        for a in self.ev.node(v).arcs() {
+            for c in self.ev.node(*a).conjuncts() {
                 let Item::Decl(d) = c.item else { continue };
                 if self.ev.program.decl_struct(d) != lit {
                     continue;

@@ -11,8 +11,10 @@ use crate::syntax::tree::{CommentGroup, NodeId};
 impl Printer<'_> {
     /// Attaches the doc comments of all declarations of a vertex to a node.
     pub(super) fn doc_comments(&mut self, v: VId, node: NodeId) {
-        let decls: Vec<DId> = self.ev.vertices[v]
-            .conjuncts
+        let decls: Vec<DId> = self
+            .ev
+            .node(v)
+            .conjuncts()
             .iter()
             .filter_map(|c| match c.item {
                 Item::Decl(d) => Some(d),

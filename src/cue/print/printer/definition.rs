@@ -24,7 +24,7 @@ impl Printer<'_> {
     /// Returns the expression for a value in definition mode.
     pub(super) fn definition(&mut self, v: VId) -> ExprId {
         self.start(v);
-        let closed = self.ev.vertices[v].closed_recursive();
+        let closed = self.ev.node(v).closed_recursive();
         if !closed {
             return self.merged_vertex(v);
         }
@@ -45,7 +45,7 @@ impl Printer<'_> {
 
     fn is_struct(&self, v: VId) -> bool {
         let v = self.ev.deref(v);
-        match self.ev.vertices[v].base.data {
+        match self.ev.node(v).base().data {
             Data::Struct => true,
             Data::Kind(k) => k == Kind::STRUCT,
             _ => false,
@@ -67,7 +67,7 @@ impl Printer<'_> {
         let mut name = None;
         let mut of_clause: Vec<Group> = Vec::new();
         let mut of_file: Vec<Group> = Vec::new();
-        for c in &self.ev.vertices[v].conjuncts {
+        for c in self.ev.node(v).conjuncts() {
             let Item::Expr(x) = c.item else { continue };
             let Some(tree) = self.ev.origins().file_of_literal(x) else {
                 continue;

@@ -46,11 +46,13 @@ struct Pool {
 impl Printer<'_> {
     /// Returns a vertex in definition mode.
     pub(super) fn merged_vertex(&mut self, v: VId) -> ExprId {
-        if self.ev.vertices.is_data(v) {
+        if self.ev.node(v).is_data() {
             return self.vertex(v);
         }
-        let parts: Vec<Placed> = self.ev.vertices[v]
-            .conjuncts
+        let parts: Vec<Placed> = self
+            .ev
+            .node(v)
+            .conjuncts()
             .iter()
             .map(|c| (Operand::of_conjunct(self.ev, c), 0))
             .collect();
@@ -68,7 +70,7 @@ impl Printer<'_> {
         let v = if super::source::is_nothing(node) {
             None
         } else {
-            self.ev.vertices.arc_raw(node, label)
+            self.ev.node(node).field(label)
         };
         self.merge(v.unwrap_or_default(), &[(Operand::Expr(x, env, None), 0)])
     }
@@ -91,11 +93,11 @@ impl Printer<'_> {
             }
         }
         if !super::source::is_nothing(v) {
-            for a in self.ev.vertices[v].arcs.clone() {
-                let arc = &self.ev.vertices[a];
-                if let Some(pooled) = pool.fields.get_mut(&arc.label) {
+            for a in self.ev.node(v).arcs().to_vec() {
+                let arc = self.ev.node(a);
+                if let Some(pooled) = pool.fields.get_mut(&arc.label()) {
                     pooled.vertex = a;
-                    pooled.arc = Some(arc.arc);
+                    pooled.arc = Some(arc.arc());
                 }
             }
         }
@@ -128,22 +130,22 @@ impl Printer<'_> {
             }
             return;
         };
-        if let Some(e) = self.ev.vertices[w].base.err()
+        if let Some(e) = self.ev.node(w).base().err()
             && (!self.ev.error(e).code.is_incomplete() || self.profile.is_final)
         {
             let item = Item::Val(Val::bare(Data::Err(e)));
             self.pool_scalar(pool, item, EnvId::default());
             return;
         }
-        if !self.ev.vertices.is_data(w) {
-            for c in self.ev.vertices[w].conjuncts.clone() {
+        if !self.ev.node(w).is_data() {
+            for c in self.ev.node(w).conjuncts().to_vec() {
                 let part = Operand::of_conjunct(self.ev, &c);
                 self.pool(pool, w, &part, false);
             }
             return;
         }
         pool.data = true;
-        let base = self.ev.vertices[w].base;
+        let base = self.ev.node(w).base();
         if !matches!(
             base.data,
             Data::Struct | Data::List(_) | Data::Unset | Data::Vertex(_)
@@ -151,7 +153,7 @@ impl Printer<'_> {
         {
             self.pool_scalar(pool, Item::Val(base), EnvId::default());
         }
-        for info in self.ev.vertices[w].structs.clone() {
+        for info in self.ev.node(w).structs().to_vec() {
             let front: Vec<Label> = (self.ev.program.struct_decls(info.lit).iter())
                 .filter_map(|d| match self.ev.program.decl(*d) {
                     Decl::Field { label, .. } => Some(label),
@@ -163,8 +165,8 @@ impl Printer<'_> {
             }
         }
         let up = self.stack.last().map_or(0, |f| f.up);
-        for a in self.ev.vertices[w].arcs.clone() {
-            let (label, arc) = (self.ev.vertices[a].label, self.ev.vertices[a].arc);
+        for a in self.ev.node(w).arcs().to_vec() {
+            let (label, arc) = (self.ev.node(a).label(), self.ev.node(a).arc());
             let value = Operand::Value(Val::bare(Data::Vertex(a)));
             pool_field(pool, label, arc, (value, up));
         }
@@ -173,7 +175,7 @@ impl Printer<'_> {
     /// Returns true if a value is `_` and another conjunct is more specific.
     fn drops_top(&self, src: VId, v: Val) -> bool {
         let top = Data::Kind(Kind::TOP);
-        v.data == top && !super::source::is_nothing(src) && self.ev.vertices[src].base.data != top
+        v.data == top && !super::source::is_nothing(src) && self.ev.node(src).base().data != top
     }
 
     fn pool_scalar(&mut self, pool: &mut Pool, item: Item, env: EnvId) {
@@ -310,7 +312,7 @@ impl Printer<'_> {
             .find_map(|c| self.ev.origins().literal_of(&c.item));
         let v = self.ev.inserter().inline_vertex(values);
         self.ev.finalize(v);
-        let base = self.ev.vertices[v].base;
+        let base = self.ev.node(v).base();
         match (base.data, text) {
             (Data::Struct | Data::List(_) | Data::Unset, _) => self.vertex(v),
             (Data::Err(e), _) if self.ev.error(e).code.is_incomplete() => self.vertex(v),
@@ -392,7 +394,7 @@ impl Printer<'_> {
         let members = self.pop();
         let decls = self.members(members);
         let x = self.out.structure(&decls);
-        let closed = !super::source::is_nothing(v) && self.ev.vertices[v].closed_here();
+        let closed = !super::source::is_nothing(v) && self.ev.node(v).closed_here();
         if closed && !ellipsis {
             let close = self.ident("close");
             return self.out.call(close, &[x]);

@@ -68,8 +68,8 @@ impl Printer<'_> {
 
     /// Returns the alias of a pattern's label, or the label itself if it is known.
     pub(super) fn label_reference(&mut self, env: EnvId, up: u32, name: Label) -> ExprId {
-        let frame = self.ev.frames.outer(env, up);
-        let found = self.ev.frames[frame].label;
+        let frame = self.ev.view().outer_frame(env, up);
+        let found = self.ev.view().frame(frame).label;
         if found != Label::NONE {
             let v = self.ev.label_value(found);
             return self.value(v, None);
@@ -93,9 +93,9 @@ impl Printer<'_> {
         let mut seen = FxHashSet::default();
         while let Some(next) = work.pop() {
             match next {
-                Work::Vertex(v) if self.ev.vertices.is_data(v) || !seen.insert(v) => {}
+                Work::Vertex(v) if self.ev.node(v).is_data() || !seen.insert(v) => {}
                 Work::Vertex(v) => {
-                    for c in &self.ev.vertices[v].conjuncts {
+                    for c in self.ev.node(v).conjuncts() {
                         match c.item {
                             Item::Val(v) => value(v, &mut work),
                             Item::Expr(x) => work.push(Work::Expr(x)),

@@ -116,10 +116,7 @@ impl Printer<'_> {
                 }
             }
         };
-        (
-            Some(self.unique(&name)),
-            self.ev.vertices[v].closed_recursive(),
-        )
+        (Some(self.unique(&name)), self.ev.node(v).closed_recursive())
     }
 
     fn include(&mut self, v: VId, pivot: &mut Pivot) {
@@ -135,13 +132,13 @@ impl Printer<'_> {
             if std::mem::replace(&mut pivot.targets[i].included, true) {
                 continue;
             }
-            work.extend(self.ev.vertices[v].arcs.iter().rev());
+            work.extend(self.ev.node(v).arcs().iter().rev());
         }
     }
 
     /// Collects the references in all conjuncts of a vertex.
     fn visit(&mut self, v: VId, pivot: &mut Pivot, seen: &mut FxHashSet<(EnvId, XId)>) {
-        for c in self.ev.vertices[v].conjuncts.clone() {
+        for c in self.ev.node(v).conjuncts().to_vec() {
             let x = self.ev.program.conjunct_expr(&c);
             if x.is_some() {
                 self.visit_expr(v, c.env, x, pivot, seen);
@@ -311,12 +308,12 @@ impl Printer<'_> {
     fn let_source(&self, env: EnvId, label: Label) -> Option<(EnvId, XId)> {
         let mut frame = env;
         while frame.is_some() {
-            let owner = self.ev.frames[frame].vertex;
-            if let Some(arc) = self.ev.vertices.arc_raw(owner, label) {
-                let c = self.ev.vertices[arc].conjuncts.first()?;
+            let owner = self.ev.view().frame(frame).vertex;
+            if let Some(arc) = self.ev.node(owner).field(label) {
+                let c = self.ev.node(arc).conjuncts().first()?;
                 return Some((c.env, self.ev.program.conjunct_expr(c)));
             }
-            frame = self.ev.frames[frame].up;
+            frame = self.ev.view().frame(frame).up;
         }
         None
     }
@@ -329,15 +326,15 @@ impl Printer<'_> {
         let node = target.node;
         let uses = pivot.targets[pivot.root_of(i)].uses;
         let value = self.ev.deref(node);
-        let closed = self.ev.vertices[node].closed_recursive();
-        let concrete = self.ev.vertices.is_concrete(self.ev.value(value));
+        let closed = self.ev.node(node).closed_recursive();
+        let concrete = self.ev.view().is_concrete(self.ev.value(value));
         let stays = target.included
             || (self.in_definition == 0 && closed)
             || uses == 0
-            || self.ev.vertices.is_err(node)
+            || self.ev.node(node).is_error()
             || (!concrete && self.in_expression > 0)
             || pivot.inlining.contains(&node);
-        let scalar = concrete && self.ev.vertices[value].arcs.is_empty();
+        let scalar = concrete && self.ev.node(value).arcs().is_empty();
         if !stays && ((uses == 1 && self.in_expression == 0) || scalar) {
             self.pivot.as_mut()?.inlining.insert(node);
             let out = self.merged_vertex(node);

@@ -649,14 +649,14 @@ impl Printer<'_> {
     fn let_value(&mut self, env: EnvId, label: Label) -> ExprId {
         let mut frame = env;
         while frame.is_some() {
-            let owner = self.ev.frames[frame].vertex;
-            if let Some(arc) = self.ev.vertices.arc_raw(owner, label)
-                && let Some(c) = self.ev.vertices[arc].conjuncts.first().copied()
+            let owner = self.ev.view().frame(frame).vertex;
+            if let Some(arc) = self.ev.node(owner).field(label)
+                && let Some(c) = self.ev.node(arc).conjuncts().first().copied()
             {
                 let x = self.ev.program.conjunct_expr(&c);
                 return self.expr(c.env, x);
             }
-            frame = self.ev.frames[frame].up;
+            frame = self.ev.view().frame(frame).up;
         }
         let name = label::text(&self.ev.names, label);
         self.ident(&name)

@@ -38,9 +38,9 @@ impl Printer<'_> {
         {
             return self.ident("_");
         }
-        let x = &self.ev.vertices[v];
+        let x = self.ev.node(v);
         if x.is_leaf() && !self.profile.attributes {
-            return self.leaf(v, x.base);
+            return self.leaf(v, x.base());
         }
         self.nested(|p| p.vertex_inner(v))
     }
@@ -49,7 +49,7 @@ impl Printer<'_> {
     /// these.
     fn leaf(&mut self, v: VId, base: Val) -> ExprId {
         let field = |c: &Conjunct| matches!(c.item, Item::Decl(_));
-        let fields = self.ev.vertices[v].conjuncts.iter().all(field);
+        let fields = self.ev.node(v).conjuncts().iter().all(field);
         let plain = fields && !self.profile.docs;
         if plain && let Some(x) = self.leaves.get(base.data) {
             if let tree::Expr::Literal(_, text) = self.out.tree.expr(x) {
@@ -94,11 +94,11 @@ impl Printer<'_> {
             Vec::new()
         };
         self.push(v, 1);
-        for i in 0..self.ev.vertices[v].conjuncts.len() {
+        for i in 0..self.ev.node(v).conjuncts().len() {
             let x = self
                 .ev
                 .program
-                .conjunct_expr(&self.ev.vertices[v].conjuncts[i]);
+                .conjunct_expr(&self.ev.node(v).conjuncts()[i]);
             self.mark_lets(x);
         }
         let lets = self.stack.last().map_or(0, |f| f.members.len());
@@ -124,7 +124,7 @@ impl Printer<'_> {
 
     /// Returns the printed value if it is known, and true if the frame holds it as a struct.
     fn known(&mut self, v: VId, attributes: &[Attribute]) -> (Option<ExprId>, bool) {
-        let base = self.ev.vertices[v].base;
+        let base = self.ev.node(v).base();
         let wide = self.shows_members(v) || !attributes.is_empty();
         match base.data {
             Data::Unset => (None, false),
@@ -151,17 +151,17 @@ impl Printer<'_> {
     }
 
     fn error(&mut self, v: VId, e: ErrId, attributes: &[Attribute]) -> (Option<ExprId>, bool) {
-        let x = &self.ev.vertices[v];
-        let (optional, bare) = (x.arc == ArcType::Optional, x.conjuncts.is_empty());
-        let child = self.ev.error(e).child_error && !x.arcs.is_empty();
+        let x = self.ev.node(v);
+        let (optional, bare) = (x.arc() == ArcType::Optional, x.conjuncts().is_empty());
+        let child = self.ev.error(e).child_error && !x.arcs().is_empty();
         if optional {
             return (None, false);
         }
         if self.profile.errors && child {
             let list = x
-                .arcs
+                .arcs()
                 .first()
-                .is_some_and(|a| self.ev.vertices[*a].label.is_int());
+                .is_some_and(|a| self.ev.node(*a).label().is_int());
             if list && !self.shows_members(v) && attributes.is_empty() {
                 return (Some(self.list(v)), false);
             }
@@ -181,8 +181,8 @@ impl Printer<'_> {
     fn shows_members(&self, v: VId) -> bool {
         let p = self.profile;
         (p.definitions || p.hidden)
-            && self.ev.vertices[v].arcs.iter().any(|a| {
-                let label = self.ev.vertices[*a].label;
+            && self.ev.node(v).arcs().iter().any(|a| {
+                let label = self.ev.node(*a).label();
                 label.is_definition() && p.definitions || label.is_hidden() && p.hidden
             })
     }
@@ -197,8 +197,8 @@ impl Printer<'_> {
         self.add_attributes(attributes);
         let around = self.around.get(&v).copied().unwrap_or(Around::own(v));
         for a in self.orders.printed_arcs(self.ev, v, around) {
-            let arc = &self.ev.vertices[a];
-            let (label, kind) = (arc.label, arc.arc);
+            let arc = self.ev.node(a);
+            let (label, kind) = (arc.label(), arc.arc());
             let shown = match label.kind() {
                 LabelKind::String => regular,
                 LabelKind::Definition => self.profile.definitions,
@@ -222,7 +222,7 @@ impl Printer<'_> {
         if label.is_definition() {
             self.in_definition += 1;
         }
-        let (owner, target) = (self.ev.vertices.deref_non_disjunct(a), self.ev.deref(a));
+        let (owner, target) = (self.ev.node(a).shared(), self.ev.deref(a));
         if owner != target {
             let around = Around {
                 literals: target,
@@ -271,7 +271,7 @@ impl Printer<'_> {
     /// Prints all conjuncts of a vertex, unevaluated.
     fn source_form(&mut self, v: VId) -> ExprId {
         let mut parts: Vec<Operand> = Vec::new();
-        for c in &self.ev.vertices[v].conjuncts {
+        for c in self.ev.node(v).conjuncts() {
             let part = Operand::of_conjunct(self.ev, c);
             if !parts.iter().any(|p| p.same_node(&part)) {
                 parts.push(part);
@@ -631,7 +631,7 @@ impl Origins<'_> {
     /// Returns the literal that a vertex consists of, as written; only where a conjunct is the
     /// literal itself and no field around it, as in list elements.
     pub(crate) fn basic_literal(&self, v: VId) -> Option<(LitKind, String)> {
-        let conjuncts = self.ev.vertices[v].conjuncts.iter();
+        let conjuncts = self.ev.node(v).conjuncts().iter();
         conjuncts.into_iter().find_map(|c| match c.item {
             Item::Expr(x) => match self.ev.program.expr(x) {
                 // An element that a function passed on.

@@ -25,7 +25,7 @@ impl Walk<'_> {
                     self.clauses(ev, c, scope);
                 }
             }
-            match ev.vertices.arc_raw(at, *label) {
+            match ev.node(at).field(*label) {
                 Some(field) => at = ev.chosen(field),
                 None => break,
             }
@@ -35,7 +35,7 @@ impl Walk<'_> {
 
     /// Walks the indices and conditions that choose what a vertex is built from.
     pub(crate) fn choosing(&mut self, ev: &mut Evaluator, v: VId) {
-        let conjuncts = ev.vertices[v].conjuncts.iter();
+        let conjuncts = ev.node(v).conjuncts().iter();
         let mut stack: Vec<_> = conjuncts
             .map(|c| (ev.program.conjunct_expr(c), c.env))
             .collect();
@@ -120,8 +120,8 @@ impl Walk<'_> {
 
     fn declared_at(&mut self, ev: &mut Evaluator, decl: Decl, at: Work, below: &[Label]) -> bool {
         let field = ev
-            .vertices
-            .arc_raw(ev.chosen(at.at), below[0])
+            .node(ev.chosen(at.at))
+            .field(below[0])
             .unwrap_or_default();
         match decl {
             Decl::Field { label, value, .. } if label == below[0] => {

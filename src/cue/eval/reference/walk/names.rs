@@ -163,8 +163,8 @@ impl Walk<'_> {
         loop {
             match scope {
                 Scope::Frame(env) => {
-                    let env = ev.frames.outer(env, left);
-                    return env.is_some().then(|| ev.frames[env].vertex);
+                    let env = ev.view().outer_frame(env, left);
+                    return env.is_some().then(|| ev.view().frame(env).vertex);
                 }
                 Scope::Local(_) if left == 0 => return None,
                 Scope::Local(local) => {
@@ -205,9 +205,9 @@ impl Walk<'_> {
     }
 
     fn named(&self, ev: &Evaluator, frame: VId, label: Label) -> Named {
-        let arc = ev.vertices.arc_raw(ev.deref(frame), label);
+        let arc = ev.node(ev.deref(frame)).field(label);
         let bound = |arc: VId| {
-            let c = ev.vertices[arc].conjuncts.first()?;
+            let c = ev.node(arc).conjuncts().first()?;
             let x = ev.program.conjunct_expr(c);
             x.is_some().then_some(Named::Bound(x, c.env))
         };
@@ -215,9 +215,9 @@ impl Walk<'_> {
             return arc.and_then(bound).unwrap_or(Named::Nothing);
         }
         if let Some(arc) = arc
-            && ev.vertices[arc].anonymous()
+            && ev.node(arc).anonymous()
         {
-            if let Data::Vertex(target) = ev.vertices[arc].base.data {
+            if let Data::Vertex(target) = ev.node(arc).base().data {
                 return match self.path(ev, target) {
                     Some(path) => Named::Path(path),
                     None => bound(target)
@@ -239,11 +239,11 @@ impl Walk<'_> {
     /// Returns the path of a vertex of the package itself.
     fn path(&self, ev: &Evaluator, v: VId) -> Option<Vec<Label>> {
         let mut at = v;
-        while ev.vertices[at].parent.is_some() {
-            if ev.vertices[at].anonymous() {
+        while ev.node(at).parent().is_some() {
+            if ev.node(at).anonymous() {
                 return None;
             }
-            at = ev.vertices[at].parent;
+            at = ev.node(at).parent();
         }
         (at == self.root).then(|| ev.path(v))
     }
@@ -254,12 +254,9 @@ fn fields(ev: &Evaluator, root: VId, path: &[Label]) -> Vec<Label> {
     let Some(v) = ev.vertex_at(root, path) else {
         return Vec::new();
     };
-    let arcs = ev.vertices[ev.chosen(v)]
-        .arcs
-        .iter()
-        .map(|arc| &ev.vertices[*arc]);
-    let there = arcs.filter(|arc| arc.label.is_regular() && arc.arc == ArcType::Member);
-    there.map(|arc| arc.label).collect()
+    let arcs = ev.node(ev.chosen(v)).arcs().iter().map(|arc| ev.node(*arc));
+    let there = arcs.filter(|arc| arc.label().is_regular() && arc.arc() == ArcType::Member);
+    there.map(|arc| arc.label()).collect()
 }
 
 /// Returns the paths that exist when some steps are taken from a path.

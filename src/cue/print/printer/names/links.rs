@@ -65,8 +65,8 @@ impl Printer<'_> {
         if owner == VId::default() {
             return None;
         }
-        let arc = self.ev.vertices.arc_raw(owner, label)?;
-        match self.ev.vertices[arc].base.data {
+        let arc = self.ev.node(owner).field(label)?;
+        match self.ev.node(arc).base().data {
             Data::Vertex(_) => Some(self.ev.deref(arc)),
             _ => Some(arc),
         }
@@ -74,9 +74,9 @@ impl Printer<'_> {
 
     /// Records that a reference points to a field.
     pub(in crate::print) fn link_name(&mut self, env: EnvId, up: u32, label: Label, name: ExprId) {
-        let frame = self.ev.frames.outer(env, up);
-        let owner = self.ev.frames[frame].vertex;
-        if self.ev.vertices[owner].dynamic() {
+        let frame = self.ev.view().outer_frame(env, up);
+        let owner = self.ev.view().frame(frame).vertex;
+        if self.ev.node(owner).dynamic() {
             return;
         }
         let Some(field) = self.field_of(owner, label) else {
