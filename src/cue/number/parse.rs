@@ -1,5 +1,6 @@
 //! Reads number literals: a text is cut into its parts, and those give the value.
 
+use super::arith::EXPONENT_LIMIT;
 use super::{Coefficient, Decimal, Number, NumberKind};
 use num_bigint::BigUint;
 use std::fmt;
@@ -173,6 +174,16 @@ impl<'a> Parts<'a> {
         if let Some((is_negative, digits)) = self.exponent {
             exponent = digits.replace('_', "").parse().ok()?;
             exponent *= if is_negative { -1 } else { 1 };
+        }
+
+        // Converting many digits is slow, and no exponent could bring so many into range.
+        let whole = self
+            .whole
+            .trim_start_matches('0')
+            .bytes()
+            .filter(u8::is_ascii_digit);
+        if whole.count() as i64 + places > 4 * EXPONENT_LIMIT {
+            return None;
         }
 
         let mut value = Decimal::new(is_negative, coefficient(&[self.whole, fraction], 10), 0);

@@ -221,7 +221,10 @@ impl<'a> Document<'a> {
         let value = match raw.decode_scalar(&mut text, &mut error) {
             ScalarKind::String => self.data.string(&text, at),
             ScalarKind::Boolean(value) => self.data.bool(value, NOWHERE),
-            ScalarKind::DateTime => self.data.time(self.names, written, layout_of(written), at),
+            ScalarKind::DateTime => {
+                self.data
+                    .time(self.names, written, layout_of(written), NOWHERE)
+            }
             ScalarKind::Integer(_) => self.data.raw_number(LitKind::Int, written, false, at),
             ScalarKind::Float => self.data.raw_number(LitKind::Float, written, false, at),
         };

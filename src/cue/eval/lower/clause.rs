@@ -8,7 +8,7 @@ use crate::eval::model::program::{CId, Clause, Comprehension, Run, XId};
 use crate::syntax::tree::{self, ExprId, Ident};
 
 impl Lowerer<'_> {
-    pub(super) fn comprehension(&mut self, x: ExprId) -> Option<CId> {
+    pub(super) fn comprehension(&mut self, x: ExprId, is_in_list: bool) -> Option<CId> {
         let tree::Expr::Comprehension {
             clauses,
             body,
@@ -27,7 +27,7 @@ impl Lowerer<'_> {
                 self.stack.truncate(outer_scopes);
                 return None;
             }
-            lowered.push(self.clause(*clause));
+            lowered.push(self.clause(*clause, is_in_list));
         }
 
         let body = match written.last() {
@@ -67,7 +67,7 @@ impl Lowerer<'_> {
         }
     }
 
-    fn clause(&mut self, clause: tree::Clause) -> Clause {
+    fn clause(&mut self, clause: tree::Clause, is_in_list: bool) -> Clause {
         match clause {
             tree::Clause::If { pos, cond } => Clause::If {
                 cond: self.expr(cond),
@@ -86,7 +86,9 @@ impl Lowerer<'_> {
                 ..
             } => {
                 let source = self.expr(source);
-                let value = self.open_scope("for[]", value);
+
+                // In a list each round has a struct of its own, so no `let` is shared.
+                let value = self.open_scope("for[]", value, !is_in_list);
                 let key = key.map_or(Label::NONE, |it| self.variable(it));
                 Clause::For {
                     key,
@@ -96,16 +98,14 @@ impl Lowerer<'_> {
                 }
             }
             tree::Clause::Let { pos, name, value } => {
-                let value = self.expr(value);
-                let label = self.open_scope("let[]", name);
+                let (label, value) = self.define("let[]", name, |it| it.expr(value));
                 Clause::Let { label, value, pos }
             }
             tree::Clause::Try {
                 pos,
                 binding: Some((name, value)),
             } => {
-                let value = self.attempt(value);
-                let label = self.open_scope("try[]", name);
+                let (label, value) = self.define("try[]", name, |it| it.attempt(value));
                 Clause::Try { label, value, pos }
             }
         }
@@ -119,11 +119,25 @@ impl Lowerer<'_> {
         lowered
     }
 
+    /// Lowers the value of a name. The name differs between rounds if its value does.
+    fn define(
+        &mut self,
+        step: &'static str,
+        name: Ident,
+        lower: impl FnOnce(&mut Self) -> XId,
+    ) -> (Label, XId) {
+        let used_before = std::mem::take(&mut self.uses_loop);
+        let value = lower(self);
+        let label = self.open_scope(step, name, self.uses_loop);
+        self.uses_loop |= used_before;
+        (label, value)
+    }
+
     /// Opens the scope of a variable. The path of an error has `step` for it.
-    fn open_scope(&mut self, step: &'static str, variable: Ident) -> Label {
+    fn open_scope(&mut self, step: &'static str, variable: Ident, is_loop: bool) -> Label {
         self.stack.push(Frame {
             label: Some(Step::Words(step)),
-            is_loop: true,
+            is_loop,
             ..Frame::new(1)
         });
         self.variable(variable)

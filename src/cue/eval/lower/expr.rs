@@ -255,7 +255,7 @@ impl Lowerer<'_> {
                     elems.push(Elem::Ellipsis(t, self.tree.pos(item)));
                 }
                 tree::Expr::Comprehension { .. } => {
-                    if let Some(c) = self.comprehension(item) {
+                    if let Some(c) = self.comprehension(item, true) {
                         elems.push(Elem::Comprehension(c));
                     }
                 }

@@ -187,7 +187,7 @@ impl Lowerer<'_> {
                 Some((self.add_decl(Decl::Embed(x), pos, d), true))
             }
             tree::Decl::Comprehension(x) => {
-                let c = self.comprehension(x)?;
+                let c = self.comprehension(x, false)?;
                 Some((self.add_decl(Decl::Comprehension(c), pos, d), true))
             }
             tree::Decl::Attribute(_) => {

@@ -77,6 +77,7 @@ impl<'e> Node<'e> {
         self.all[self.id].undecided()
     }
 
+    /// Returns true if the vertex is closed with all its fields, as a definition is.
     pub(crate) fn closed_recursive(self) -> bool {
         self.all[self.id].closed_recursive()
     }

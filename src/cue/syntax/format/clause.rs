@@ -2,7 +2,9 @@
 
 use super::Formatter;
 use super::writer::Gap;
-use crate::syntax::tree::{Clause, Clauses, Else, ElseKind, ExprId, NodeId};
+use crate::syntax::tree::{
+    Clause, ClauseId, Clauses, CommentGroup, Else, ElseKind, ExprId, NodeId,
+};
 
 impl Formatter<'_> {
     pub(super) fn comprehension(&mut self, clauses: Clauses, body: ExprId, orelse: Option<Else>) {
@@ -10,7 +12,7 @@ impl Formatter<'_> {
             if index > 0 {
                 self.keep_break(clause.pos());
             }
-            self.item(|it| it.commented(NodeId::Clause(id), |it| it.clause(clause)));
+            self.item(|it| it.commented(NodeId::Clause(id), |it| it.clause(id, clause)));
             self.out.need(Gap::Space);
         }
         self.value(body);
@@ -24,7 +26,7 @@ impl Formatter<'_> {
         }
     }
 
-    fn clause(&mut self, clause: Clause) {
+    fn clause(&mut self, id: ClauseId, clause: Clause) {
         let operand = match clause {
             Clause::Try { binding: None, .. } => return self.out.spaced("try"),
             Clause::Try {
@@ -52,7 +54,10 @@ impl Formatter<'_> {
                     self.out.token(",");
                 }
                 self.keep_break(value.pos);
-                self.indented(|it| it.out.spaced(it.names.get(value.name)));
+                self.indented(|it| {
+                    it.comments_at(NodeId::Clause(id), CommentGroup::INSIDE);
+                    it.out.spaced(it.names.get(value.name));
+                });
                 self.out.token("in");
                 source
             }

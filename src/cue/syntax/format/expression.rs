@@ -146,8 +146,11 @@ impl Formatter<'_> {
         self.operand(list, SUFFIX, 0);
         self.open_suffix(list, "[");
 
-        let is_wide = tight == 0
-            && matches!(ends, [Some(from), Some(to)] if self.precedence(*from).min(self.precedence(*to)) < PREFIX);
+        let has_operator = ends
+            .iter()
+            .flatten()
+            .any(|it| self.precedence(*it) < PREFIX);
+        let is_wide = tight == 0 && has_operator && !ends.contains(&None);
         for (index, end) in ends.iter().enumerate() {
             match index {
                 0 => {}

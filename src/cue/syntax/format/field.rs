@@ -154,7 +154,7 @@ impl Formatter<'_> {
     }
 
     /// Returns true if a value has a struct, a list or a plain string of several lines.
-    fn is_bulky(&self, x: ExprId) -> bool {
+    pub(super) fn is_bulky(&self, x: ExprId) -> bool {
         match self.tree.expr(x) {
             Expr::Literal(_, text) => self.tree.text(text).contains('\n'),
             Expr::Alias(_) | Expr::Slice { .. } | Expr::Interpolation(_) => false,

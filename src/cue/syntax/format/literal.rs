@@ -3,7 +3,7 @@
 use super::Formatter;
 use super::expression::Tightness;
 use super::writer::{Gap, begins_line};
-use crate::syntax::tree::{Expr, ExprId, LitKind};
+use crate::syntax::tree::{ExprId, LitKind};
 
 /// From this indentation on, the lines of a string stay where they are.
 const DEEPEST_STRING: usize = 6;
@@ -48,7 +48,7 @@ impl Formatter<'_> {
         let Some((first, rest)) = parts.split_first() else {
             return;
         };
-        let has_lines = matches!(self.tree.expr(*first), Expr::Literal(_, text) if self.tree.text(text).contains('\n'));
+        let has_lines = self.is_bulky(*first);
         let was_one_line = std::mem::replace(&mut self.is_one_line, !has_lines);
         self.value(*first);
 

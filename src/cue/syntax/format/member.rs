@@ -119,7 +119,7 @@ impl Formatter<'_> {
 
     /// Returns true for `...`, `[string]: _` and `[_]: _`.
     fn is_ellipsis(&self, id: DeclId) -> bool {
-        let is = |x, wanted| matches!(self.tree.expr(x), Expr::Ident(name) if self.names.get(name) == wanted);
+        let is = |x, name| matches!(self.tree.expr(x), Expr::Ident(_)) && self.name_of(x) == name;
         match self.tree.decl(id) {
             Decl::Field(field)
                 if is(field.value, "_")
@@ -134,7 +134,10 @@ impl Formatter<'_> {
 
     /// Writes the comma between two members, or asks for an empty line.
     fn separate(&mut self, previous: DeclId, next: DeclId) {
-        let is_regular = matches!(self.tree.decl(previous), Decl::Field(field) if !self.name_of(field.label).contains('#'));
+        let is_regular = match self.tree.decl(previous) {
+            Decl::Field(field) => !self.name_of(field.label).contains('#'),
+            _ => false,
+        };
         if self.out.will_break()
             && !is_regular
             && !self

@@ -70,10 +70,12 @@ impl Parser<'_> {
         }
         let in_pos = self.expect(Tok::In)?;
 
-        // No line may end after `in`, so a comment between the names waits for the end.
         let between = std::mem::take(&mut self.comments);
         let source = self.expression()?;
-        self.comments.splice(..0, between);
+
+        // The clause gets the next ID.
+        let id = ClauseId(self.tree.clauses.len() as u32);
+        self.attach(NodeId::Clause(id), CommentGroup::INSIDE, between);
         Ok(Clause::For {
             pos,
             key,

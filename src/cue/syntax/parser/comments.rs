@@ -2,7 +2,7 @@
 //!
 //! 1. The comments between two items follow the first item, but for the group directly above the
 //!    second. An item is a member, an element, an argument, a clause or an import.
-//! 2. The comments in empty brackets are inside that node.
+//! 2. The comments in empty brackets, or between the names of a loop, are inside that node.
 //! 3. Any other comment comes before the next item or operand.
 
 use super::{Parser, Result};

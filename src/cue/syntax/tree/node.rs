@@ -421,7 +421,7 @@ pub struct CommentGroup {
     pub doc: bool,
     /// True if the group is on the line of the previous token.
     pub line: bool,
-    /// 0 if the group comes before the node, 1 if it follows the opening bracket, and more if it
+    /// 0 if the group comes before the node, 1 if it is inside the node itself, and more if it
     /// follows the node.
     pub position: u8,
     /// The comments.

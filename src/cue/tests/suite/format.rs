@@ -39,13 +39,11 @@ fn data(text: &str) -> Option<String> {
 }
 
 fn comments(text: &str) -> Vec<&str> {
-    let mut all = Vec::from_iter(
+    Vec::from_iter(
         text.lines()
             .filter_map(|it| Some(it.split_once("//")?.1))
             .filter(|it| it.contains('§')),
-    );
-    all.sort_unstable();
-    all
+    )
 }
 
 #[test]

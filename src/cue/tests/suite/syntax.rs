@@ -61,12 +61,12 @@ pub(crate) fn golden(name: &str, run: impl Fn(&str) -> String) {
 }
 
 #[test]
-fn errors_are_those_of_the_reference() {
+fn errors_are_as_recorded() {
     golden("errors", errors);
 }
 
 #[test]
-fn trees_print_as_the_reference_prints_them() {
+fn trees_print_as_recorded() {
     golden("format", |text| {
         formatted(text).unwrap_or_else(|| errors(text))
     });

@@ -181,7 +181,10 @@ impl Folder<'_> {
                 "{name} has changed in the meantime; run the command again"
             ))),
             Err(error) if error.is_denial() => {
-                self.warn_once(format!("pravo may not write {name}, so nothing tells the users of {place} where the state is"));
+                self.warn_once(format!(
+                    "pravo may not write {name}, so nothing tells the users of {place} \
+                     where the state is"
+                ));
                 Ok(())
             }
             Err(error) => Err(error.into()),

@@ -151,7 +151,8 @@ impl Folder<'_> {
         }
         if !overridden.is_empty() {
             self.warn_once(format!(
-                "pravo takes {} from a .tfvars file, where a run on the server took the value that {place} sets",
+                "pravo takes {} from a .tfvars file, where a run on the server took the \
+                 value that {place} sets",
                 overridden.join(", ")
             ));
         }
@@ -262,7 +263,11 @@ fn client_options(context: &Context, server: &Server) -> pravo_install::Options 
 
 fn http(context: &Context, server: &Server) -> Result<HttpState, ServerError> {
     let address = server.address().ok_or_else(|| {
-        ServerError::Failed("its address had a query, which pravo does not save; set TF_HTTP_ADDRESS to the whole address".to_owned())
+        ServerError::Failed(
+            "its address had a query, which pravo does not save; \
+                 set TF_HTTP_ADDRESS to the whole address"
+                .to_owned(),
+        )
     })?;
     let text = |name: &str| match name {
         "address" => Some(address.to_owned()),

@@ -17,7 +17,10 @@ pub(super) fn read(
     if !names.iter().any(|it| it == SETTINGS_FILE) {
         names.sort();
         for name in names.iter().filter(|it| is_misnamed(it)) {
-            warnings.push(Diagnostic::warning(format!("{name} is not read; the settings are in {SETTINGS_FILE}, and the policies in {CUE_FILE}")));
+            warnings.push(Diagnostic::warning(format!(
+                "{name} is not read; the settings are in {SETTINGS_FILE}, and the policies in \
+                 {CUE_FILE}"
+            )));
         }
         return Ok(None);
     }

@@ -111,11 +111,12 @@ fn end(text: &str, limits: Limits) -> (String, Counters) {
 }
 
 /// Returns an error without the field that the stack ended at: that depends on how large frames
-/// are, which differs between builds.
+/// are, which differs between builds. A growing stack costs steps, so the same goes for those.
 fn told(text: &str) -> &str {
     let text = text.trim();
     let stack = text.split_once(": ");
-    let stack = stack.filter(|(_, rest)| rest.ends_with(" bytes of stack"));
+    let stack =
+        stack.filter(|(_, rest)| rest.ends_with(" bytes of stack") || rest.ends_with(" steps"));
     stack.map_or(text, |(_, rest)| rest)
 }
 
