@@ -24,7 +24,4 @@ pub use report::{
 pub use toml::write_toml;
 pub use yaml::write_yaml;
 
-/// Runs `f` with enough stack for one more level of nesting.
-pub(crate) fn deeper<T>(f: impl FnOnce() -> T) -> T {
-    stacker::maybe_grow(128 << 10, 4 << 20, f)
-}
+pub(crate) use crate::syntax::deeper;

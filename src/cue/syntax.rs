@@ -16,3 +16,8 @@ pub mod simplify;
 pub mod source;
 mod token;
 pub mod tree;
+
+/// Runs `f` with enough stack for one more level of nesting.
+pub(crate) fn deeper<T>(f: impl FnOnce() -> T) -> T {
+    stacker::maybe_grow(128 << 10, 4 << 20, f)
+}

@@ -100,7 +100,7 @@ impl Labels<'_> {
                 Expr::Ident(name) => _ = free.insert(name, false),
                 Expr::Struct { decls, .. } => {
                     for (name, is_behind_quotes) in
-                        crate::print::deeper(|| self.simplify(decls, false))
+                        crate::syntax::deeper(|| self.simplify(decls, false))
                     {
                         *free.entry(name).or_insert(true) &= is_behind_quotes;
                     }

@@ -74,7 +74,7 @@ impl Role {
             Open('[') => matches!(left, Name | Number | Close(')' | ']' | '}')),
             Close('}') => left == Open('{'),
             Close('$') => left != Close('}'),
-            Close(_) => left != Comma,
+            Close(_) => left != Comma && left != Self::In,
             _ => false,
         };
         let follows_prefix = match left {

@@ -2,7 +2,7 @@
 
 use super::Formatter;
 use super::writer::Gap;
-use crate::print::deeper;
+use crate::syntax::deeper;
 use crate::syntax::tree::{CommentGroup, NodeId};
 
 impl Formatter<'_> {

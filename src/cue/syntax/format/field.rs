@@ -25,7 +25,7 @@ impl Formatter<'_> {
             if !self.style.simplify {
                 self.keep_break(self.tree.pos(inner.label));
             }
-            let write = |it: &mut Self| crate::print::deeper(|| it.field(id, inner, is_aligned));
+            let write = |it: &mut Self| crate::syntax::deeper(|| it.field(id, inner, is_aligned));
             return if self.out.will_break() {
                 self.indented(write)
             } else {
@@ -164,7 +164,7 @@ impl Formatter<'_> {
                         .tree
                         .operands(x)
                         .iter()
-                        .any(|it| crate::print::deeper(|| self.is_bulky(*it)))
+                        .any(|it| crate::syntax::deeper(|| self.is_bulky(*it)))
             }
         }
     }

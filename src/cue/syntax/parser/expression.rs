@@ -155,7 +155,6 @@ impl Parser<'_> {
             items.push(item);
 
             let has_comma = self.is_at(Tok::Comma) && !self.is_at_line_end();
-            let end = self.pos();
             self.end_item(NodeId::Expr(item), Tok::RBrack, "list literal")?;
 
             if !has_comma && (items.len() == 1 || !self.is_at(Tok::RBrack)) {
@@ -164,7 +163,7 @@ impl Parser<'_> {
             let needs_comma =
                 self.tree.minor < 17 && !matches!(self.tree.expr(item), Expr::Comprehension { .. });
             if needs_comma && !has_comma && !self.is_at(Tok::RBrack) {
-                self.report(end, "missing ',' before newline in list literal");
+                self.report(self.pos(), "missing ',' before newline in list literal");
             }
             if is_tail {
                 break;
