@@ -9,7 +9,8 @@ try {
   root.run("ada", "init");
   root.run("ada", "apply", "-auto-approve", "-reason", "Serve three sites");
   root.store("eve", "-replace", 'module.site["shop"].local_file.server', "-reason", "Write the configuration again");
-  const id = root.store("dan", "-replace", 'module.site["shop"].random_integer.port', "-reason", "Give the shop another port");
+  const port = 'module.site["shop"].random_integer.port';
+  const id = root.store("dan", "-replace", port, "-reason", "Give the shop another port");
   const url = `${await root.view(id)}&resource=module.site.shop.random_integer.port`;
   const page = await root.open(url, { viewport: { width: 1440, height: 620 }, deviceScaleFactor: 1.5 });
   await shows(page, "#inspector", "Why");
