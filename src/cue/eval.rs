@@ -17,8 +17,7 @@ mod view;
 pub use edit::{altered, fill, units};
 pub use lower::package;
 pub use model::{error, kind, label, program, value, vertex};
-pub use solve::expr::call;
-pub use solve::{limit, unknown, validate};
+pub use solve::{call, limit, unknown, validate};
 pub use view::{counters, inspect};
 
 use std::sync::Arc;
@@ -28,18 +27,17 @@ use crate::syntax::source::Sources;
 use crate::syntax::tree::Experiments;
 use label::Label;
 use library::{Functions, Library};
+use model::history::Frame;
 use program::Program;
 use store::budget::Budget;
 use store::caches::Caches;
 use store::errors::Errors;
 use store::frames::Frames;
-use store::groups::Groups;
 use store::reads::ReadLog;
-use store::registers::{Registers, Trial};
-use store::tasks::Tasks;
+use store::stack::{Registers, Stack};
 use store::values::Values;
 use store::vertices::Vertices;
-use vertex::{Env, EnvId, RefId, RefNode, VId, Vertex};
+use vertex::{EnvId, RefId, RefNode, VId, Vertex};
 
 /// Evaluates CUE packages. It owns all their sources, programs and values, and can be sent to
 /// another thread.
@@ -71,6 +69,12 @@ pub struct Evaluator {
     experiments: Vec<Experiments>,
     /// The number of `let` clauses so far, which makes their labels unique.
     let_count: u32,
+    /// The number of vertices without a parent so far, which makes their keys unique.
+    roots: u64,
+    /// True if any file turns on the experiment `explicitopen`.
+    has_explicit_open: bool,
+    /// True if a field was evaluated again after its struct was finished.
+    has_resets: bool,
     fills: Vec<fill::Fill>,
     /// The vertices that a reset has dropped, but that their readers may still point to.
     discarded: Vec<VId>,
@@ -79,11 +83,10 @@ pub struct Evaluator {
     frames: Frames,
     pub(crate) values: Values,
     pub(crate) errors: Errors,
-    groups: Groups,
-    tasks: Tasks,
+    shapes: solve::shape::Shapes,
+    stack: Stack,
 
     pub(crate) reg: Registers,
-    trial: Trial,
     budget: Budget,
     caches: Caches,
     reads: ReadLog,
@@ -123,16 +126,18 @@ impl Evaluator {
             packages: Vec::new(),
             experiments: Vec::new(),
             let_count: 0,
+            roots: 0,
+            has_explicit_open: false,
+            has_resets: false,
             fills: Vec::new(),
             discarded: Vec::new(),
             vertices: Vertices::new(),
             frames: Frames::new(),
             values: Values::default(),
             errors: Errors::default(),
-            groups: Groups::new(),
-            tasks: Tasks::default(),
-            reg: Registers::default(),
-            trial: Trial::default(),
+            shapes: solve::shape::Shapes::default(),
+            stack: Stack::default(),
+            reg: Registers::at(VId::NONE),
             budget: Budget::default(),
             caches: Caches::default(),
             reads: ReadLog::default(),
@@ -171,16 +176,17 @@ impl Evaluator {
     }
 
     pub(crate) fn new_env(&mut self, up: EnvId, vertex: VId) -> EnvId {
-        self.push_env(Env {
+        let key = self.frames[up].key.with(self.vertices[vertex].key);
+        self.push_frame(Frame {
+            key,
             up,
             vertex,
-            label: Label::NONE,
-            run: 0,
+            ..self.frames[EnvId::NONE]
         })
     }
 
-    pub(crate) fn push_env(&mut self, env: Env) -> EnvId {
-        let env = self.frames.add(env);
+    fn push_frame(&mut self, frame: Frame) -> EnvId {
+        let env = self.frames.add(frame);
         self.note_growth(self.frames.len());
         env
     }

@@ -1,32 +1,26 @@
-//! Generates the OpenAPI document that describes some definitions.
+//! Describes the definitions of a value as an OpenAPI document, for `openapi.MarshalSchema`.
 //!
-//! A generator walks over evaluated values and asks what they were made of ([`split`]): references
-//! stay references, conjunctions and disjunctions become combinations of schemas ([`build`]),
-//! bounds and validators become keywords ([`keyword`]). With expanded references the schemas are
-//! structural: what all alternatives share is collected first ([`structural`]).
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! `terms` splits a value into references, choices and plain constraints. `describe` turns these
+//! into keywords, which `schema` holds and writes.
 
-mod build;
-mod document;
-mod format;
-mod keyword;
+mod choice;
+mod describe;
 mod schema;
-mod split;
-mod structural;
-mod subsume;
-mod view;
+mod terms;
 
-use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 
-use crate::data::Data;
+use crate::data::Data as Json;
 use crate::eval::Evaluator;
-use crate::eval::error::ErrId;
-use crate::eval::library::Yield;
-use crate::eval::vertex::VId;
+use crate::eval::model::error::{Arg, ErrId, args};
+use crate::eval::model::kind::Code;
+use crate::eval::model::label::{self, Label, LabelKind};
+use crate::eval::model::program::XId;
+use crate::eval::model::value::Val;
+use crate::eval::model::vertex::VId;
+use crate::print::{DataError, DataStyle, to_data};
 use crate::syntax::source::Pos;
-use schema::{Builder, Map};
-use view::Step;
+use schema::Schema;
 
 /// The options for a document.
 #[derive(Debug)]
@@ -36,69 +30,132 @@ pub struct Request {
     /// If true, references are replaced by their schemas.
     pub expand: bool,
     /// The information about the document; taken from the schemas if there is none.
-    pub info: Option<Vec<(String, Data)>>,
+    pub info: Option<Vec<(String, Json)>>,
 }
 
-/// The reason why no document was generated.
-#[derive(Debug)]
-pub(crate) enum Stop {
-    /// A value is not evaluated yet.
-    Yield,
-    /// A value is incomplete.
-    Lacking(String),
-    /// An error message and its position.
-    Text(String, Pos),
-    /// The error of a value.
-    Error(ErrId),
-}
-
-impl From<Yield> for Stop {
-    fn from(_: Yield) -> Self {
-        Self::Yield
-    }
-}
-
-type Done<T> = Result<T, Stop>;
-
-/// A definition that a reference leads to and that is not among those of the schema itself.
-#[derive(Clone)]
-struct External {
-    path: Vec<Step>,
-    value: VId,
-}
-
-/// A builder of the table.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct BId(usize);
-
-struct Generator<'a> {
+struct Writer<'a> {
     ev: &'a mut Evaluator,
-    /// The value whose definitions are described.
-    inst: VId,
-    expand: bool,
-    /// True if an exclusive bound is a flag beside the bound, as it was before 3.1.
-    exclusive_flag: bool,
-    path: Vec<Step>,
-    schemas: Map,
-    external: FxHashMap<String, External>,
-    builders: Vec<Builder>,
-    /// The values whose schemas are being built.
-    nodes: Vec<VId>,
+    request: &'a Request,
+    /// The schemas that the document needs and that are not written yet, with their names.
+    wanted: Vec<(String, VId)>,
+    /// The name of the schema that is being written, and the fields below it.
+    path: Vec<String>,
+    /// The literals of each struct or list that is being expanded.
+    expanding: Vec<Vec<XId>>,
 }
 
-/// Returns the document that describes the definitions of a value.
-pub(crate) fn document(ev: &mut Evaluator, schema: VId, request: Request) -> Done<Data> {
-    let mut generator = Generator {
+pub(crate) fn document(ev: &mut Evaluator, root: VId, request: Request) -> Result<Json, ErrId> {
+    let root = ev.deref(root);
+    ev.node(root).error().into_result()?;
+    let mut writer = Writer {
         ev,
-        inst: schema,
-        expand: request.expand,
-        exclusive_flag: request.version == "3.0.0",
+        request: &request,
+        wanted: Vec::new(),
         path: Vec::new(),
-        schemas: Map::default(),
-        external: FxHashMap::default(),
-        builders: Vec::new(),
-        nodes: Vec::new(),
+        expanding: Vec::new(),
     };
-    let schemas = generator.all()?;
-    generator.compose(request, schemas)
+    let info = writer.info(root)?;
+
+    writer.want_definitions(root);
+    let mut schemas = BTreeMap::new();
+    while let Some((name, v)) = writer.wanted.pop() {
+        if let std::collections::btree_map::Entry::Vacant(entry) = schemas.entry(name) {
+            writer.path = vec![entry.key().clone()];
+            entry.insert(writer.complete_schema(v)?.into_json());
+        }
+    }
+
+    let components = object([("schemas", Json::Struct(schemas.into_iter().collect()))]);
+    Ok(object([
+        ("openapi", Json::String(request.version)),
+        ("info", info),
+        ("paths", object([])),
+        ("components", components),
+    ]))
+}
+
+fn object<const N: usize>(fields: [(&str, Json); N]) -> Json {
+    Json::Struct(fields.map(|(name, value)| (name.to_owned(), value)).into())
+}
+
+impl Writer<'_> {
+    fn info(&mut self, root: VId) -> Result<Json, ErrId> {
+        let mut info = Vec::new();
+        let mut version = Json::String("no version".to_owned());
+        for field in self.ev.data_fields(root) {
+            match &*label::text(&self.ev.names, self.ev.label(field)) {
+                "$version" => version = self.json(Val::of(field))?,
+                "info" => match self.json(Val::of(field))? {
+                    Json::Struct(fields) => info = fields,
+                    _ => return Err(self.refuse(field, "info must be a struct", args![])),
+                },
+                other => {
+                    return Err(self.refuse(
+                        field,
+                        "openapi: unsupported top-level field \"{}\"",
+                        args![other],
+                    ));
+                }
+            }
+        }
+        if let Some(given) = &self.request.info {
+            return Ok(Json::Struct(given.clone()));
+        }
+
+        let title = self.ev.origins().doc_texts(root).into_iter().next();
+        let title = Json::String(title.unwrap_or_else(|| "Generated by cue.".to_owned()));
+        for (name, value) in [("title", title), ("version", version)] {
+            if !info.iter().any(|field| field.0 == name) {
+                info.push((name.to_owned(), value));
+            }
+        }
+        Ok(Json::Struct(info))
+    }
+
+    /// Gives each definition in a struct a schema of its own.
+    fn want_definitions(&mut self, v: VId) {
+        for field in self.ev.arcs(v) {
+            // Protocol buffers give each enumeration such a table of its numbers.
+            let is_table = self
+                .ev
+                .label_text(self.ev.label(*field))
+                .ends_with("_value");
+            if self.ev.label(*field).kind() == LabelKind::Definition && !is_table {
+                let name = [&self.path[..], &[self.name_of(self.ev.label(*field))]].concat();
+                self.wanted.push((name.join("."), *field));
+            }
+        }
+    }
+
+    fn name_of(&self, label: Label) -> String {
+        self.ev.label_text(label).trim_start_matches('#').to_owned()
+    }
+
+    fn complete_schema(&mut self, v: VId) -> Result<Schema, ErrId> {
+        let mut schema = self.field_schema(v)?;
+        if self.request.expand {
+            schema.lift_structure();
+        }
+        Ok(schema)
+    }
+
+    fn json(&mut self, value: Val) -> Result<Json, ErrId> {
+        to_data(self.ev, value, DataStyle::default()).map_err(|error| match error {
+            DataError::Error(error) => error,
+            DataError::NotData(problem) => {
+                let code = if problem.incomplete {
+                    Code::Incomplete
+                } else {
+                    Code::Eval
+                };
+                self.ev
+                    .errf_at(code, problem.value.pos, "{}", args![&*problem.text])
+            }
+        })
+    }
+
+    fn refuse(&mut self, v: VId, template: &'static str, args: Vec<Arg>) -> ErrId {
+        let pos = self.ev.positions(v).first().copied().unwrap_or(Pos::NONE);
+        self.ev.errf_at(Code::Eval, pos, template, args)
+    }
 }

@@ -8,7 +8,6 @@ mod order;
 mod origin;
 mod printer;
 mod report;
-mod selected;
 mod toml;
 mod yaml;
 mod yaml_scalar;

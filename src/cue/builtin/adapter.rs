@@ -12,16 +12,14 @@ use super::host::{
 use super::kind::Kind;
 use super::library::FUNCTIONS;
 use crate::eval::Evaluator;
-use crate::eval::error::{Arg, Bottom, ErrId};
+use crate::eval::error::{Arg, ErrId};
 use crate::eval::kind::{ArcType, Code};
-use crate::eval::library::{self, R, Yield};
-use crate::eval::model::state::{Cond, Flags, Mode};
+use crate::eval::library::{self, R};
 use crate::eval::program::{self, Decl, Elem, Expr, StructLit, XId};
-use crate::eval::solve::expr::equal::REGULAR;
 use crate::eval::validate::Config;
 use crate::eval::value::{Data as Of, Val};
-use crate::eval::vertex::{Conjunct, EnvId, Item, VId};
-use crate::openapi::{self, Request, Stop};
+use crate::eval::vertex::{Conjunct, EnvId, VId};
+use crate::openapi::{self, Request};
 use crate::print::{DataError, DataStyle, deeper, to_data};
 use crate::syntax::source::Pos;
 
@@ -30,13 +28,10 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
     let Some(function) = FUNCTIONS.get(&(call.func.package, call.func.name)).copied() else {
         return Ok(Val::UNSET);
     };
-    if function.non_concrete {
-        schemas(call)?;
-    }
+
     let mut host = EvaluatorHost {
         ev: call.ctx,
         values: Vec::new(),
-        stopped: false,
     };
     let arguments = call.args.iter().map(|v| host.handle(*v)).collect();
     let validator = call.is_validator;
@@ -47,12 +42,10 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
         validator,
     };
     let outcome = (function.run)(&mut inner);
-    if host.stopped {
-        return Err(Yield);
-    }
+
     match outcome {
         Ok(_) if function.result == Kind::BOTTOM => Ok(Val::UNSET),
-        Ok(data) => host.make(data),
+        Ok(data) => Ok(host.make(data)),
         Err(Failure::Invalid { .. } | Failure::Unfit { .. }) if !validator => {
             Ok(host.ev.new_bool(false))
         }
@@ -72,9 +65,9 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
             at,
         }) => {
             let mut args: Vec<Arg> = parts.into_iter().map(|p| host.part(p)).collect();
-            host.ev.reporter().snapshot_args(&mut args);
+            host.ev.freeze_args(&mut args);
             let e = host.fault_of(Code::Eval, template, args, &at);
-            host.ev.reporter().set_error_path(e);
+            host.ev.set_error_path(e);
             Ok(Val::bare(Of::Err(e)))
         }
         Err(Failure::Fatal(text)) if function.result == Kind::BOTTOM => {
@@ -86,36 +79,16 @@ pub(super) fn run(call: &mut library::Call<'_>) -> R<Val> {
         Err(Failure::Error(e)) => Ok(Val::bare(Of::Err(ErrId(e.0 as u32)))),
         Err(Failure::Errors(list)) => {
             let joined = list.into_iter().fold(ErrId(0), |joined, e| {
-                host.ev.reporter().combine(joined, ErrId(e.0 as u32))
+                host.ev.combine(joined, ErrId(e.0 as u32))
             });
             Ok(Val::bare(Of::Err(joined)))
         }
     }
 }
 
-/// Evaluates the schema arguments again at the value that is checked. A schema that refers back to
-/// that value then makes what is unified with it cyclic.
-fn schemas(call: &mut library::Call<'_>) -> R<()> {
-    for i in 1..call.args.len() {
-        let x = call.expr(i);
-        if x.is_some() {
-            let flags = Flags::new(Cond::SCALAR, Mode::Finalize);
-            let (v, info) = call.ctx.expressions().eval_info(x, flags)?;
-            if let Of::Vertex(schema) = v.data {
-                call.ctx.unifier().finalize_early(schema)?;
-            }
-            call.args[i] = v;
-            call.ctx.reg.info = info;
-        }
-    }
-    Ok(())
-}
-
 struct EvaluatorHost<'a> {
     ev: &'a mut Evaluator,
     values: Vec<Val>,
-    /// True if a value was needed that is not known yet. The call will run again.
-    stopped: bool,
 }
 
 impl EvaluatorHost<'_> {
@@ -135,18 +108,6 @@ impl EvaluatorHost<'_> {
         }
     }
 
-    fn or_stop<T>(&mut self, r: R<T>, instead: T) -> T {
-        r.unwrap_or_else(|Yield| {
-            self.stopped = true;
-            instead
-        })
-    }
-
-    fn finalize(&mut self, v: VId) {
-        let r = self.ev.unifier().finalize_inner(v);
-        self.or_stop(r, ());
-    }
-
     /// Returns a value with its default selected and its vertex unwrapped.
     fn plain(&self, h: Handle) -> Val {
         let v = self.ev.view().plain_default(self.val(h));
@@ -164,34 +125,27 @@ impl EvaluatorHost<'_> {
         let Of::Vertex(x) = self.plain(h).data else {
             return None;
         };
-        self.finalize(x);
+        self.ev.finalize(x);
         Some(x)
     }
 
     /// Converts data to a value. Lists and structs become literals, so that their members take part
     /// in closedness and have an order.
-    fn make(&mut self, data: Data) -> R<Val> {
+    fn make(&mut self, data: Data) -> Val {
         let pos = self.ev.reg.src;
-        Ok(match data {
+        match data {
             Data::Null => Val::new(Of::Null, pos),
             Data::Bool(value) => self.ev.new_bool(value),
             Data::Number(number) | Data::Literal(number, _) => self.ev.new_number(number, pos),
             Data::String(text) => self.ev.new_string(&text),
             Data::Bytes(bytes) => self.ev.new_bytes(bytes),
             Data::Value(h) => self.val(h),
-            Data::Tagged(_, inner) => return self.make(*inner),
+            Data::Tagged(_, inner) => self.make(*inner),
             composite => {
                 let x = self.expression(composite);
-                let (env, info) = (EnvId::NONE, self.ev.reg.info);
-                let v = self.ev.inserter().inline_vertex([Conjunct {
-                    item: Item::Expr(x),
-                    env,
-                    info,
-                }]);
-                self.ev.unifier().finalize_inner(v)?;
-                Val::bare(Of::Vertex(v))
+                Val::of(self.ev.new_operand([Conjunct::new(x, EnvId::NONE)]))
             }
-        })
+        }
     }
 
     /// Converts data to an expression of the program.
@@ -223,51 +177,20 @@ impl EvaluatorHost<'_> {
                     };
                     decls.push(self.ev.program.add_decl(decl, Pos::NONE, None));
                 }
-                let program = &mut self.ev.program;
-                let start = program.decl_lists.len() as u32;
-                let run = program::Run {
-                    start,
-                    len: decls.len() as u32,
-                };
-                program.decl_lists.extend(decls);
                 // Its fields are printed at the position of the call.
-                let lit = StructLit::of_fields(run, self.ev.reg.src);
-                program.structs.push(lit);
-                Expr::Struct(program::SId(program.structs.len() as u32 - 1))
+                let lit = StructLit::of_fields(program::Run::default(), self.ev.reg.src);
+                Expr::Struct(self.ev.program.add_struct(&decls, lit))
             }
-            scalar => Expr::Val(self.make(scalar).unwrap_or(Val::UNSET)),
+            scalar => Expr::Val(self.make(scalar)),
         };
         self.ev.program.add_made(expr, Pos::NONE)
     }
 
-    /// Returns a file that embeds an expression.
-    fn as_file(&mut self, x: XId) -> XId {
-        let pos = self.ev.program.pos(x);
-        let program = &mut self.ev.program;
-        let decl = program.add_decl(Decl::Embed(x), pos, None);
-        let decls = program::Run {
-            start: program.decl_lists.len() as u32,
-            len: 1,
-        };
-        program.decl_lists.push(decl);
-        program.structs.push(StructLit {
-            is_file: true,
-            embeds: true,
-            ..StructLit::of_fields(decls, Pos::NONE)
-        });
-        let file = Expr::Struct(program::SId(program.structs.len() as u32 - 1));
-        program.add_made(file, Pos::NONE)
-    }
-
     fn unified(&mut self, a: Val, b: Val) -> VId {
-        let r = self.ev.unify_values(a, b);
-        self.or_stop(r, VId::NONE)
+        self.ev.unify_values(a, b).unwrap_or_default()
     }
 
     fn valid(&mut self, v: VId, check: Check) -> ErrId {
-        if self.stopped {
-            return ErrId(0);
-        }
         let concrete = check == Check::Whole;
         let config = Config {
             concrete,
@@ -276,8 +199,7 @@ impl EvaluatorHost<'_> {
             incomplete: concrete,
             all: true,
         };
-        let r = self.ev.validation().validate_inner(v, config);
-        self.or_stop(r, ErrId(0))
+        self.ev.validate(v, config)
     }
 }
 
@@ -295,7 +217,7 @@ impl Host for EvaluatorHost<'_> {
         if let Of::Vertex(x) = self.val(value).data {
             let x = self.ev.deref(x);
             if self.ev.node(x).base().is_unset() {
-                self.finalize(x);
+                self.ev.finalize(x);
             }
         }
         let v = self.plain(value);
@@ -326,7 +248,7 @@ impl Host for EvaluatorHost<'_> {
         let args = vec![Arg::Text(text.into())];
         let at = at.map(Place::Parts);
         let fault = self.fault_of(code_of(incomplete), "{}", args, at.as_slice());
-        self.ev.reporter().set_error_path(fault);
+        self.ev.set_error_path(fault);
         told(fault)
     }
 
@@ -366,7 +288,7 @@ impl Host for EvaluatorHost<'_> {
         let constraints = arcs()
             .filter(|a| a.label().is_regular() && a.arc() != ArcType::Member)
             .count();
-        let open = self.ev.node(x).is_open_struct() || !vertex.patterns().is_empty();
+        let open = !vertex.is_closed_struct() || !vertex.patterns().is_empty();
         Some(StructShape {
             fields,
             constraints,
@@ -396,8 +318,10 @@ impl Host for EvaluatorHost<'_> {
 
     fn equal(&mut self, a: Handle, b: Handle) -> Equality {
         let (a, b) = (self.val(a), self.val(b));
-        let r = self.ev.expressions().equal(a, b, REGULAR);
-        if !self.or_stop(r, false) {
+        for v in [a, b].into_iter().filter_map(Val::vertex) {
+            self.ev.finalize(v);
+        }
+        if !self.ev.equal_data(a, b, true) {
             return Equality::Different;
         }
         match self.ev.view().plain_default(b).data {
@@ -432,15 +356,14 @@ impl Host for EvaluatorHost<'_> {
     }
 
     fn accepts(&mut self, schema: Handle, data: &Data) -> bool {
-        let made = self.make(data.clone());
-        let value = self.or_stop(made, Val::UNSET);
+        let value = self.make(data.clone());
         let v = self.unified(self.val(schema), value);
-        !self.valid(v, Check::Partial).is_some() && !self.stopped && !self.ev.node(v).is_error()
+        !self.valid(v, Check::Partial).is_some() && !self.ev.node(v).is_error()
     }
 
     fn matches(&mut self, schema: Handle, value: Handle) -> bool {
         let v = self.unified(self.val(schema), self.val(value));
-        !self.stopped && !self.valid(v, Check::Final).is_some()
+        !self.valid(v, Check::Final).is_some()
     }
 
     fn decode(&mut self, format: Format, file: &str, text: &str) -> Result<Vec<Handle>, Failure> {
@@ -459,10 +382,10 @@ impl Host for EvaluatorHost<'_> {
                     faults.into_iter().map(|m| self.error_of(m)).collect(),
                 ));
             }
-            let is_file = format == Format::JsonFile;
-            let x = if is_file { self.as_file(x) } else { x };
-            let v = self.ev.add_document(x, is_file);
-            self.finalize(v);
+            let v = self
+                .ev
+                .new_beside(self.ev.reg.vertex, [Conjunct::new(x, EnvId::NONE)]);
+            self.ev.finalize(v);
             out.push(self.handle(Val::bare(Of::Vertex(v))));
         }
         Ok(out)
@@ -470,8 +393,7 @@ impl Host for EvaluatorHost<'_> {
 
     fn settle(&mut self, value: Handle) {
         if let Of::Vertex(v) = self.plain(value).data {
-            let r = self.ev.unifier().finalize_early(v);
-            self.or_stop(r, ());
+            self.ev.finalize(v);
         }
     }
 
@@ -496,11 +418,12 @@ impl Host for EvaluatorHost<'_> {
         let v = self.unified(self.val(value), self.val(schema));
         let e = self.valid(v, check);
         if e.is_some() {
-            let mut error = self.ev.error(e).clone();
-            if check == Check::Whole && error.code == Code::Incomplete {
-                error.code = Code::Eval;
-            }
-            let e = self.ev.reporter().push_derived(error, e);
+            let is_final = check == Check::Whole && self.ev.error_code(e) == Code::Incomplete;
+            let e = if is_final {
+                self.ev.errors.made_fatal(e)
+            } else {
+                e
+            };
             Err(Failure::Error(told(e)))
         } else {
             Ok(())
@@ -508,65 +431,26 @@ impl Host for EvaluatorHost<'_> {
     }
 
     fn less(&mut self, comparator: Handle, x: Handle, y: Handle) -> Option<Result<bool, Failure>> {
-        let Of::Vertex(c) = self.val(comparator).data else {
-            return None;
-        };
-        let c = self.ev.deref(c);
-        let expr = self.val(x);
-        let val = self.val(y);
-        if let Some(less) = self.ev.fast_paths().compare_finished(c, expr, val) {
-            return Some(Ok(less));
-        }
-        let v = self.ev.unevaluated_copy(c);
-        let made = self.compared(v, x, y);
-        let less = self.or_stop(made, VId::NONE);
-        if !less.is_some() {
-            return None;
-        }
-        let result = self.ev.view().unwrap(Val::bare(Of::Vertex(less)));
-        Some(match self.ev.view().plain_default(result).data {
-            Of::Bool(b) => {
-                // A sort makes many comparisons, each with its own struct.
-                self.ev.editor().forget(v);
-                Ok(b)
-            }
-            Of::Err(e) => {
-                // A field that is missing in an element can't be added later.
-                let error = Bottom {
-                    code: Code::Eval,
-                    ..self.ev.error(e).clone()
-                };
-                let e = self.ev.reporter().push_derived(error, e);
-                Err(Failure::Error(told(e)))
-            }
-            _ => Ok(false),
-        })
+        let less = self
+            .ev
+            .compare_by(self.val(comparator).vertex()?, self.val(x), self.val(y));
+        // A field that is missing in an element can't be added later.
+        Some(less.map_err(|e| {
+            Failure::Error(told(if self.ev.is_unknown(e) {
+                e
+            } else {
+                self.ev.errors.made_fatal(e)
+            }))
+        }))
     }
 
     fn openapi(&mut self, schema: Handle, request: Request) -> Result<Data, Failure> {
-        let schema = match self.val(schema) {
-            Val {
-                data: Of::Vertex(v),
-                ..
-            } => v,
-            scalar => {
-                let item = Item::Val(scalar);
-                let (env, info) = (EnvId::NONE, Default::default());
-                self.ev
-                    .inserter()
-                    .inline_vertex([Conjunct { item, env, info }])
-            }
-        };
-        self.finalize(schema);
-        openapi::document(self.ev, schema, request).map_err(|stop| match stop {
-            Stop::Yield => {
-                self.stopped = true;
-                Failure::Fatal(String::new())
-            }
-            Stop::Lacking(text) => Failure::Incomplete(text),
-            Stop::Error(e) => Failure::Error(told(e)),
-            Stop::Text(text, pos) => Failure::Error(self.fault_at(Code::Eval, text, &[pos])),
-        })
+        let schema = self.val(schema);
+        let schema = schema
+            .vertex()
+            .unwrap_or_else(|| self.ev.new_operand([Conjunct::of_value(schema)]));
+        self.ev.finalize(schema);
+        openapi::document(self.ev, schema, request).map_err(|e| Failure::Error(told(e)))
     }
 
     fn field(&mut self, value: Handle, name: &str) -> Option<Handle> {
@@ -581,24 +465,6 @@ impl Host for EvaluatorHost<'_> {
 }
 
 impl EvaluatorHost<'_> {
-    /// Returns the `less` field of a comparator with `x` and `y` filled in, or 0 if it has no such
-    /// field.
-    fn compared(&mut self, comparator: VId, x: Handle, y: Handle) -> R<VId> {
-        self.ev.scheduler().start(comparator)?;
-        for (name, value) in [("x", x), ("y", y)] {
-            let label = self.ev.string_label(name);
-            let value = self.val(value);
-            self.ev.add_to_field(comparator, label, value);
-        }
-        let label = self.ev.string_label("less");
-        let (less, _) = self
-            .ev
-            .inserter()
-            .get_arc(comparator, label, ArcType::Member);
-        self.ev.unifier().finalize_inner(less)?;
-        Ok(less)
-    }
-
     /// Returns true if nothing can be added to a value: it is a scalar, or is closed and all its
     /// fields are final. Optional fields that fail do not count.
     fn is_final(&mut self, v: VId) -> bool {
@@ -624,7 +490,7 @@ impl EvaluatorHost<'_> {
             return true;
         }
         if arc > ArcType::Member {
-            self.finalize(a);
+            self.ev.finalize(a);
             if !self.ev.node(a).is_error() {
                 return false;
             }

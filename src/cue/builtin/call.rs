@@ -289,10 +289,7 @@ impl Call<'_> {
         let mut out = Vec::with_capacity(items.len());
         for (j, item) in items.into_iter().enumerate() {
             if let Some(error) = self.host.error(item) {
-                if self.host.is_incomplete(error) {
-                    return Err(Failure::Error(error));
-                }
-                continue;
+                return Err(Failure::Error(error));
             }
             if let Some(value) = self.host.scalar(item).and_then(&take) {
                 out.push(value);

@@ -1,7 +1,6 @@
 //! Adds values to a loaded package, evaluates parts of it, and evaluates it again.
 
 pub mod altered;
-mod calls;
 mod data;
 mod expression;
 pub mod fill;

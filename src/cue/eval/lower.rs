@@ -134,6 +134,7 @@ impl<'a> Lowerer<'a> {
                 e.experiments.resize(i + 1, tree::Experiments::default());
             }
             e.experiments[i] = tree.experiments;
+            e.has_explicit_open |= tree.experiments.explicitopen;
         }
         let index = e.program.trees.len() as u32;
         e.program.trees.push(Source {
@@ -175,12 +176,12 @@ impl<'a> Lowerer<'a> {
             no_path: false,
             cause: Vec::new(),
         };
-        let m = self.e.reporter().push_message(m);
+        let m = self.e.errors.add_message(m);
         self.errors.push(m);
         let e = self
             .e
-            .reporter()
-            .error_at(crate::eval::model::kind::Code::Eval, m, VId::NONE);
+            .errors
+            .of_message(crate::eval::model::kind::Code::Eval, m, VId::NONE);
         let val = Val::new(Data::Err(e), pos);
         self.e.program.add_made(Expr::Val(val), pos)
     }

@@ -143,7 +143,7 @@ impl Evaluator {
         let base = target
             .filter(is_there)
             .map(|v| self.node(self.deref(v)).base());
-        if base.is_some_and(|base| self.view().is_plain_scalar(base)) {
+        if base.is_some_and(|base| base.is_atom()) {
             return Vec::new();
         }
         walk_by_round(guards, root, |walk| walk.clauses_around(self, path))

@@ -1,23 +1,32 @@
-//! Evaluates vertices: unifies their conjuncts until a value or an error is known.
+//! The core of the evaluator. It answers questions about a vertex, and does only the work that could
+//! change the answer. `docs/internals/evaluator.md` has its ten rules, each with its file.
 //!
-//! Each submodule is one stage with a type of its own, such as `Scheduler` or `Disjunctions`.
-//! CUE is lazy, so the stages call each other: a reference in an expression starts the unification
-//! of another vertex. They do so only through the methods that a stage makes visible. Start reading
-//! in `unify`.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! Read `take`, `steps` and `finish` first.
 
+mod bounds;
+pub mod call;
+mod choice;
+mod clause;
 mod closedness;
-mod comprehension;
-mod conjunct;
-mod cycle;
-mod disjunction;
-pub(crate) mod expr;
-mod fast;
+mod compare;
+mod copy;
+mod entry;
+mod equal;
+mod errors;
+mod finish;
 pub mod limit;
-mod report;
-mod resolve;
-mod schedule;
-mod unify;
+mod lookup;
+mod meet;
+mod operand;
+mod operator;
+mod order;
+mod pattern;
+mod predeclared;
+mod promise;
+pub(super) mod shape;
+mod steps;
+mod sweep;
+mod take;
 pub mod unknown;
 pub mod validate;
+mod validator;

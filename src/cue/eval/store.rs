@@ -4,11 +4,9 @@ pub(crate) mod budget;
 pub(crate) mod caches;
 pub(crate) mod errors;
 pub(crate) mod frames;
-pub(crate) mod groups;
 mod paged;
 pub(crate) mod reads;
-pub(crate) mod registers;
-pub(crate) mod tasks;
+pub(crate) mod stack;
 pub(crate) mod values;
 pub(crate) mod vertices;
 

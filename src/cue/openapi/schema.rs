@@ -1,232 +1,278 @@
-//! A schema while it is being built.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! A schema object, and the order in which its keywords are written.
 
-use rustc_hash::FxHashMap;
+use crate::data::Data as Json;
 
-use super::view::Step;
-use super::{BId, Generator};
-use crate::data::Data;
-use crate::eval::kind::Kind;
-use crate::eval::vertex::VId;
+/// These keywords come first, in this order. The others follow as they were added.
+const ORDER: [&str; 18] = [
+    "description",
+    "type",
+    "format",
+    "required",
+    "properties",
+    "minProperties",
+    "maxProperties",
+    "minimum",
+    "exclusiveMinimum",
+    "maximum",
+    "exclusiveMaximum",
+    "minItems",
+    "maxItems",
+    "minLength",
+    "maxLength",
+    "items",
+    "enum",
+    "default",
+];
 
-/// Keywords or names with their values, in order.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Map(pub(super) Vec<(String, Data)>);
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct Schema {
+    pub(super) keywords: Vec<(&'static str, Content)>,
+    /// True for a field on which alternatives disagree. Its schema then allows anything.
+    is_disputed: bool,
+}
 
-impl Map {
-    pub(super) fn one(key: &str, value: Data) -> Self {
-        Self(vec![(key.to_owned(), value)])
+/// The value of a keyword.
+#[derive(Clone, PartialEq)]
+pub(super) enum Content {
+    Plain(Json),
+    One(Schema),
+    Many(Vec<Schema>),
+    Fields(Vec<(String, Schema)>),
+}
+
+impl Content {
+    pub(super) const TRUE: Content = Content::Plain(Json::Bool(true));
+
+    pub(super) fn text(text: &str) -> Self {
+        Content::Plain(Json::String(text.to_owned()))
     }
 
-    pub(super) fn get(&self, key: &str) -> Option<&Data> {
-        self.0.iter().find(|(k, _)| k == key).map(|(_, v)| v)
+    fn schemas(&mut self) -> Vec<&mut Schema> {
+        match self {
+            Content::Plain(_) => Vec::new(),
+            Content::One(schema) => vec![schema],
+            Content::Many(schemas) => schemas.iter_mut().collect(),
+            Content::Fields(fields) => fields.iter_mut().map(|(_, schema)| schema).collect(),
+        }
     }
+}
 
-    pub(super) fn has(&self, key: &str) -> bool {
-        self.get(key).is_some()
-    }
-
-    /// Sets a value; a new key goes to the end.
-    pub(super) fn put(&mut self, key: &str, value: Data) {
-        match self.0.iter_mut().find(|(k, _)| k == key) {
-            Some((_, old)) => *old = value,
-            None => self.0.push((key.to_owned(), value)),
+impl Schema {
+    pub(super) fn of(keyword: &'static str, content: Content) -> Self {
+        Self {
+            keywords: vec![(keyword, content)],
+            is_disputed: false,
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(super) fn has(&self, keyword: &str) -> bool {
+        self.keywords.iter().any(|known| known.0 == keyword)
     }
 
-    /// Sorts the keywords: well-known ones first, and the rest by name.
+    fn entry(&mut self, keyword: &'static str, empty: Content) -> &mut Content {
+        let index = self
+            .keywords
+            .iter()
+            .take_while(|known| known.0 != keyword)
+            .count();
+        if index == self.keywords.len() {
+            self.keywords.push((keyword, empty));
+        }
+        &mut self.keywords[index].1
+    }
+
+    pub(super) fn set(&mut self, keyword: &'static str, content: Content) {
+        *self.entry(keyword, Content::TRUE) = content;
+    }
+
+    pub(super) fn property(&mut self, name: &str) -> Option<&mut Schema> {
+        let Content::Fields(fields) = self.entry("properties", Content::Fields(Vec::new())) else {
+            return None;
+        };
+        let index = fields.iter().take_while(|field| field.0 != name).count();
+        if index == fields.len() {
+            fields.push((name.to_owned(), Schema::default()));
+        }
+        Some(&mut fields[index].1)
+    }
+
     pub(super) fn sort(&mut self) {
-        const FIRST: [&str; 18] = [
-            "description",
-            "type",
-            "format",
-            "required",
-            "properties",
-            "minProperties",
-            "maxProperties",
-            "minimum",
-            "exclusiveMinimum",
-            "maximum",
-            "exclusiveMaximum",
-            "minItems",
-            "maxItems",
-            "minLength",
-            "maxLength",
-            "items",
-            "enum",
-            "default",
-        ];
-        let rank = |key: &str| {
-            let found = FIRST.iter().position(|k| *k == key);
-            found.unwrap_or(FIRST.len())
+        self.keywords
+            .sort_by_key(|(keyword, _)| ORDER.iter().take_while(|known| *known != keyword).count());
+    }
+
+    /// Moves the types and fields of all alternatives up, so that these keep only their demands.
+    /// Kubernetes calls the result a structural schema.
+    pub(super) fn lift_structure(&mut self) {
+        let (mut logic, own) = std::mem::take(&mut self.keywords)
+            .into_iter()
+            .partition::<Vec<_>, _>(|(keyword, _)| is_logic(keyword));
+        self.keywords = own;
+        for schema in self
+            .keywords
+            .iter_mut()
+            .flat_map(|(_, content)| content.schemas())
+        {
+            crate::syntax::deeper(|| schema.lift_structure());
+        }
+
+        // Fields come in the order of the combinations, in which the last choice changes first.
+        for (keyword, content) in &mut logic {
+            let mut choices = content.schemas();
+            choices.retain(|_| *keyword == "allOf");
+            let mut choices: Vec<_> = choices
+                .into_iter()
+                .flat_map(|all| &mut all.keywords)
+                .filter(|entry| entry.0 == "oneOf")
+                .map(|entry| entry.1.schemas())
+                .collect();
+            choices
+                .iter_mut()
+                .filter_map(|choice| choice.first_mut())
+                .filter(|first| !first.has("not"))
+                .for_each(|first| self.take_fields(first));
+            choices
+                .into_iter()
+                .rev()
+                .flatten()
+                .for_each(|alternative| self.take_fields(alternative));
+        }
+        for alternative in logic.iter_mut().flat_map(|(_, content)| content.schemas()) {
+            self.take_fields(alternative);
+        }
+        let end = self
+            .keywords
+            .iter()
+            .take_while(|known| !matches!(known.0, "nullable" | "deprecated"))
+            .count();
+        self.keywords.splice(end..end, logic);
+        self.sort();
+    }
+
+    fn take_fields(&mut self, alternative: &mut Schema) {
+        alternative
+            .keywords
+            .retain_mut(|(keyword, content)| match content {
+                Content::Fields(fields) => {
+                    fields.retain_mut(|(name, field)| {
+                        self.property(name)
+                            .into_iter()
+                            .for_each(|own| own.take_structure(field));
+                        !field.keywords.is_empty()
+                    });
+                    !fields.is_empty()
+                }
+                Content::One(inner) if !is_logic(keyword) && self.has("type") => {
+                    self.entry(keyword, Content::One(Schema::default()))
+                        .schemas()
+                        .into_iter()
+                        .for_each(|own| own.take_structure(inner));
+                    !inner.keywords.is_empty()
+                }
+                _ if is_logic(keyword) => {
+                    content
+                        .schemas()
+                        .into_iter()
+                        .for_each(|inner| self.take_fields(inner));
+                    true
+                }
+                _ => *keyword != "type",
+            });
+    }
+
+    fn take_structure(&mut self, field: &mut Schema) {
+        let is_own = |(keyword, content): &mut (&str, Content)| {
+            matches!(content, Content::Plain(_)) && *keyword != "required"
         };
-        self.0
-            .sort_by(|a, b| (rank(&a.0), &a.0).cmp(&(rank(&b.0), &b.0)));
+        let stated = Schema {
+            keywords: field.keywords.extract_if(.., is_own).collect(),
+            is_disputed: false,
+        };
+        if self.keywords.is_empty() {
+            self.keywords.clone_from(&stated.keywords);
+        }
+        self.is_disputed |= stated
+            .keywords
+            .iter()
+            .any(|entry| entry.0 != "description" && !self.keywords.contains(entry));
+
+        crate::syntax::deeper(|| self.take_fields(field));
+        if self.is_disputed {
+            self.keywords.clear();
+        }
+        self.sort();
+    }
+
+    pub(super) fn into_json(self) -> Json {
+        let json = |content| match content {
+            Content::Plain(json) => json,
+            Content::One(schema) => Self::into_json(schema),
+            Content::Many(schemas) => {
+                Json::List(schemas.into_iter().map(Self::into_json).collect())
+            }
+            Content::Fields(fields) => Json::Struct(
+                fields
+                    .into_iter()
+                    .map(|(name, schema)| (name, schema.into_json()))
+                    .collect(),
+            ),
+        };
+        let keywords = self.keywords.into_iter();
+        crate::syntax::deeper(|| {
+            Json::Struct(
+                keywords
+                    .map(|(keyword, content)| (keyword.to_owned(), json(content)))
+                    .collect(),
+            )
+        })
     }
 }
 
-/// The state of one schema.
-#[derive(Debug, Default)]
-pub(super) struct Builder {
-    pub(super) typ: String,
-    pub(super) format: String,
-    pub(super) deprecated: bool,
-    /// Keywords that a schema has once.
-    pub(super) single: Option<Map>,
-    /// Groups of keywords that all hold.
-    pub(super) all_of: Vec<Map>,
-    /// The group that is being added to.
-    current: Option<usize>,
-    /// The schema this is a part of.
-    pub(super) core: Option<BId>,
-    /// The finished schema.
-    pub(super) filled: Option<Map>,
-    /// The kind that was collected for a structural schema.
-    pub(super) kind: Kind,
-    pub(super) values: Vec<VId>,
-    pub(super) keys: Vec<String>,
-    pub(super) properties: FxHashMap<String, BId>,
-    pub(super) items: Option<BId>,
+fn is_logic(keyword: &str) -> bool {
+    matches!(keyword, "allOf" | "anyOf" | "oneOf" | "not")
 }
 
-impl Generator<'_> {
-    pub(super) fn at(&mut self, b: BId) -> &mut Builder {
-        &mut self.builders[b.0]
-    }
+/// A schema that is being collected from the parts of a value.
+#[derive(Default)]
+pub(super) struct Draft {
+    /// The keywords that stand once, at the top.
+    pub(super) top: Schema,
+    /// The demands. Several of them are written as `allOf`.
+    demands: Vec<Schema>,
+}
 
-    pub(super) fn new_builder(&mut self, core: Option<BId>) -> BId {
-        self.builders.push(Builder {
-            core,
-            ..Builder::default()
-        });
-        BId(self.builders.len() - 1)
-    }
-
-    /// Returns a builder of a part of a schema, such as an alternative.
-    pub(super) fn part_of(&mut self, parent: BId) -> BId {
-        let p = &self.builders[parent.0];
-        let part = Builder {
-            core: Some(p.core.unwrap_or(parent)),
-            typ: p.typ.clone(),
-            format: p.format.clone(),
-            ..Builder::default()
-        };
-        self.builders.push(part);
-        BId(self.builders.len() - 1)
-    }
-
-    pub(super) fn is_part(&self, b: BId) -> bool {
-        self.builders[b.0].core.is_some()
-    }
-
-    pub(super) fn set_type(&mut self, b: BId, name: &str, format: &str) {
-        let b = self.at(b);
-        if b.typ.is_empty() {
-            name.clone_into(&mut b.typ);
-            if !format.is_empty() {
-                format.clone_into(&mut b.format);
-            }
+impl Draft {
+    /// Adds a keyword. A reference stands alone, and so does a keyword that is there already.
+    pub(super) fn demand(&mut self, keyword: &'static str, content: Content) {
+        let entry = (keyword, content);
+        if self
+            .demands
+            .iter()
+            .any(|known| known.keywords.contains(&entry))
+        {
+            return;
+        }
+        let (keyword, content) = entry;
+        let is_alone = |keyword| matches!(keyword, "$ref" | "not");
+        let shared = self
+            .demands
+            .iter_mut()
+            .rfind(|known| !is_alone(known.keywords[0].0));
+        match shared.filter(|shared| !is_alone(keyword) && !shared.has(keyword)) {
+            Some(shared) => shared.set(keyword, content),
+            None => self.demands.push(Schema::of(keyword, content)),
         }
     }
 
-    /// Sets a keyword that a schema has once.
-    pub(super) fn set_single(&mut self, b: BId, key: &str, value: Data) {
-        self.at(b)
-            .single
-            .get_or_insert_with(Map::default)
-            .put(key, value);
-    }
-
-    /// Sets a keyword; a second value begins another group.
-    pub(super) fn set(&mut self, b: BId, key: &str, value: Data) {
-        let b = self.at(b);
-        let group = match b.current {
-            Some(i) if !b.all_of[i].has(key) => i,
-            _ => {
-                b.all_of.push(Map::default());
-                b.all_of.len() - 1
-            }
+    pub(super) fn finish(mut self) -> Schema {
+        let has_more = self.top.keywords.iter().any(|known| known.0 != "type");
+        let mut schema = match &self.demands[..] {
+            [] => Schema::default(),
+            [only] if !(only.has("$ref") && has_more) => self.demands.remove(0),
+            _ => Schema::of("allOf", Content::Many(self.demands)),
         };
-        b.current = Some(group);
-        b.all_of[group].put(key, value);
-    }
-
-    pub(super) fn set_not(&mut self, b: BId, key: &str, value: Data) {
-        let not = Map::one("not", Data::Struct(Map::one(key, value).0));
-        self.at(b).all_of.push(not);
-    }
-
-    /// Returns the schema as it is now.
-    pub(super) fn finish(&mut self, b: BId) -> Map {
-        if let Some(filled) = &self.at(b).filled {
-            return filled.clone();
-        }
-        let single = self.at(b).single.take();
-        let alone = match self.at(b).all_of.as_slice() {
-            [] => true,
-            [one] => !one.has("$ref") || single.is_none(),
-            _ => false,
-        };
-        let all_of = &self.at(b).all_of;
-        let rest = if alone {
-            all_of.first().cloned().unwrap_or_default()
-        } else {
-            let groups = all_of.iter().map(|m| Data::Struct(m.0.clone())).collect();
-            Map::one("allOf", Data::List(groups))
-        };
-        let has_single = single.is_some();
-        let mut schema = single.unwrap_or_default();
-        schema.0.extend(rest.0);
-        if self.at(b).deprecated {
-            schema.put("deprecated", Data::Bool(true));
-        }
-        self.put_type(b, &mut schema);
+        schema.keywords.extend(self.top.keywords);
         schema.sort();
-        if has_single {
-            self.at(b).single = Some(schema.clone());
-        } else if let [one] = self.at(b).all_of.as_mut_slice() {
-            *one = schema.clone();
-        }
         schema
-    }
-
-    fn put_type(&self, b: BId, schema: &mut Map) {
-        let b = &self.builders[b.0];
-        let core = b.core.map(|c| &self.builders[c.0]);
-        let other_type = core.is_none_or(|c| c.typ != b.typ && !self.expand);
-        if !b.typ.is_empty() && other_type && !schema.has("type") {
-            schema.put("type", Data::String(b.typ.clone()));
-        }
-        if !b.format.is_empty() && core.is_none_or(|c| c.format != b.format) {
-            schema.put("format", Data::String(b.format.clone()));
-        }
-    }
-
-    /// Returns the name of the schema at a path.
-    pub(super) fn name_of(&self, path: &[Step]) -> String {
-        let names: Vec<String> = path.iter().map(|s| self.step_name(*s)).collect();
-        names.join(".")
-    }
-
-    pub(super) fn step_name(&self, step: Step) -> String {
-        match step {
-            Step::Any => "*".to_owned(),
-            Step::Label(l) if l.is_int() => l.index().to_string(),
-            Step::Label(l) => {
-                let name = self.ev.names.get(l.name());
-                let name = name.split('\0').next().unwrap_or_default();
-                let name = if l.is_definition() {
-                    name.trim_start_matches('_').trim_start_matches('#')
-                } else {
-                    name
-                };
-                name.to_owned()
-            }
-        }
     }
 }

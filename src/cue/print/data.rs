@@ -75,7 +75,7 @@ impl Converter<'_> {
         self.take(v, 1 + self.depth / PART_BYTES as usize)?;
         if let Of::Vertex(x) = v.data
             && let Some(unknown) = ev.noted_unknown(x)
-            && !ev.view().is_plain_scalar(ev.base(ev.deref(x)))
+            && !ev.base(ev.deref(x)).is_atom()
         {
             return Err(DataError::Error(unknown));
         }

@@ -20,19 +20,77 @@ impl Evaluator {
 }
 
 impl<'e> Origins<'e> {
-    /// Returns the texts of the attributes of a field, without repetitions.
-    pub(super) fn field_attribute_texts(&self, v: VId) -> Vec<String> {
-        let mut out: Vec<String> = Vec::new();
-        for c in self.ev.node(v).conjuncts() {
-            if let Item::Decl(d) = c.item {
-                for text in self.attributes_of_decl(d) {
-                    if !out.contains(&text) {
-                        out.push(text);
+    /// Returns the declarations of a field.
+    pub(super) fn declarations(&self, v: VId) -> Vec<DId> {
+        let items = self.ev.conjuncts(v).iter().map(|conjunct| conjunct.item);
+        items
+            .filter_map(|item| {
+                if let Item::Decl(d) = item {
+                    Some(d)
+                } else {
+                    None
+                }
+            })
+            .collect()
+    }
+
+    /// Returns the kind and the text of a literal among the conjuncts of an atom.
+    pub(super) fn basic_literal(&self, v: VId) -> Option<(LitKind, &'e str)> {
+        let mut conjuncts = self
+            .ev
+            .conjuncts(v)
+            .iter()
+            .filter(|_| self.ev.base(v).is_atom() && self.ev.arcs(v).is_empty());
+        conjuncts.find_map(|conjunct| {
+            let x = self.ev.program.conjunct_expr(conjunct);
+            let (source, node) = self.ev.program.origin(x)?;
+            match source.tree.expr(node) {
+                tree::Expr::Literal(kind, text)
+                    if self.ev.program.pos(x) == self.ev.base(v).pos =>
+                {
+                    Some((kind, source.tree.text(text)))
+                }
+                _ => None,
+            }
+        })
+    }
+
+    /// Returns what stands before the values in the files of a package.
+    pub(super) fn file_head(&self, root: VId) -> FileHead {
+        let mut head = FileHead::default();
+        let exprs = self
+            .ev
+            .conjuncts(root)
+            .iter()
+            .map(|conjunct| self.ev.program.conjunct_expr(conjunct));
+        for tree in exprs.filter_map(|x| self.file_of_literal(x)) {
+            head.docs.extend(
+                tree.comments(NodeId::File)
+                    .iter()
+                    .filter(|group| group.position == CommentGroup::BEFORE)
+                    .map(|group| Doc::of(tree, group)),
+            );
+            let mut attributes = Vec::new();
+            for d in tree.decl_list(tree.decls) {
+                match tree.decl(*d) {
+                    TreeDecl::Attribute(id) => attributes.push(Attribute::of(tree, id)),
+                    TreeDecl::Package { name, .. } => {
+                        head.package =
+                            Some(name.name).filter(|name| !self.ev.names.is_blank(*name));
+                        head.docs.extend(groups(tree, NodeId::Decl(*d)));
+                        // These have done their work when the files were loaded.
+                        attributes.retain(|attribute| {
+                            !["@if(", "@extern("]
+                                .iter()
+                                .any(|name| attribute.text.starts_with(name))
+                        });
+                        add_new(&mut head.attributes, std::mem::take(&mut attributes));
                     }
+                    _ => break,
                 }
             }
         }
-        out
+        head
     }
 
     /// Returns the attributes that stand as members of the literals of a struct.
@@ -146,17 +204,13 @@ impl<'e> Origins<'e> {
         out
     }
 
-    /// Returns the old-style alias of a field's label, and the written label if it is a plain one.
-    pub(super) fn label_alias(&self, d: DId) -> Option<(String, Option<(LitKind, String)>)> {
+    /// Returns the old-style alias of a field's label.
+    pub(super) fn label_alias(&self, d: DId) -> Option<String> {
         let (tree, _, f) = self.tree_field(d)?;
-        let tree::Expr::Alias(a) = tree.expr(f.label) else {
-            return None;
-        };
-        let label = match tree.expr(a.expr) {
-            tree::Expr::Literal(kind, text) => Some((kind, tree.text(text).to_owned())),
+        match tree.expr(f.label) {
+            tree::Expr::Alias(a) => Some(self.ev.names.get(a.name).to_owned()),
             _ => None,
-        };
-        Some((self.ev.names.get(a.name).to_owned(), label))
+        }
     }
 
     /// Returns the alias of the value of a field.
@@ -275,6 +329,13 @@ impl<'e> Origins<'e> {
     }
 }
 
+#[derive(Default)]
+pub(super) struct FileHead {
+    pub(super) package: Option<crate::syntax::names::Name>,
+    pub(super) docs: Vec<Doc>,
+    pub(super) attributes: Vec<Attribute>,
+}
+
 /// An attribute that stands as a member, with the white space and the comments around it.
 pub(super) struct Attribute {
     pub(super) text: String,
@@ -315,6 +376,18 @@ pub(super) struct Doc {
 }
 
 impl Doc {
+    fn of(tree: &Tree, group: &CommentGroup) -> Doc {
+        Doc {
+            lines: group
+                .list
+                .iter()
+                .map(|c| tree.text(c.text).to_owned())
+                .collect(),
+            position: group.position,
+            rel: group.list.first().map_or(Rel::Newline, |c| c.pos.rel()),
+        }
+    }
+
     /// Returns the lines without slashes. Empty lines are trimmed at the ends, and collapsed in
     /// between.
     fn text(&self) -> String {
@@ -331,17 +404,11 @@ impl Doc {
 }
 
 fn groups(tree: &Tree, node: NodeId) -> Vec<Doc> {
-    let docs = tree.comments(node).iter().filter(|g| g.doc);
-    docs.map(|g| Doc {
-        lines: g
-            .list
-            .iter()
-            .map(|c| tree.text(c.text).to_owned())
-            .collect(),
-        position: g.position,
-        rel: g.list.first().map_or(Rel::Newline, |c| c.pos.rel()),
-    })
-    .collect()
+    tree.comments(node)
+        .iter()
+        .filter(|g| g.doc)
+        .map(|g| Doc::of(tree, g))
+        .collect()
 }
 
 /// Returns the only field of a struct without braces.

@@ -2,38 +2,38 @@
 
 mod build;
 mod comments;
-mod definition;
-mod imports;
-mod merge;
+mod evaluated;
+mod literals;
 mod names;
-mod order_of_conjuncts;
-mod pivot;
-mod ranges;
+mod outside;
 mod recent;
-mod source;
-mod value;
+mod scope;
+mod written;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
-use super::deeper;
-use super::order::{Around, Orders};
+use super::order::Orders;
 use crate::eval::Evaluator;
 use crate::eval::error::ErrId;
+use crate::eval::kind::{ArcType, Kind};
 use crate::eval::label::Label;
 use crate::eval::limit::PART_BYTES;
-use crate::eval::program::XId;
 use crate::eval::value::{Data, Val};
 use crate::eval::vertex::VId;
 use crate::syntax::format::{Node, Style, format};
 use crate::syntax::simplify::simplify_labels;
 use crate::syntax::source::{Pos, Rel};
-use crate::syntax::tree::{Decl, DeclId, Expr, ExprId, Ident, Tree};
+use crate::syntax::tree::{Decl, DeclId, Expr, ExprId, Ident, NodeId, Op, Tree};
 use build::Build;
-use imports::{Entry, sort_by_use};
+use outside::Outside;
 use recent::Recent;
+use scope::{Block, Level};
 
 /// The approximate number of nodes and list entries in one part of a value.
 const NODES_A_PART: usize = 2;
+
+/// The name under which a closed value is printed at the top of a file.
+const WRAPPER: &str = "_#def";
 
 /// Selects the parts of a value that are printed, and their form.
 #[derive(Clone, Debug)]
@@ -136,11 +136,7 @@ pub fn print_open(
     profile: &Profile,
     style: Style,
 ) -> Result<String, ErrId> {
-    let mut printer = Printer::new(ev, profile);
-    printer.names.root = Some(v);
-    printer.start(v);
-    let (x, head) = (printer.merged_vertex(v), printer.head(v));
-    let tree = printer.into_file(x, head)?;
+    let tree = file(ev, Val::of(v), profile, false)?;
     Ok(text(ev, tree, profile, style))
 }
 
@@ -221,84 +217,59 @@ fn begin_at_once(tree: &mut Tree, x: ExprId) {
 /// # Errors
 /// Fails if the value has too many parts.
 pub fn value_tree(ev: &mut Evaluator, v: Val, profile: &Profile) -> Result<Tree, ErrId> {
-    let mut printer = Printer::new(ev, profile);
-    if let Data::Vertex(x) = v.data {
-        printer.names.root = Some(x);
+    file(ev, v, profile, true)
+}
+
+fn file(
+    ev: &mut Evaluator,
+    value: Val,
+    profile: &Profile,
+    stays_closed: bool,
+) -> Result<Tree, ErrId> {
+    let declared = value.vertex().unwrap_or_default();
+    let is_package = ev.packages.iter().any(|package| package.root == declared);
+    let mut outside = (profile.contained && !is_package || profile.inline).then(Outside::default);
+    loop {
+        let mut printer = Printer::new(ev, profile, declared, outside);
+        let decls = printer.declarations(value, stays_closed);
+        if printer.is_full {
+            return Err(printer.ev.over_limit());
+        }
+
+        outside = printer
+            .outside
+            .take()
+            .and_then(|outside| outside.counted(printer.ev));
+        if outside.is_none() {
+            return Ok(printer.into_file(decls));
+        }
     }
-    let (x, head) = match v.data {
-        Data::Vertex(x) if profile.source => (printer.definition(x), printer.head(x)),
-        _ => (printer.plain(v), printer.wanted_clause()),
-    };
-    printer.into_file(x, head)
-}
-
-/// A member of the struct that is being printed.
-#[derive(Clone, Copy, Debug)]
-enum Member {
-    Decl(DeclId),
-    /// A `let`, by its index in the printer's list. It is only printed if something refers to it.
-    Let(usize),
-}
-
-/// A struct (or other value) that is being printed.
-#[derive(Clone, Debug)]
-struct Frame {
-    node: VId,
-    /// The number of source literals that the frame stands for.
-    up: u32,
-    members: Vec<Member>,
-    /// The printed fields. The last entry for a label wins.
-    fields: Vec<(Label, DeclId)>,
-    /// Names that references use where the label is not an identifier.
-    aliases: Vec<(Label, String)>,
-    /// The pattern constraint or computed field whose value is being printed.
-    pattern: Option<DeclId>,
-    /// True if it is only the literal of the enclosing frame.
-    within: bool,
-    /// Aliases of computed fields and patterns, which their labels get once something uses them.
-    dynamic: Vec<(String, DeclId)>,
-}
-
-/// A `let` that an enclosing literal declares.
-#[derive(Clone, Debug)]
-struct LetState {
-    /// Its expression.
-    value: XId,
-    /// Its printed name and value, once something refers to it.
-    printed: Option<(String, ExprId)>,
 }
 
 struct Printer<'a> {
     ev: &'a mut Evaluator,
     profile: &'a Profile,
     out: Build,
-    stack: Vec<Frame>,
-    /// All lets that were met, in order.
-    lets: Vec<LetState>,
-    /// The let that a private label stands for now.
-    current_lets: FxHashMap<Label, usize>,
-    /// Aliases of labels that keep them, each with its label.
-    aliases: FxHashSet<(String, Label)>,
-    names: names::Names,
-    imports: Vec<Entry>,
-    /// Let clauses that follow the value.
-    tail: Vec<DeclId>,
-    /// The vertices that decide the order of fields of each disjunct.
-    around: FxHashMap<VId, Around>,
-    in_definition: u32,
-    in_expression: u32,
-    pivot: Option<pivot::Pivot>,
-    links: names::links::Links,
+    root: VId,
+    /// True if the value is printed as [`WRAPPER`].
+    is_wrapped: bool,
+    /// The open blocks. The first is for the `let` clauses at the end of the file.
+    blocks: Vec<Block>,
+    levels: Vec<Level>,
+    /// The evaluated values that are being printed.
+    inside: FxHashSet<VId>,
+    /// The number of definitions around the current value.
+    definitions: u32,
+    /// The aliases of the values that are being printed: as written and as printed.
+    value_aliases: Vec<(String, String)>,
+    names: names::NewNames,
+    /// The paths of the packages in use, each with its name if that is not the usual one.
+    imports: Vec<(Option<String>, String)>,
+    outside: Option<Outside>,
     /// Values of fields that are printed the same wherever they stand.
     leaves: Recent<Data>,
-    /// Bare labels.
     bare_labels: Recent<Label>,
     orders: Orders,
-    /// Empty member lists, for reuse.
-    spare_members: Vec<Vec<Member>>,
-    spare_fields: Vec<Vec<(Label, DeclId)>>,
-    /// Names of predeclared functions as they were printed.
-    predeclared: Vec<ExprId>,
     /// The bytes of the output that are not in the tree: repeated nodes and indentation.
     repeated: usize,
     /// True if the value has too many parts. The rest of it is skipped.
@@ -306,44 +277,76 @@ struct Printer<'a> {
 }
 
 impl<'a> Printer<'a> {
-    fn new(ev: &'a mut Evaluator, profile: &'a Profile) -> Self {
+    fn new(
+        ev: &'a mut Evaluator,
+        profile: &'a Profile,
+        root: VId,
+        outside: Option<Outside>,
+    ) -> Self {
         Self {
             ev,
             profile,
             out: Build::default(),
-            stack: Vec::new(),
-            lets: Vec::new(),
-            current_lets: FxHashMap::default(),
-            aliases: FxHashSet::default(),
-            names: names::Names::default(),
+            root,
+            is_wrapped: false,
+            blocks: vec![Block::default()],
+            levels: Vec::new(),
+            inside: FxHashSet::default(),
+            definitions: 0,
+            value_aliases: Vec::new(),
+            names: names::NewNames::default(),
             imports: Vec::new(),
-            tail: Vec::new(),
-            around: FxHashMap::default(),
-            in_definition: 0,
-            in_expression: 0,
-            pivot: None,
-            links: names::links::Links::default(),
+            outside,
             leaves: Recent::new(),
             bare_labels: Recent::new(),
             orders: Orders::default(),
-            spare_members: Vec::new(),
-            spare_fields: Vec::new(),
-            predeclared: Vec::new(),
             repeated: 0,
             is_full: false,
         }
     }
 
-    /// Returns a value that is not printed as its source.
-    fn plain(&mut self, v: Val) -> ExprId {
-        if let Data::Vertex(x) = v.data {
-            if self.ev.origins().is_expression(x) && self.ev.node(x).is_value_alone() {
-                let base = self.ev.base(x);
-                return self.value(base, None);
+    /// Returns the members of the file, without its head.
+    fn declarations(&mut self, value: Val, stays_closed: bool) -> Vec<DeclId> {
+        let printed = if self.profile.source && !self.ev.conjuncts(self.root).is_empty() {
+            self.source_of_root(stays_closed)
+        } else {
+            self.value(value)
+        };
+        let mut decls = match self.out.tree.expr(printed) {
+            _ if self.is_wrapped => {
+                let name = self.ev.names.intern(WRAPPER);
+                let first = self.out.expr_at(Expr::Ident(name), Pos::wish(Rel::Newline));
+                let label = self.ident(WRAPPER);
+                vec![
+                    self.out.embed(first),
+                    self.field(label, ArcType::Member, printed, &[]),
+                ]
             }
-            self.start(x);
+            Expr::Struct { decls, .. } => self.out.tree.decl_list(decls).to_vec(),
+            _ => vec![self.out.embed(printed)],
+        };
+
+        for number in 0.. {
+            decls.extend(self.needed_lets());
+            let Some(clause) = self.outside_let(number) else {
+                break;
+            };
+            decls.push(clause);
         }
-        self.value(v, None)
+        decls
+    }
+
+    fn source_of_root(&mut self, stays_closed: bool) -> ExprId {
+        let value = self.ev.deref(self.root);
+        let is_closed =
+            self.closes(self.root) || self.closes(value) || self.ev.node(value).has_definition();
+        self.is_wrapped = stays_closed
+            && is_closed
+            && self.ev.parent(self.root).is_some()
+            && self.ev.kind(Val::of(value)).meets(Kind::STRUCT);
+        self.definitions = u32::from(self.is_wrapped);
+        let conjuncts = self.written_conjuncts(self.root);
+        self.merged(conjuncts, self.root)
     }
 
     /// Returns true if the output would exceed the limit with `v`.
@@ -359,175 +362,59 @@ impl<'a> Printer<'a> {
         self.is_full
     }
 
-    fn push(&mut self, node: VId, up: u32) {
-        let members = self.spare_members.pop().unwrap_or_default();
-        let fields = self.spare_fields.pop().unwrap_or_default();
-        self.stack.push(Frame {
-            node,
-            up,
-            members,
-            fields,
-            aliases: Vec::new(),
-            pattern: None,
-            within: false,
-            dynamic: Vec::new(),
-        });
+    /// Joins operands with an operator. Without any, the result is `_`.
+    fn joined(&mut self, op: Op, operands: &[ExprId]) -> ExprId {
+        self.out
+            .chain(op, operands)
+            .unwrap_or_else(|| self.ident("_"))
     }
 
-    /// Ends a frame, and adds the aliases that references use.
-    fn pop(&mut self) -> Vec<Member> {
-        let Some(mut frame) = self.stack.pop() else {
-            return Vec::new();
-        };
-        for (label, alias) in &frame.aliases {
-            let printed = frame.fields.iter().rev().find(|(l, _)| l == label);
-            if let Some((_, field)) = printed {
-                self.out.alias_label(&mut self.ev.names, *field, alias);
-            }
-        }
-        frame.fields.clear();
-        self.spare_fields.push(frame.fields);
-        frame.members
+    /// Returns the indentation of the lines of a string.
+    fn indent(&self) -> String {
+        "\t".repeat(self.blocks.len() - 1)
     }
 
-    /// Converts members to declarations, and drops the `let` clauses that nothing refers to.
-    fn members(&mut self, mut members: Vec<Member>) -> Vec<DeclId> {
-        let mut out = Vec::with_capacity(members.len());
-        for member in members.drain(..) {
-            match member {
-                Member::Decl(d) => out.push(d),
-                Member::Let(i) => {
-                    if let Some((name, value)) = self.lets[i].printed.clone() {
-                        out.push(
-                            self.out
-                                .let_clause(&mut self.ev.names, &name, value, Rel::None),
-                        );
-                    }
-                }
-            }
-        }
-        self.take_back(members);
-        out
-    }
-
-    /// Keeps the member list of a frame for reuse.
-    fn take_back(&mut self, mut members: Vec<Member>) {
-        members.clear();
-        self.spare_members.push(members);
-    }
-
-    fn top(&mut self) -> Option<&mut Frame> {
-        self.stack.last_mut()
-    }
-
-    fn add(&mut self, member: Member) {
-        if let Some(frame) = self.stack.last_mut() {
-            frame.members.push(member);
-        }
-    }
-
-    /// Returns the vertex that is being printed.
-    fn node(&self) -> VId {
-        self.stack.last().map_or(VId::default(), |f| f.node)
-    }
-
-    /// Returns the frame of the literal that is `up` levels out.
-    fn frame_at(&mut self, up: u32) -> Option<usize> {
-        let mut up = up;
-        for (i, frame) in self.stack.iter().enumerate().rev() {
-            if up < frame.up {
-                return Some(i);
-            }
-            up = up.saturating_sub(frame.up);
-        }
-        None
-    }
-
-    /// Returns true if a pattern is being printed `up` levels out, or further.
-    fn is_in_pattern(&self, up: u32) -> bool {
-        let (mut up, mut within) = (i64::from(up), false);
-        for frame in self.stack.iter().rev() {
-            if frame.within {
-                within = frame.pattern.is_some();
-                continue;
-            }
-            let has_pattern = std::mem::take(&mut within) || frame.pattern.is_some();
-            let frame_up = i64::from(frame.up);
-            if up < frame_up && has_pattern {
-                return true;
-            }
-            up -= frame_up;
-        }
-        false
-    }
-
-    /// Records that a name stands for an imported package.
-    fn import(&mut self, name: ExprId, entry: Entry) {
-        if !self.imports.contains(&entry) {
-            self.imports.push(entry.clone());
-        }
-        self.links.packages.insert(name, entry);
-    }
-
-    /// Returns the package clause that was asked for.
-    fn wanted_clause(&mut self) -> Option<DeclId> {
-        let name = self.profile.clause.as_ref()?;
-        let name = self.ev.names.intern(name);
-        let pos = Pos::NONE;
-        let clause = self.out.decl(Decl::Package {
-            pos,
-            name: Ident { name, pos },
-        });
-        Some(clause)
-    }
-
-    fn into_file(mut self, x: ExprId, clause: Option<DeclId>) -> Result<Tree, ErrId> {
-        if self.is_full {
-            return Err(self.ev.over_limit());
-        }
-        let mut decls: Vec<DeclId> = clause.into_iter().collect();
-        self.complete_pivot();
-        let mut own = match self.out.tree.expr(x) {
-            Expr::Struct { decls: own, .. } => self.out.tree.decl_list(own).to_vec(),
-            _ => vec![self.out.embed(x)],
-        };
-        own.append(&mut self.tail);
-        self.rename_shadowed(&mut own);
+    fn into_file(mut self, own: Vec<DeclId>) -> Tree {
+        let mut decls = self.head();
         if !self.imports.is_empty() && self.profile.contained {
-            let mut imports = std::mem::take(&mut self.imports);
-            sort_by_use(&self.out.tree, &self.ev.names, &own, &mut imports);
-            decls.push(self.out.imports(&mut self.ev.names, &imports));
+            decls.push(self.out.imports(&mut self.ev.names, &self.imports));
         }
-        decls.append(&mut own);
+        decls.extend(own);
         self.out.tree.decls = self.out.decls(&decls);
-        self.uncover_predeclared();
-        Ok(self.out.tree)
+        self.out.tree
     }
 
-    /// Gives predeclared functions their long names where a field or `let` shadows them.
-    fn uncover_predeclared(&mut self) {
-        if self.predeclared.is_empty() {
-            return;
+    /// Returns the package clause, with the comments and attributes before it.
+    fn head(&mut self) -> Vec<DeclId> {
+        let head = self.ev.origins().file_head(if self.profile.source {
+            self.root
+        } else {
+            VId::NONE
+        });
+        let mut decls = self.attribute_members(if self.profile.attributes {
+            &head.attributes
+        } else {
+            &[]
+        });
+        let name = self
+            .profile
+            .clause
+            .as_ref()
+            .map(|name| self.ev.names.intern(name))
+            .or(head.package);
+        let clause = name.map(|name| {
+            self.out.decl(Decl::Package {
+                pos: Pos::NONE,
+                name: Ident {
+                    name,
+                    pos: Pos::NONE,
+                },
+            })
+        });
+        if self.profile.docs {
+            self.put_docs(head.docs, clause.map_or(NodeId::File, NodeId::Decl));
         }
-        let tree = &self.out.tree;
-        let names = &self.ev.names;
-        let declared: FxHashSet<String> = (tree.decl_nodes.iter())
-            .flat_map(|d| names::declared(tree, names, *d))
-            .collect();
-        for x in std::mem::take(&mut self.predeclared) {
-            if let Expr::Ident(name) = self.out.tree.expr(x) {
-                let name = self.ev.names.get(name);
-                if declared.contains(name) {
-                    let long = format!("__{name}");
-                    let long = self.ev.names.intern(&long);
-                    self.out.tree.exprs[x.0 as usize] = Expr::Ident(long);
-                }
-            }
-        }
-    }
-
-    /// Prints with one more level of nesting.
-    fn nested<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
-        deeper(|| f(self))
+        decls.extend(clause);
+        decls
     }
 }

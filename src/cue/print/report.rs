@@ -291,7 +291,7 @@ fn scalar_places(ev: &Evaluator, m: MsgId, out: &mut Vec<Pos>) {
     let message = ev.message(m);
     for arg in &message.args {
         if let Arg::Val(val) = arg
-            && ev.view().is_scalar(*val)
+            && val.is_atom()
             && message.more.contains(&val.pos)
             && !out.contains(&val.pos)
         {

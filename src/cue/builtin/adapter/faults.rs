@@ -38,7 +38,7 @@ impl EvaluatorHost<'_> {
         args: Vec<Arg>,
         more: Vec<Pos>,
     ) -> ErrId {
-        let message = self.ev.reporter().push_message(Message {
+        let message = self.ev.errors.add_message(Message {
             template,
             args,
             pos: Pos::NONE,
@@ -47,7 +47,7 @@ impl EvaluatorHost<'_> {
             no_path: true,
             cause: Vec::new(),
         });
-        self.ev.reporter().error_at(code, message, VId::NONE)
+        self.ev.errors.of_message(code, message, VId::NONE)
     }
 
     /// Returns an error with a string and places.
@@ -77,7 +77,7 @@ impl EvaluatorHost<'_> {
 
     /// Returns the error of one message.
     pub(super) fn error_of(&mut self, message: MsgId) -> ErrorHandle {
-        told(self.ev.reporter().error_at(Code::Eval, message, VId::NONE))
+        told(self.ev.errors.of_message(Code::Eval, message, VId::NONE))
     }
 
     /// Adds an error for each part of a value that is not concrete data.
@@ -100,13 +100,10 @@ impl EvaluatorHost<'_> {
             (_, Of::Err(e)) if !self.ev.errors.incomplete(e) => out.push(told(e)),
             (_, data) if !matches!(data, Of::Err(_)) && self.ev.view().is_concrete(base) => {}
             _ => {
-                let mut places = Vec::new();
-                if let Of::Vertex(x) = v.data {
-                    self.ev
-                        .view()
-                        .conjunct_positions(self.ev.deref(x), &mut places);
-                }
-                let pos = places.first().copied();
+                let first = v
+                    .vertex()
+                    .and_then(|x| self.ev.conjuncts(self.ev.deref(x)).first());
+                let pos = first.map(|conjunct| self.ev.view().conjunct_pos(conjunct));
                 let pos = pos.unwrap_or_else(|| self.ev.view().pos_of(v));
                 let text = format!("cannot convert non-concrete value {}", self.shown(plain));
                 out.push(self.fault_at(Code::Incomplete, text, &[pos]));

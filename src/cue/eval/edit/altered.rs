@@ -6,7 +6,7 @@ use super::Editor;
 use crate::eval::Evaluator;
 use crate::eval::model::label::Label;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{NId, Status, VId, Vertex};
+use crate::eval::model::vertex::{Stage, VId};
 
 /// The replacement for the value at a path.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -43,44 +43,31 @@ impl Evaluator {
 impl Editor<'_> {
     fn altered_vertex(&mut self, v: VId, parts: &Parts) -> VId {
         let holder = self.ev.default_vertex(v);
-        let mut copy = self.ev.vertices[holder].clone();
-        copy.state = NId::NONE;
-        copy.status = Status::Finalized;
-        copy.label = self.ev.vertices[v].label;
-        copy.set_index(None);
-        let mut arcs = Vec::with_capacity(copy.arcs.len());
-        for arc in copy.arcs {
-            let label = self.ev.vertices[arc].label;
-            match parts.below.get(&label) {
-                None => arcs.push(arc),
-                Some(Parts {
-                    instead: Some(Instead::Nothing),
-                    ..
-                }) => {}
-                Some(Parts {
-                    instead: Some(Instead::Value(val)),
-                    ..
-                }) => {
-                    arcs.push(self.replaced(arc, *val));
-                }
-                Some(inner) => arcs.push(self.altered_vertex(arc, inner)),
-            }
+        let copy = self.ev.new_vertex(self.ev.vertices[holder].frozen());
+        self.ev.vertices[copy].label = self.ev.label(v);
+
+        for arc in self.ev.vertices.take_fields(copy) {
+            let field = match parts.below.get(&self.ev.label(arc)) {
+                None => arc,
+                Some(inner) => match inner.instead {
+                    Some(Instead::Nothing) => continue,
+                    Some(Instead::Value(val)) => self.replaced(arc, val),
+                    None => self.altered_vertex(arc, inner),
+                },
+            };
+            self.ev.vertices.push_field(copy, field);
         }
-        copy.arcs = arcs.into();
-        let copy = self.ev.new_vertex(copy);
-        self.ev.vertices.index_arcs(copy);
         copy
     }
 
     fn replaced(&mut self, arc: VId, val: Val) -> VId {
         let old = &self.ev.vertices[arc];
-        let mut fresh = Vertex::new(old.parent, old.label, old.arc);
-        fresh.conjuncts = old.conjuncts.clone();
+        let mut fresh = old.unevaluated();
         fresh.base = Val {
             data: val.data,
             pos: old.base.pos,
         };
-        fresh.status = Status::Finalized;
+        fresh.stage = Stage::Finished;
         debug_assert!(!matches!(val.data, Data::Vertex(_)));
         self.ev.new_vertex(fresh)
     }

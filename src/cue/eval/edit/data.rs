@@ -11,7 +11,7 @@ use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Decl, Elem, Expr, Op, Program, Run, StructLit, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, VId, Vertex};
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
 use crate::syntax::source::Pos;
 
 impl Evaluator {
@@ -19,11 +19,8 @@ impl Evaluator {
     /// declares the field. It is the pattern constraint `[L=or(names)]: table[L]`, so it does not
     /// change the order of the fields either.
     pub fn data_where_present(&mut self, fields: &[(Label, XId)]) -> XId {
-        let item = Item::Expr(self.data_struct(fields));
-        let (env, info) = (EnvId::NONE, CloseInfo::default());
-        let table = self
-            .inserter()
-            .inline_vertex([Conjunct { item, env, info }]);
+        let literal = self.data_struct(fields);
+        let table = self.new_operand([Conjunct::new(literal, EnvId::NONE)]);
         self.eval_fields(table);
         let (table, filter) = (self.data_vertex(table), self.editor().any_label_of(fields));
         let label = Label::NONE;
@@ -72,13 +69,10 @@ impl Evaluator {
 
     /// Evaluates a copy of a vertex without the conjuncts whose expression is `left_out`.
     pub fn evaluate_without(&mut self, v: VId, left_out: impl Fn(XId) -> bool) -> VId {
-        let original = &self.vertices[v];
-        let mut copy = Vertex::new(original.parent, original.label, ArcType::Member);
-        let conjuncts = original.conjuncts.iter().copied();
-        copy.conjuncts = conjuncts
-            .filter(|conjunct| !left_out(self.program.conjunct_expr(conjunct)))
-            .collect();
-        let copy = self.new_vertex(copy);
+        let copy = self.unevaluated_copy(v);
+        self.vertices[copy]
+            .conjuncts
+            .retain(|conjunct| !left_out(self.program.conjunct_expr(conjunct)));
         self.finalize(copy);
         copy
     }

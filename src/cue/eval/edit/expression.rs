@@ -2,17 +2,13 @@
 
 use std::sync::Arc;
 
-use super::Editor;
 use crate::eval::Evaluator;
 use crate::eval::lower::package::PackageId;
-use crate::eval::model::error::{ErrId, MsgId};
-use crate::eval::model::kind::{ArcType, Code};
+use crate::eval::model::error::MsgId;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::XId;
-use crate::eval::model::state::{Cond, Flags, Mode};
-use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, Status, VId, Vertex};
-use crate::eval::store::registers::Registers;
+use crate::eval::model::value::Val;
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 use crate::syntax::tree::Tree;
 
 impl Evaluator {
@@ -33,44 +29,41 @@ impl Evaluator {
         tree: Arc<Tree>,
     ) -> Result<VId, Vec<MsgId>> {
         let x = self.loader().lower_in(p, root, tree)?;
-        let root = self.deref(root);
-        let env = self.new_env(EnvId::NONE, root);
-        let saved = std::mem::replace(
-            &mut self.reg,
-            Registers {
-                env,
-                ..Registers::default()
-            },
-        );
-        let flags = Flags::new(Cond::NEED_FIELD_SET, Mode::Finalize);
-        let found = if self.program.is_reference(x) {
-            self.resolver()
-                .resolve(x, flags)
-                .map(|v| Val::bare(Data::Vertex(v)))
-        } else {
-            self.expressions().eval(x, flags)
-        };
-        let err = self.reg.errs;
-        self.reg = saved;
-        let mut value = match found {
-            // A required field that is missing has no value.
-            Ok(_) if err.is_some() => Val::bare(Data::Err(err)),
-            Ok(v) if v.data == Data::Vertex(VId::NONE) => Val::bare(Data::Err(err)),
-            Ok(v) => v,
-            Err(_) => Val::bare(Data::Err(err)),
-        };
-        if let Data::Vertex(v) = value.data {
-            self.finalize(v);
-            let e = self.editor().structural_beneath(v);
-            if !e.is_some() {
-                return Ok(v);
+        let env = self.new_env(EnvId::NONE, self.deref(root));
+        let v = match self.program.is_reference(x).then(|| self.resolve(x, env)) {
+            Some(Ok(target)) => target,
+            Some(Err(error)) => {
+                let v = self.new_root([]);
+                self.fail(v, error);
+                v
             }
-            value = Val::bare(Data::Err(e));
-        }
-        let mut v = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        v.base = value;
-        v.status = Status::Finalized;
-        Ok(self.new_vertex(v))
+            None => self.new_root([Conjunct::new(x, env)]),
+        };
+        self.finalize(v);
+        Ok(v)
+    }
+
+    /// Returns the vertex to print or validate for a result of [`Evaluator::eval_in`]. For a
+    /// reference that is its target, so that errors have the target's paths.
+    pub fn selected(&mut self, v: VId) -> VId {
+        self.finalize(v);
+        let [
+            Conjunct {
+                item: Item::Expr(x),
+                env,
+                ..
+            },
+        ] = *self.conjuncts(v)
+        else {
+            return v;
+        };
+        let target = if self.program.is_reference(x) {
+            self.resolve(x, env).unwrap_or(v)
+        } else {
+            v
+        };
+        self.finalize(target);
+        target
     }
 
     /// Returns a struct with these fields, as if it were a literal.
@@ -79,25 +72,7 @@ impl Evaluator {
             .into_iter()
             .map(|(name, v)| (self.string_label(&name), self.data_scalar(v)))
             .collect();
-        let item = Item::Expr(self.data_struct(&fields));
-        let mut v = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        v.conjuncts.push(Conjunct {
-            item,
-            env: EnvId::NONE,
-            info: CloseInfo::default(),
-        });
-        Val::bare(Data::Vertex(self.new_vertex(v)))
-    }
-}
-
-impl Editor<'_> {
-    /// Returns the errors below a vertex if they are structural cycles. A reference to such a
-    /// vertex fails.
-    fn structural_beneath(&self, v: VId) -> ErrId {
-        let e = self.ev.vertices[v].child_errors();
-        if e.is_some() && self.ev.errors.code(e) == Code::Structural {
-            return e;
-        }
-        ErrId::NONE
+        let literal = self.data_struct(&fields);
+        Val::of(self.new_root([Conjunct::new(literal, EnvId::NONE)]))
     }
 }

@@ -3,11 +3,10 @@
 use super::Editor;
 use crate::eval::Evaluator;
 use crate::eval::lower::package::PackageId;
-use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Expr, Run, XId};
 use crate::eval::model::value::Val;
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, VId, Vertex};
+use crate::eval::model::vertex::{Conjunct, EnvId};
 use crate::syntax::source::Pos;
 
 /// A value at a path of a package.
@@ -75,31 +74,24 @@ impl Editor<'_> {
     /// Gives a package a new root, built from its files and fills. It is evaluated on demand.
     pub(super) fn evaluate_again(&mut self, package: PackageId) {
         let old = self.ev.root(package);
-        let files: Vec<Conjunct> = self.ev.vertices[old]
+        let mut files: Vec<Conjunct> = self.ev.vertices[old]
             .conjuncts
             .iter()
             .copied()
             .filter(|c| !self.is_filled(c))
             .collect();
-        let mut root = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        root.conjuncts = files.into();
         for f in self.ev.fills.clone() {
             if f.package == package {
                 let x = f.path.iter().rev().fold(f.value, |value, label| {
                     let s = self.ev.program.made_struct(&[(*label, value)], true);
                     self.ev.program.add_made(Expr::Struct(s), Pos::NONE)
                 });
-                let (env, info) = (EnvId::NONE, CloseInfo::default());
-                root.conjuncts.push(Conjunct {
-                    item: Item::Expr(x),
-                    env,
-                    info,
-                });
+                files.push(Conjunct::new(x, EnvId::NONE));
             }
         }
-        let root = self.ev.new_vertex(root);
+        let root = self.ev.new_root(files);
         self.ev.packages[package.0 as usize].root = root;
-        self.ev.caches.lets.clear();
+        self.ev.caches.forget_values();
     }
 
     fn is_filled(&self, c: &Conjunct) -> bool {

@@ -188,7 +188,7 @@ impl<'a> Search<'a> {
 impl Program {
     /// Adds the direct subexpressions of an expression to `out`, including the members of a
     /// literal. An absent one is `XId::NONE`.
-    fn push_parts(&self, x: XId, out: &mut Vec<XId>) {
+    pub(crate) fn push_parts(&self, x: XId, out: &mut Vec<XId>) {
         match self.expr(x) {
             Expr::Struct(s) => {
                 for d in self.struct_decls(s) {

@@ -10,13 +10,12 @@ use rustc_hash::FxHashSet;
 use super::Editor;
 use crate::eval::Evaluator;
 use crate::eval::lower::package::PackageId;
-use crate::eval::model::kind::{ArcType, Kind};
+use crate::eval::model::kind::Kind;
 use crate::eval::model::label::{Label, LabelKind};
-use crate::eval::model::program::{Elem, Expr, Run, XId};
+use crate::eval::model::program::XId;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, Status, VId, Vertex};
+use crate::eval::model::vertex::{Conjunct, EnvId, Stage, VId};
 use crate::eval::view::View;
-use crate::syntax::source::Pos;
 
 /// The values that were filled into vertices of a package.
 #[derive(Clone, Debug, Default)]
@@ -42,24 +41,23 @@ impl Evaluator {
 
     /// Returns true if a vertex was not evaluated since it was created or reset.
     pub fn is_untouched(&self, v: VId) -> bool {
-        let x = &self.vertices[v];
-        x.status == Status::Unprocessed && !x.state.is_some()
+        self.vertices[v].stage == Stage::Untouched
     }
 
     /// Makes [`Evaluator::take_touched`] report an untouched vertex when its evaluation begins. A
     /// reset ends the watch.
     pub fn watch(&mut self, v: VId) {
-        self.vertices[v].set_is_watched(true);
+        self.vertices[v].is_watched = true;
     }
 
     /// Returns the watched vertices whose evaluation began since the last call.
     pub fn take_touched(&mut self) -> Vec<VId> {
-        self.vertices.take_touched()
+        std::mem::take(&mut self.vertices.touched)
     }
 
     /// Finishes the evaluation of a vertex if it has begun, as a reset does first.
     pub fn finish_unit(&mut self, v: VId) {
-        if self.vertices[v].state.is_some() {
+        if !self.is_untouched(v) {
             self.finalize(v);
         }
     }
@@ -77,105 +75,45 @@ impl Evaluator {
             return false;
         };
         self.finish_unit(v);
-        self.editor().discard_below(v);
-        self.scheduler().free_state(v);
-        let old = &self.vertices[v];
-        let mut fresh = Vertex::new(old.parent, old.label, old.arc);
-        fresh.set_multi_let(old.multi_let());
-        fresh.set_dynamic(old.dynamic());
-        let kept = old.conjuncts.iter().copied();
-        fresh.conjuncts = kept
-            .filter(|c| !units.made.contains(&self.program.conjunct_expr(c)))
-            .collect();
-        for fill in fills {
-            units.made.insert(fill.value);
-            let x = fill.below.iter().rev().fold(fill.value, |x, label| {
-                self.editor().around(units, *label, x)
-            });
-            let (env, info) = (EnvId::NONE, CloseInfo::default());
-            fresh.conjuncts.push(Conjunct {
-                item: Item::Expr(x),
-                env,
-                info,
-            });
-        }
-        self.vertices[v] = fresh;
-        self.caches.lets.clear();
+        self.vertices.push_owned(v, &mut self.discarded);
+        self.vertices.reset(v);
+        self.vertices[v].conjuncts = self.editor().refilled(units, v, fills).into();
+        self.caches.forget_values();
+        self.has_resets = true;
         true
     }
 
     /// Frees the vertices that resets have dropped. Call it after all their readers are reset too.
     pub fn recycle(&mut self) {
-        let mut discarded = std::mem::take(&mut self.discarded);
-        discarded.sort_unstable();
-        discarded.dedup();
-        for v in discarded {
-            self.scheduler().free_state(v);
-            self.vertices.remove(v);
+        for v in std::mem::take(&mut self.discarded) {
+            self.vertices.remove_tree(v);
         }
     }
 
     /// Restarts the whole package with a new root, and replaces all earlier fills with these.
     pub fn restart(&mut self, units: &mut Units, package: PackageId, fills: &[UnitFill]) {
-        let old = self.vertices[self.root(package)].conjuncts.clone();
-        let mut root = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        let written = |c: &Conjunct| !units.made.contains(&self.program.conjunct_expr(c));
-        root.conjuncts = old.into_iter().filter(written).collect();
-        for fill in fills {
-            units.made.insert(fill.value);
-            let x = fill.below.iter().rev().fold(fill.value, |x, label| {
-                self.editor().around(units, *label, x)
-            });
-            let (env, info) = (EnvId::NONE, CloseInfo::default());
-            root.conjuncts.push(Conjunct {
-                item: Item::Expr(x),
-                env,
-                info,
-            });
-        }
-        let root = self.new_vertex(root);
-        self.packages[package.0 as usize].root = root;
-        self.caches.lets.clear();
+        let old = self.root(package);
+        let conjuncts = self.editor().refilled(units, old, fills);
+        self.packages[package.0 as usize].root = self.new_root(conjuncts);
+        self.caches.forget_values();
     }
 }
 
 impl Editor<'_> {
-    /// Frees a vertex and everything that only it owns. Nothing may point to it any more.
-    pub(crate) fn forget(&mut self, v: VId) {
-        let before = std::mem::take(&mut self.ev.discarded);
-        self.discard_below(v);
-        self.ev.discarded.push(v);
-        self.ev.recycle();
-        self.ev.discarded = before;
-    }
-
-    /// Marks as discarded what only this vertex owns: its fields, its pattern constraints and the
-    /// copies for its alternatives.
-    fn discard_below(&mut self, v: VId) {
-        let mut list = vec![v];
-        while let Some(v) = list.pop() {
-            let x = &self.ev.vertices[v];
-            let start = list.len();
-            let own = |a: &VId| self.ev.vertices[*a].parent == v;
-            list.extend(x.arcs.iter().copied().filter(own));
-            list.extend(x.patterns().iter().map(|p| p.constraint));
-            let tried = |w: VId| {
-                let w = &self.ev.vertices[w];
-                w.is_disjunct() && w.parent == x.parent && w.label == x.label
-            };
-            match x.base.data {
-                Data::Vertex(w) if tried(w) => list.push(w),
-                Data::Disj(d) => {
-                    let values = &self.ev.disjunction(d).values;
-                    list.extend(values.iter().filter_map(|val| match val.data {
-                        Data::Vertex(w) if tried(w) => Some(w),
-                        _ => None,
-                    }));
-                }
-                _ => {}
-            }
-            self.ev.discarded.extend_from_slice(&list[start..]);
+    /// Returns the conjuncts of a vertex, with these fills in place of the earlier ones.
+    fn refilled(&mut self, units: &mut Units, v: VId, fills: &[UnitFill]) -> Vec<Conjunct> {
+        let mut conjuncts = self.ev.conjuncts(v).to_vec();
+        conjuncts.retain(|c| !units.made.contains(&self.ev.program.conjunct_expr(c)));
+        for fill in fills {
+            units.made.insert(fill.value);
+            let x = fill
+                .below
+                .iter()
+                .rev()
+                .fold(fill.value, |x, label| self.around(units, *label, x));
+            conjuncts.push(Conjunct::new(x, EnvId::NONE));
         }
+        conjuncts
     }
 
     fn around(&mut self, units: &mut Units, label: Label, x: XId) -> XId {
@@ -183,23 +121,12 @@ impl Editor<'_> {
             let top = self.ev.data_scalar(Val::bare(Data::Kind(Kind::TOP)));
             let mut items = vec![top; label.index()];
             items.push(x);
-            self.open_list(&items)
+            self.ev.data_open_list(&items)
         } else {
             self.ev.data_struct(&[(label, x)])
         };
         units.made.insert(outer);
         outer
-    }
-
-    fn open_list(&mut self, items: &[XId]) -> XId {
-        let program = &mut self.ev.program;
-        let run = Run {
-            start: program.elems.len() as u32,
-            len: items.len() as u32 + 1,
-        };
-        program.elems.extend(items.iter().map(|x| Elem::Expr(*x)));
-        program.elems.push(Elem::Ellipsis(XId::NONE, Pos::NONE));
-        program.add_made(Expr::List(run), Pos::NONE)
     }
 }
 
@@ -211,7 +138,7 @@ impl View<'_> {
             if matches!(self.ev.vertices[v].base.data, Data::Vertex(_)) {
                 return None;
             }
-            v = self.ev.vertices.arc_raw(v, *label)?;
+            v = self.ev.vertices.field(v, *label)?;
         }
         Some(v)
     }

@@ -131,11 +131,11 @@ impl Lowerer<'_> {
             no_path: true,
             cause: Vec::new(),
         };
-        let m = self.e.reporter().push_message(m);
+        let m = self.e.errors.add_message(m);
         let e = self
             .e
-            .reporter()
-            .error_at(Code::Literal, m, crate::eval::model::vertex::VId::NONE);
+            .errors
+            .of_message(Code::Literal, m, crate::eval::model::vertex::VId::NONE);
         self.val(Data::Err(e), x)
     }
 

@@ -344,7 +344,7 @@ impl Lowerer<'_> {
             }
             return self.add(Expr::ValueRef { up: 1, label: own }, pos, x);
         }
-        match self.e.expressions().predeclared(&text, pos) {
+        match self.e.predeclared(&text, pos) {
             Some(v) => {
                 if let Some(x) = self.too_new(v, pos) {
                     return x;

@@ -7,12 +7,12 @@ use rustc_hash::FxHashMap;
 use super::{Loader, Surroundings};
 use crate::eval::Evaluator;
 use crate::eval::library::Item as LibItem;
-use crate::eval::model::error::{Bottom, MsgId};
-use crate::eval::model::kind::{ArcType, Code};
-use crate::eval::model::label::Label;
+use crate::eval::model::error::{Bottom, ErrId, MsgId};
+use crate::eval::model::kind::Code;
+use crate::eval::model::notes::WaitId;
 use crate::eval::model::program::{Expr, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, Status, VId, Vertex};
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
 use crate::eval::view::View;
 use crate::syntax::parser::{Options, parse_expr};
 use crate::syntax::source::Pos;
@@ -63,7 +63,7 @@ impl Evaluator {
             self.loader()
                 .top_labels(tree, &source.id, &mut around.fields);
         }
-        let mut root = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
+        let mut files = Vec::new();
         let mut errors = Vec::new();
         for (i, tree) in source.files.iter().enumerate() {
             let mut inject: FxHashMap<DeclId, Vec<Val>> = FxHashMap::default();
@@ -72,17 +72,12 @@ impl Evaluator {
             }
             let (x, mut errs) = self.loader().lower_file(tree.clone(), &around, &inject);
             errors.append(&mut errs);
-            let (env, info) = (EnvId::NONE, CloseInfo::default());
-            root.conjuncts.push(Conjunct {
-                item: Item::Expr(x),
-                env,
-                info,
-            });
+            files.push(Conjunct::new(x, EnvId::NONE));
         }
         if !errors.is_empty() {
             return Err(errors);
         }
-        let root = self.new_vertex(root);
+        let root = self.new_root(files);
         self.packages.push(Loaded {
             id: around.id,
             root,
@@ -108,50 +103,22 @@ impl Evaluator {
     pub fn eval_in(&mut self, p: PackageId, tree: Arc<Tree>) -> Result<VId, Vec<MsgId>> {
         let root = self.root(p);
         let x = self.loader().lower_in(p, root, tree)?;
-        let env = self.new_env(EnvId::NONE, root);
-        let mut v = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        v.conjuncts.push(Conjunct {
-            item: Item::Expr(x),
-            env,
-            info: CloseInfo::default(),
-        });
-        Ok(self.new_vertex(v))
+        let env = self.new_env(EnvId::NONE, self.chosen(root));
+        Ok(self.new_root([Conjunct::new(x, env)]))
     }
 }
 
 impl Loader<'_> {
     /// Creates the table entries for the constant IDs, such as `ErrId::CYCLE`.
     pub(crate) fn reserve(&mut self) {
-        let none = |code| Bottom {
-            code,
-            messages: Vec::new(),
-            node: VId::NONE,
-            has_recursive: false,
-            child_error: false,
-            close_check: false,
-            list: false,
-        };
-        let first = self.ev.message_at(Pos::NONE, "no error", vec![]);
-        debug_assert_eq!(first.i(), 0);
-        self.ev.reporter().push_error(none(Code::Eval));
-        let m = self.ev.message_at(Pos::NONE, "cycle error", vec![]);
-        self.ev.reporter().push_error(Bottom {
-            messages: vec![m],
-            ..none(Code::Cycle)
-        });
-        let m = self.ev.message_at(Pos::NONE, "no sharing", vec![]);
-        self.ev.reporter().push_error(Bottom {
-            messages: vec![m],
-            ..none(Code::Eval)
-        });
-        let mut empty = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        empty.status = Status::Finalized;
-        let empty = self.ev.new_vertex(empty);
-        debug_assert_eq!(empty, VId::EMPTY);
-    }
-
-    pub(crate) fn package_root(&mut self, p: u32) -> VId {
-        self.ev.packages[p as usize].root
+        self.ev.message_at(Pos::NONE, "no error", vec![]);
+        self.ev
+            .errors
+            .add(Bottom::new(Code::Eval, Vec::new(), VId::NONE), WaitId::NONE);
+        let cycle = self
+            .ev
+            .errf_at(Code::Cycle, Pos::NONE, "cycle error", vec![]);
+        debug_assert_eq!(cycle, ErrId::CYCLE);
     }
 
     /// Returns the root of a standard package, or `VId::NONE` if there is none with this path.
@@ -184,17 +151,11 @@ impl Loader<'_> {
         if !p.source.is_empty() {
             items.push(self.snippet(p.path, p.source));
         }
-        let mut v = Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
-        let (env, info) = (EnvId::NONE, CloseInfo::default());
-        v.conjuncts = items
-            .into_iter()
-            .map(|x| Conjunct {
-                item: Item::Expr(x),
-                env,
-                info,
-            })
-            .collect();
-        self.ev.new_vertex(v)
+        let root = self
+            .ev
+            .new_root(items.into_iter().map(|x| Conjunct::new(x, EnvId::NONE)));
+        self.ev.eval_fields(root);
+        root
     }
 
     /// Lowers CUE source of the library, once. Messages use `name` as its file name. If `name` is

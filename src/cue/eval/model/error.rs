@@ -1,6 +1,4 @@
-//! Errors as data. The text of a message is only built when it is printed.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! Errors and their messages. A message keeps its arguments, and becomes text only when it is shown.
 
 use super::kind::{Code, Kind};
 use super::label::Label;
@@ -14,6 +12,21 @@ ids! {
     ErrId,
     /// A message of an error; 0 is none.
     MsgId,
+}
+
+impl ErrId {
+    /// The error of a value that is asked for while it is being worked out.
+    pub(crate) const CYCLE: ErrId = ErrId(1);
+
+    /// Returns true if there is an error.
+    pub fn is_some_pub(self) -> bool {
+        self.is_some()
+    }
+
+    /// Returns `Ok` if there is no error.
+    pub(crate) fn into_result(self) -> Result<(), ErrId> {
+        if self.is_some() { Err(self) } else { Ok(()) }
+    }
 }
 
 /// An argument of a message.
@@ -45,6 +58,40 @@ pub enum Arg {
     Parts(Box<[Arg]>),
 }
 
+/// A value that can be the argument of a message.
+pub(crate) trait IntoArg {
+    fn into_arg(self) -> Arg;
+}
+
+macro_rules! into_arg {
+    ($($type:ty => $convert:expr,)*) => { $(
+        impl IntoArg for $type {
+            fn into_arg(self) -> Arg {
+                $convert(self)
+            }
+        }
+    )* };
+}
+
+into_arg! {
+    Arg => std::convert::identity,
+    Val => Arg::Val,
+    XId => Arg::Expr,
+    Label => Arg::Label,
+    Kind => Arg::Kind,
+    Op => Arg::Op,
+    FuncId => Arg::Func,
+    ErrId => Arg::Err,
+    usize => |count| Arg::Int(count as i64),
+    &str => |text: &str| Arg::Text(text.into()),
+}
+
+/// Makes the arguments of a message from values, expressions, labels, kinds, counts and texts.
+macro_rules! args {
+    ($($value:expr),* $(,)?) => { vec![$(crate::eval::model::error::IntoArg::into_arg($value)),*] };
+}
+pub(crate) use args;
+
 /// One message. Its template has `{}` for each argument.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Message {
@@ -64,6 +111,12 @@ pub struct Message {
     pub cause: Vec<MsgId>,
 }
 
+impl Message {
+    pub(crate) fn list_bytes(&self) -> usize {
+        size_of_val(&self.args[..]) + size_of_val(&self.more[..]) + size_of_val(&self.path[..])
+    }
+}
+
 /// An error, which the CUE specification calls bottom.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Bottom {
@@ -79,35 +132,24 @@ pub struct Bottom {
     pub child_error: bool,
     /// True if the error is "field not allowed".
     pub close_check: bool,
-    /// True if it combines several errors, even if they were equal.
+    /// True if it combines several errors.
     pub list: bool,
 }
 
-impl Message {
-    /// Returns the bytes of its lists.
-    pub(crate) fn list_bytes(&self) -> usize {
-        self.args.capacity() * size_of::<Arg>()
-            + self.more.capacity() * size_of::<Pos>()
-            + self.path.capacity() * size_of::<Label>()
-            + self.cause.capacity() * size_of::<MsgId>()
-    }
-}
-
 impl Bottom {
-    /// Returns the bytes of its messages.
-    pub(crate) fn list_bytes(&self) -> usize {
-        self.messages.capacity() * size_of::<MsgId>()
+    pub(crate) fn new(code: Code, messages: Vec<MsgId>, node: VId) -> Self {
+        Self {
+            code,
+            list: messages.len() > 1,
+            messages,
+            node,
+            has_recursive: false,
+            child_error: false,
+            close_check: false,
+        }
     }
-}
 
-impl ErrId {
-    /// The mark of a vertex that is being evaluated.
-    pub(crate) const CYCLE: ErrId = ErrId(1);
-    /// The value of `__no_sharing`.
-    pub(crate) const NO_SHARING: ErrId = ErrId(2);
-
-    /// Returns true if there is an error.
-    pub fn is_some_pub(self) -> bool {
-        self.0 != 0
+    pub(crate) fn list_bytes(&self) -> usize {
+        size_of_val(&self.messages[..])
     }
 }

@@ -99,6 +99,8 @@ pub(crate) struct Notes {
     pub(crate) writes: ThinVec<PendingWrite>,
     /// The comprehensions of the vertex that were decided.
     pub(crate) decided: ThinVec<Undecided>,
+    /// The parts of the vertex that were left undecided.
+    pub(crate) undecided: ThinVec<Undecided>,
     /// The nodes that the vertex stands for.
     pub(crate) nodes: SmallVec<[NodeNote; 1]>,
     /// The addresses of the values that the vertex is a copy of.

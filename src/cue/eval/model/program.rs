@@ -16,7 +16,9 @@ macro_rules! ids {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => { $(
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug, Default)]
+        #[allow(unreachable_pub, reason = "some ids are private to the crate")]
         pub struct $name(pub(crate) u32);
+        #[allow(unreachable_pub, reason = "some ids are private to the crate")]
         impl $name {
             #[allow(dead_code, reason = "all ids have the same two helpers")]
             pub(crate) const NONE: $name = $name(0);
@@ -332,6 +334,8 @@ pub struct Program {
     decl_origin: Origins,
     /// The literal that each declaration is a member of.
     decl_struct: Vec<SId>,
+    /// The value of each `let`, by its label.
+    lets: rustc_hash::FxHashMap<Label, XId>,
     pub(crate) structs: Vec<StructLit>,
     pub(crate) comprehensions: Vec<Comprehension>,
     pub(crate) decl_lists: Vec<DId>,
@@ -516,6 +520,9 @@ impl Program {
     }
 
     pub(crate) fn add_decl(&mut self, decl: Decl, pos: Pos, origin: Origin<tree::DeclId>) -> DId {
+        if let Decl::Let { label, value, .. } = decl {
+            self.lets.insert(label, value);
+        }
         self.decls.push(decl);
         self.decl_pos.push(pos);
         self.decl_origin

@@ -150,15 +150,39 @@ pub struct Validator {
     pub args: Vec<Val>,
 }
 
-/// The degree to which a value is concrete.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Concreteness {
-    Bottom,
-    Concrete,
-    Constraint,
-    Type,
-    Any,
-}
-
 /// A compiled regular expression.
 pub type Matcher = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
+
+impl Val {
+    #[inline]
+    pub(crate) fn of(v: VId) -> Val {
+        Val::bare(Data::Vertex(v))
+    }
+
+    pub(crate) fn error(error: ErrId) -> Val {
+        Val::bare(Data::Err(error))
+    }
+
+    #[inline]
+    pub(crate) fn vertex(self) -> Option<VId> {
+        match self.data {
+            Data::Vertex(v) => Some(v),
+            _ => None,
+        }
+    }
+
+    /// Returns true for a concrete value that has no parts.
+    #[inline]
+    pub(crate) fn is_atom(self) -> bool {
+        matches!(
+            self.data,
+            Data::Null
+                | Data::Bool(_)
+                | Data::Int(_)
+                | Data::Num(_)
+                | Data::Str(_)
+                | Data::Bytes(_)
+                | Data::Func(_)
+        )
+    }
+}

@@ -1,20 +1,16 @@
-//! The value tree: vertices, their conjuncts, and the frames in which names are looked up.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
-
-pub(crate) mod index;
+//! The nodes of the value tree, and the conjuncts that they are made of.
 
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 use thin_vec::ThinVec;
 
-use super::error::ErrId;
-use super::kind::ArcType;
+use super::history::{MarkId, PlaceId};
+use super::key::Key;
+use super::kind::{ArcType, Kind};
 use super::label::Label;
-use super::program::{DId, Program, SId, XId, ids};
-use super::value::Val;
-use crate::eval::model::notes::{Notes, Undecided};
-use index::ConjunctIndex;
+use super::notes::{Notes, Undecided};
+use super::program::{DId, SId, XId, ids};
+use super::value::{Data, Val};
 
 ids! {
     /// A vertex of the value tree; 0 is none.
@@ -26,13 +22,8 @@ ids! {
     RefId,
     /// The working state of a vertex. 0 is none.
     NId,
-    /// A task; 0 is none.
+    /// One run of a step; 0 is none.
     TId,
-}
-
-impl VId {
-    /// The finished vertex without a value, which stands in for one that does not exist.
-    pub(crate) const EMPTY: VId = VId(1);
 }
 
 /// A frame of an environment.
@@ -48,29 +39,18 @@ pub struct Env {
     pub run: u32,
 }
 
-/// Says whether a conjunct came through a cycle.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub(crate) enum Cyclic {
-    #[default]
-    No,
-    Optional,
-    Maybe,
-    Yes,
-}
-
-/// The history of a conjunct: its groups, for closedness, and its references, for cycle detection.
+/// The history of a conjunct, which decides closedness, cycles and the order of fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct CloseInfo {
-    pub(crate) def: u32,
-    pub(crate) embed: u32,
-    pub(crate) outer: u32,
-    pub(crate) refs: RefId,
-    pub(crate) cycle: Cyclic,
-    pub(crate) from_embed: bool,
+    pub(crate) marks: MarkId,
+    pub(crate) trail: RefId,
+    pub(crate) place: PlaceId,
+    /// The number of the choice in whose alternative the conjunct stands, from 1. Otherwise 0.
+    pub(crate) within: u16,
+    /// True if the conjunct came through a definition.
     pub(crate) from_def: bool,
-    pub(crate) top_def: bool,
-    pub(crate) opened: bool,
-    pub(crate) conjunct_opened: bool,
+    /// True if the conjunct is a vertex of which only the data counts.
+    pub(crate) is_data: bool,
 }
 
 /// The content of a conjunct.
@@ -91,8 +71,35 @@ pub struct Conjunct {
     pub item: Item,
     /// The frame its names are looked up in.
     pub env: EnvId,
-    /// Its groups and references.
+    /// Its history.
     pub info: CloseInfo,
+}
+
+impl Conjunct {
+    pub(crate) fn new(x: XId, env: EnvId) -> Self {
+        Self {
+            item: Item::Expr(x),
+            env,
+            info: CloseInfo::default(),
+        }
+    }
+
+    pub(crate) fn of_value(value: Val) -> Self {
+        Self {
+            item: Item::Val(value),
+            env: EnvId::NONE,
+            info: CloseInfo::default(),
+        }
+    }
+
+    /// Returns a part of this conjunct, which has the same frame and history.
+    #[inline]
+    pub(crate) fn part(self, x: XId) -> Self {
+        Self {
+            item: Item::Expr(x),
+            ..self
+        }
+    }
 }
 
 /// A reference through which a conjunct came.
@@ -100,11 +107,13 @@ pub struct Conjunct {
 pub struct RefNode {
     /// The reference.
     pub expr: XId,
-    pub(crate) arc: VId,
-    pub(crate) node: VId,
     /// The step before.
     pub next: RefId,
-    pub(crate) depth: u32,
+    pub(crate) target: Key,
+    /// The vertex that the target was copied into.
+    pub(crate) copy: VId,
+    /// True if the target was on the trail already, or is an ancestor of the copy.
+    pub(crate) repeats: bool,
 }
 
 /// A struct literal that contributed to a vertex.
@@ -127,253 +136,205 @@ pub struct Pattern {
     pub constraint: VId,
 }
 
-/// The progress of a vertex.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub(crate) enum Status {
-    #[default]
-    Unprocessed,
-    Evaluating,
-    Finalized,
+/// One use of a struct or list literal in a vertex.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Literal {
+    pub(crate) x: XId,
+    /// The literal's own frame.
+    pub(crate) env: EnvId,
+    /// The history that the literal gives to its fields.
+    pub(crate) info: CloseInfo,
+    pub(crate) has_ellipsis: bool,
 }
 
-/// A node of the value tree. There are many, so fields that few of them need are boxed in `rare`.
+/// How a vertex belongs to its parent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Role {
+    /// A field or an element, which gets its conjuncts from the parent.
+    Field,
+    /// A root or a second version of a field. It has a path, but gets nothing from the parent.
+    Apart,
+    /// An operand or a `let`, which has no path. The parent is the struct in which it is written.
+    Operand,
+}
+
+/// How much of a vertex is final.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Stage {
+    Untouched,
+    Begun,
+    /// No step is left that could write to the vertex.
+    Settled,
+    /// The value is final, with everything below it.
+    Finished,
+}
+
+/// A node of the value tree.
 #[derive(Clone, Debug)]
 pub struct Vertex {
+    pub(crate) key: Key,
     pub(crate) parent: VId,
     pub(crate) label: Label,
-    pub(crate) base: Val,
-    pub(crate) state: NId,
-    pub(crate) underlying: VId,
     pub(crate) arc: ArcType,
-    pub(crate) status: Status,
-    marks: u16,
+    pub(crate) role: Role,
+    pub(crate) stage: Stage,
+    pub(crate) depth: u32,
+    /// For a trial, the vertex whose alternatives are tried.
+    pub(crate) owner: VId,
+    pub(crate) has_choices: bool,
+    pub(crate) is_closed: bool,
+    pub(crate) is_watched: bool,
+    /// The kinds that the conjuncts so far have in common.
+    pub(crate) kind: Kind,
+    /// The value without the fields, as it was when it was last asked for.
+    pub(crate) base: Val,
+    /// The number of the parent's patterns that were matched against the label.
+    pub(crate) matched: u32,
+    pub(crate) work: NId,
+    pub(crate) conjuncts: SmallVec<[Conjunct; 1]>,
     pub(crate) arcs: ThinVec<VId>,
-    pub(crate) structs: ThinVec<StructInfo>,
-    pub(crate) conjuncts: Conjuncts,
-    rare: Option<Box<Rare>>,
-}
-
-#[cfg(target_pointer_width = "64")]
-const _: () = assert!(size_of::<Vertex>() == 104);
-
-/// The fields that few vertices need.
-#[derive(Clone, Debug, Default)]
-struct Rare {
-    conjunct_index: Option<Box<ConjunctIndex>>,
-    patterns: Vec<Pattern>,
-    index: Option<Box<Index>>,
-    child_errors: ErrId,
-    undecided: Vec<Undecided>,
+    body: Option<Box<Body>>,
     notes: Option<Box<Notes>>,
 }
 
-/// The arcs of a vertex by label.
-pub(crate) type Index = FxHashMap<Label, VId>;
-
-/// The conjuncts of a vertex. There is usually one.
-pub(crate) type Conjuncts = SmallVec<[Conjunct; 1]>;
-
-macro_rules! marks {
-    ($($(#[$doc:meta])* $name:ident $set:ident $bit:literal;)*) => {
-        impl Vertex { $(
-            $(#[$doc])*
-            pub(crate) fn $name(&self) -> bool {
-                self.marks & 1 << $bit != 0
-            }
-            pub(crate) fn $set(&mut self, set: bool) {
-                self.marks = self.marks & !(1 << $bit) | u16::from(set) << $bit;
-            }
-        )* }
-    };
-}
-
-marks! {
-    is_data set_is_data 0;
-    closed_recursive set_closed_recursive 1;
-    closed_here set_closed_here 2;
-    opened_shared set_opened_shared 3;
-    has_ellipsis set_has_ellipsis 4;
-    multi_let set_multi_let 5;
-    dynamic set_dynamic 6;
-    is_pattern set_is_pattern 7;
-    non_rooted set_non_rooted 8;
-    anonymous set_anonymous 9;
-    is_disjunct set_is_disjunct 10;
-    is_shared set_is_shared 11;
-    /// True if it has inherited the closedness of its parent.
-    placed set_placed 12;
-    /// True if it was finished without working state.
-    is_leaf set_is_leaf 13;
-    /// True if the start of its evaluation is reported.
-    is_watched set_is_watched 14;
-}
-
-/// Adds to a list that usually has one or two entries. It grows exactly, because there are many
-/// such lists.
-pub(crate) fn push_few<T>(list: &mut ThinVec<T>, item: T) {
-    if list.len() == list.capacity() && list.len() < 2 {
-        list.reserve_exact(1);
-    }
-    list.push(item);
-}
-
-/// Returns the bytes that a list has allocated.
-pub(crate) fn allocated_bytes<T>(list: &ThinVec<T>) -> usize {
-    match list.capacity() {
-        0 => 0,
-        heap_bytes => size_of::<usize>() * 2 + heap_bytes * size_of::<T>(),
-    }
+/// The parts of a vertex that only structs and lists have.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Body {
+    pub(crate) literals: ThinVec<Literal>,
+    pub(crate) structs: ThinVec<StructInfo>,
+    pub(crate) patterns: ThinVec<Pattern>,
+    /// The fields by label, if there are many.
+    pub(crate) index: Option<Box<FxHashMap<Label, VId>>>,
+    /// The operands that are written in the vertex. They are freed with it.
+    pub(crate) operands: ThinVec<VId>,
+    /// The literals at or above the vertex that a definition closes by being embedded in them.
+    pub(crate) closed_hosts: ThinVec<Key>,
+    /// The seals that a validator lifts, here and below.
+    pub(crate) lifted: ThinVec<Key>,
+    /// The number of literals from which `closed_hosts` was worked out.
+    pub(crate) sealed_literals: u32,
+    /// True if the fields are in the order of the text.
+    pub(crate) is_sorted: bool,
 }
 
 impl Vertex {
-    /// Returns the bytes of its lists.
-    pub(crate) fn list_bytes(&self) -> usize {
-        let rare = self.rare.as_ref().map_or(0, |r| {
-            let index = r.index.as_ref().map_or(0, |i| i.capacity());
-            let conjunct_index = r.conjunct_index.as_ref().map_or(0, |p| p.heap_bytes());
-            conjunct_index
-                + size_of::<Rare>()
-                + r.patterns.capacity() * size_of::<Pattern>()
-                + r.undecided.capacity() * size_of::<Undecided>()
-                + index * size_of::<(Label, VId)>()
-        });
-        let conjuncts = if self.conjuncts.spilled() {
-            self.conjuncts.capacity() * size_of::<Conjunct>()
-        } else {
-            0
-        };
-        allocated_bytes(&self.arcs) + allocated_bytes(&self.structs) + conjuncts + rare
-    }
-
-    pub(crate) fn new(parent: VId, label: Label, arc: ArcType) -> Vertex {
-        Vertex {
+    pub(crate) fn new(parent: VId, label: Label, role: Role) -> Self {
+        Self {
+            key: Key::NONE,
             parent,
             label,
+            arc: ArcType::Member,
+            role,
+            stage: Stage::Untouched,
+            depth: 0,
+            owner: VId::NONE,
+            has_choices: false,
+            is_closed: false,
+            is_watched: false,
+            kind: Kind::TOP,
             base: Val::UNSET,
-            state: NId::NONE,
-            underlying: VId::NONE,
-            arc,
-            status: Status::Unprocessed,
-            marks: 0,
+            matched: 0,
+            work: NId::NONE,
+            conjuncts: SmallVec::new(),
             arcs: ThinVec::new(),
-            structs: ThinVec::new(),
-            conjuncts: Conjuncts::new(),
-            rare: None,
+            body: None,
+            notes: None,
         }
     }
 
-    pub(crate) fn rooted(&self) -> bool {
-        !self.non_rooted() && !self.label.is_let() && !self.dynamic()
-    }
-
-    fn rare_mut(&mut self) -> &mut Rare {
-        self.rare.get_or_insert_default()
-    }
-
-    /// Takes the index of conjuncts, or creates one.
-    pub(crate) fn take_conjunct_index(&mut self) -> Box<ConjunctIndex> {
-        self.rare_mut().conjunct_index.take().unwrap_or_default()
-    }
-
-    pub(crate) fn set_conjunct_index(&mut self, conjunct_index: Box<ConjunctIndex>) {
-        self.rare_mut().conjunct_index = Some(conjunct_index);
-    }
-
-    /// Drops the index of conjuncts, because they are about to be replaced.
-    pub(crate) fn drop_conjunct_index(&mut self) {
-        if let Some(rare) = &mut self.rare {
-            rare.conjunct_index = None;
+    /// Returns the vertex as it was before its evaluation.
+    pub(crate) fn unevaluated(&self) -> Self {
+        Self {
+            key: self.key,
+            arc: self.arc,
+            depth: self.depth,
+            matched: self.matched,
+            conjuncts: self.conjuncts.clone(),
+            ..Self::new(self.parent, self.label, self.role)
         }
     }
 
+    /// Returns a copy that keeps the present value, and has the same vertices as its fields.
+    pub(crate) fn frozen(&self) -> Self {
+        Self {
+            stage: Stage::Finished,
+            work: NId::NONE,
+            ..self.clone()
+        }
+    }
+
+    #[inline]
+    pub(crate) fn is_finished(&self) -> bool {
+        self.stage == Stage::Finished
+    }
+
+    /// Returns true for a lone reference, which points at its target.
+    #[inline]
+    pub(crate) fn is_shared(&self) -> bool {
+        matches!(self.base.data, Data::Vertex(_)) && !self.has_choices
+    }
+
+    /// Returns true for a field or an element that is part of the data.
+    #[inline]
+    pub(crate) fn is_data(&self) -> bool {
+        self.arc == ArcType::Member && self.label.is_regular()
+    }
+
+    #[inline]
+    pub(crate) fn body(&self) -> Option<&Body> {
+        self.body.as_deref()
+    }
+
+    #[inline]
+    pub(crate) fn body_mut(&mut self) -> &mut Body {
+        self.body.get_or_insert_default()
+    }
+
+    #[inline]
+    pub(crate) fn literals(&self) -> &[Literal] {
+        self.body().map_or(&[], |body| &body.literals)
+    }
+
+    #[inline]
+    pub(crate) fn structs(&self) -> &[StructInfo] {
+        self.body().map_or(&[], |body| &body.structs)
+    }
+
+    #[inline]
     pub(crate) fn patterns(&self) -> &[Pattern] {
-        self.rare.as_ref().map_or(&[], |r| &r.patterns)
+        self.body().map_or(&[], |body| &body.patterns)
     }
 
-    pub(crate) fn patterns_mut(&mut self) -> &mut Vec<Pattern> {
-        &mut self.rare_mut().patterns
+    pub(crate) fn has_ellipsis(&self) -> bool {
+        self.literals().iter().any(|literal| literal.has_ellipsis)
     }
 
-    pub(crate) fn take_patterns(&mut self) -> Vec<Pattern> {
-        self.rare
-            .as_mut()
-            .map(|r| std::mem::take(&mut r.patterns))
-            .unwrap_or_default()
-    }
-
-    pub(crate) fn index(&self) -> Option<&Index> {
-        self.rare.as_ref()?.index.as_deref()
-    }
-
-    pub(crate) fn index_mut(&mut self) -> Option<&mut Index> {
-        self.rare.as_mut()?.index.as_deref_mut()
-    }
-
-    pub(crate) fn set_index(&mut self, index: Option<Box<Index>>) {
-        if index.is_some() || self.rare.is_some() {
-            self.rare_mut().index = index;
-        }
-    }
-
-    /// Returns the parts that were left undecided.
-    pub(crate) fn undecided(&self) -> &[Undecided] {
-        self.rare.as_ref().map_or(&[], |r| &r.undecided)
-    }
-
-    pub(crate) fn add_undecided(&mut self, note: Undecided) {
-        let known = &mut self.rare_mut().undecided;
-        if known.last() != Some(&note) {
-            known.push(note);
-        }
-    }
-
-    /// Returns what is noted about values that are still to come.
     #[inline]
     pub(crate) fn notes(&self) -> Option<&Notes> {
-        self.rare.as_ref()?.notes.as_deref()
+        self.notes.as_deref()
     }
 
     pub(crate) fn notes_mut(&mut self) -> &mut Notes {
-        self.rare_mut().notes.get_or_insert_default()
+        self.notes.get_or_insert_default()
     }
 
-    /// Returns true if an answer may still change what is written at this vertex.
-    #[inline]
     pub(crate) fn may_change(&self) -> bool {
         self.notes().is_some_and(Notes::may_change)
     }
 
-    /// Takes the conjuncts, and returns the vertex as it was before its evaluation.
-    pub(crate) fn take_unevaluated(&mut self) -> Vertex {
-        let mut fresh = Vertex::new(self.parent, self.label, self.arc);
-        fresh.conjuncts = std::mem::take(&mut self.conjuncts);
-        fresh.underlying = self.underlying;
-        fresh.set_multi_let(self.multi_let());
-        fresh.set_dynamic(self.dynamic());
-        fresh.set_non_rooted(self.non_rooted());
-        fresh.set_anonymous(self.anonymous());
-        fresh
+    pub(crate) fn undecided(&self) -> &[Undecided] {
+        self.notes().map_or(&[], |notes| &notes.undecided)
     }
 
-    /// Returns the errors of its descendants.
-    pub(crate) fn child_errors(&self) -> ErrId {
-        self.rare.as_ref().map_or(ErrId::NONE, |r| r.child_errors)
-    }
-
-    pub(crate) fn set_child_errors(&mut self, e: ErrId) {
-        if e.is_some() || self.rare.is_some() {
-            self.rare_mut().child_errors = e;
-        }
-    }
-}
-
-impl Program {
-    /// Returns the expression of a conjunct, or `XId::NONE` if the conjunct is an evaluated value.
-    pub(crate) fn conjunct_expr(&self, c: &Conjunct) -> XId {
-        match c.item {
-            Item::Expr(x) => x,
-            Item::Decl(d) => self.decl_value(d),
-            Item::Val(_) => XId::NONE,
-        }
+    pub(crate) fn list_bytes(&self) -> usize {
+        let body = self.body().map_or(0, |body| {
+            size_of::<Body>() + size_of_val(&body.literals[..])
+        });
+        let conjuncts = if self.conjuncts.spilled() {
+            self.conjuncts.capacity()
+        } else {
+            0
+        };
+        body + conjuncts * size_of::<Conjunct>() + size_of_val(&self.arcs[..])
     }
 }

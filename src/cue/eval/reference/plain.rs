@@ -1,7 +1,6 @@
 //! Proves by its type that a value can't contain a struct with fields of its own, whatever it turns
 //! out to be.
 
-use super::walk::evaluate;
 use crate::eval::Evaluator;
 use crate::eval::model::kind::Kind;
 use crate::eval::model::program::{Decl, Elem, Expr, Op, XId};
@@ -111,7 +110,7 @@ impl Proof<'_> {
         let value = match self.ev.program.expr(function) {
             Expr::Val(value) => Some(value),
             Expr::Selector { x, .. } if matches!(self.ev.program.expr(x), Expr::Import(..)) => {
-                evaluate(self.ev, function, EnvId::NONE)
+                self.ev.evaluate(function, EnvId::NONE).ok()
             }
             _ => None,
         };
@@ -126,20 +125,31 @@ impl Proof<'_> {
             && (is_scalar_kind(function.result) || function.package == "strings")
     }
 
-    /// Returns the vertex that a reference names, without evaluating anything.
-    fn target(&self, x: XId, env: EnvId) -> Option<VId> {
-        let ev = &*self.ev;
-        let (holder, label) = match ev.program.expr(x) {
-            Expr::Field { up, label, .. } | Expr::Let { up, label } => (
-                ev.view().frame(ev.view().outer_frame(env, up)).vertex,
-                label,
-            ),
-            Expr::Selector { x, sel, .. } => (self.target(x, env)?, sel),
-            _ => return None,
-        };
-        holder
-            .is_some()
-            .then(|| ev.node(ev.deref(holder)).field(label))?
+    /// Returns the vertex that a reference names, even if it is an optional field.
+    fn target(&mut self, x: XId, env: EnvId) -> Option<VId> {
+        match self.ev.program.expr(x) {
+            Expr::Field { up, label, .. }
+                if !self
+                    .ev
+                    .view()
+                    .frame(self.ev.view().outer_frame(env, up))
+                    .variable
+                    .is_some() =>
+            {
+                self.ev.field(
+                    self.ev
+                        .view()
+                        .frame(self.ev.view().outer_frame(env, up))
+                        .vertex,
+                    label,
+                )
+            }
+            Expr::Field { .. } | Expr::Let { .. } => self.ev.resolve(x, env).ok(),
+            Expr::Selector { x, sel, .. } => self
+                .target(x, env)
+                .and_then(|holder| self.ev.field(holder, sel)),
+            _ => None,
+        }
     }
 }
 

@@ -3,15 +3,12 @@
 use super::Tracer;
 use super::guard::{Guard, Guards};
 use crate::eval::Evaluator;
-use crate::eval::library::R;
 use crate::eval::model::error::{Arg, ErrId};
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Clause, Decl, Expr, Op, XId};
-use crate::eval::model::state::{Cond, Flags, Mode, Run, Subject, Task};
 use crate::eval::model::value::Data;
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Item, VId};
-use crate::eval::store::registers::Registers;
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 use crate::syntax::source::Pos;
 
 pub use crate::eval::model::notes::{Part, Undecided};
@@ -20,7 +17,11 @@ impl Evaluator {
     /// Returns the undecided parts of a vertex, in the order of evaluation. They are only recorded
     /// if [`Evaluator::partial`] is set.
     pub fn undecided(&self, v: VId) -> &[Undecided] {
-        self.node(self.deref(v)).undecided()
+        if self.partial {
+            self.node(self.deref(v)).undecided()
+        } else {
+            &[]
+        }
     }
 
     /// Returns the position of an undecided part.
@@ -92,9 +93,7 @@ impl Evaluator {
                 }
                 Expr::Binary(Op::And | Op::Or | Op::LogicAnd | Op::LogicOr, ..) => {}
                 Expr::Binary(_, a, b) => stack.extend([(b, env), (a, env)]),
-                _ if self.program.is_reference(x) => {
-                    errors.extend(self.tracer().part_error(x, env))
-                }
+                _ if self.program.is_reference(x) => errors.extend(self.evaluate(x, env).err()),
                 _ => {}
             }
         }
@@ -118,13 +117,7 @@ impl Evaluator {
                 return None;
             }
         }
-        let conjunct = Conjunct {
-            item: Item::Expr(comp.body),
-            env: undecided.env,
-            info: CloseInfo::default(),
-        };
-        let saved = std::mem::take(&mut self.reg);
-        let body = self.inserter().inline_vertex([conjunct]);
+        let body = self.new_root([Conjunct::new(comp.body, undecided.env)]);
         // Messages use the path that the body would have.
         let owner = self.view().frame(undecided.env).vertex;
         self.vertices[body].parent = owner;
@@ -132,7 +125,6 @@ impl Evaluator {
             self.unknown_values().note_copy(body, owner);
         }
         self.finalize(body);
-        self.reg = saved;
         Some(body)
     }
 
@@ -190,31 +182,12 @@ impl Evaluator {
 }
 
 impl Tracer<'_> {
-    /// Returns the error of an expression in a frame.
-    fn part_error(&mut self, x: XId, env: EnvId) -> Option<ErrId> {
-        let registers = Registers {
-            env,
-            ..Registers::default()
-        };
-        let saved = std::mem::replace(&mut self.ev.reg, registers);
-        let value = self
-            .ev
-            .expressions()
-            .eval_value(x, Flags::new(Cond::SCALAR, Mode::Finalize));
-        let error = self.ev.reporter().take_err();
-        self.ev.reg = saved;
-        match value.map(|value| value.data) {
-            Ok(Data::Err(error)) => Some(error),
-            _ => error.is_some().then_some(error),
-        }
-    }
-
     /// Returns true if no part of a condition is certainly false or tests whether a field exists.
     fn may_hold(&mut self, cond: XId, env: EnvId) -> bool {
         match self.ev.program.expr(cond) {
             Expr::Binary(Op::LogicAnd, a, b) => self.may_hold(a, env) && self.may_hold(b, env),
             _ => {
-                let value = super::walk::evaluate(self.ev, cond, env);
+                let value = self.ev.evaluate(cond, env).ok();
                 let no = value.is_some_and(|v| v.data == Data::Bool(false));
                 !no && !self.has_test(cond)
             }
@@ -231,85 +204,5 @@ impl Tracer<'_> {
             Expr::Unary(_, y) => self.has_test(y),
             _ => false,
         }
-    }
-
-    /// Returns true if an expression selects a field that a vertex has, although other parts of the
-    /// vertex are undecided.
-    pub(crate) fn selects_decided(&mut self, x: XId, v: VId) -> R<bool> {
-        let label = match self.ev.program.expr(x) {
-            Expr::Selector { sel, .. } => sel,
-            Expr::Index { index, .. } => {
-                let saved = self.ev.reporter().take_err();
-                let value = self.ev.expressions().eval_value(index, Flags::SCALAR)?;
-                let label = if self.ev.has_err() {
-                    Label::NONE
-                } else {
-                    self.ev.expressions().label_of(index, value)
-                };
-                self.ev.reg.errs = saved;
-                label
-            }
-            _ => return Ok(false),
-        };
-        let field = self.ev.node(self.ev.deref(v)).field(label);
-        Ok(field.is_some_and(|field| self.ev.node(field).arc() == ArcType::Member))
-    }
-
-    /// Records whether a finished task decided its part or left it open.
-    pub(crate) fn note_outcome(&mut self, task: &Task, error: ErrId) {
-        match (task.run, task.subject) {
-            (_, Subject::Comp(c)) if !error.is_some() => {
-                self.ev.unknown_values().note_decided_part(
-                    task.node,
-                    Part::Comprehension(c),
-                    task.env,
-                );
-            }
-            _ if !self.ev.errors.incomplete(error) => {}
-            (Run::Comprehension | Run::Dynamic | Run::Resolver, _) => {
-                self.note_undecided(task, error);
-            }
-            (Run::Expr, Subject::Expr(x)) => {
-                self.ev.unknown_values().note_pending_part(
-                    task.node,
-                    Part::Value(x),
-                    task.env,
-                    error,
-                );
-            }
-            (Run::Pattern, Subject::Decl(d)) => {
-                self.ev.unknown_values().note_pending_part(
-                    task.node,
-                    Part::Label(d),
-                    task.env,
-                    error,
-                );
-            }
-            _ => {}
-        }
-    }
-
-    /// Records that a task left its part of a vertex undecided.
-    pub(crate) fn note_undecided(&mut self, task: &Task, error: ErrId) {
-        let part = match (task.run, task.subject) {
-            (_, Subject::Comp(c)) => Part::Comprehension(c),
-            (Run::Dynamic, Subject::Decl(d)) => Part::Label(d),
-            (_, Subject::Decl(d)) => Part::Value(self.ev.program.decl_value(d)),
-            (_, Subject::Expr(x)) => Part::Value(x),
-            _ => return,
-        };
-        self.note_part(task.node, part, task.env, error);
-    }
-
-    /// Records that a part of a vertex is undecided.
-    pub(crate) fn note_part(&mut self, v: VId, part: Part, env: EnvId, error: ErrId) {
-        if !self.ev.partial {
-            return;
-        }
-        self.ev
-            .unknown_values()
-            .note_pending_part(v, part, env, error);
-        let error = Some(error);
-        self.ev.vertices[v].add_undecided(Undecided { part, env, error });
     }
 }

@@ -14,8 +14,6 @@ use crate::eval::model::program::{CId, Clause, DId, Decl, Elem, Expr, Op, SId, X
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 
-pub(super) use names::evaluate;
-
 /// The scope in which names are looked up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Scope {

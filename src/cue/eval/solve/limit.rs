@@ -8,9 +8,7 @@ use crate::eval::Evaluator;
 use crate::eval::model::error::{Arg, ErrId};
 use crate::eval::model::kind::Code;
 use crate::eval::model::program::Expr;
-use crate::eval::model::state::TaskState;
-use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Status, TId, VId};
+use crate::eval::model::vertex::VId;
 use crate::eval::view::View;
 
 pub use crate::eval::store::budget::Limits;
@@ -27,11 +25,8 @@ const LOOKS_PER_STEP: u64 = 32;
 /// The cost of visiting an entry that is not next to the last one in memory, in looks.
 pub(crate) const FAR_LOOKS: usize = 4;
 
-/// The cost of formatting one byte of a message, in looks.
-pub(crate) const TEXT_LOOKS: usize = 12;
-
-/// The cost of running a task, in steps.
-const TASK_STEPS: u64 = 8;
+/// The cost of running a reference, a clause or a call, in steps.
+const RUN_STEPS: u64 = 8;
 
 /// The lists are measured at most this many times before the step limit is reached. Large tables
 /// are measured less often.
@@ -125,9 +120,9 @@ impl Evaluator {
 }
 
 impl Meter<'_> {
-    /// Counts one task of a vertex. Returns true if a limit was exceeded.
+    /// Counts one such run for a vertex. Returns true if a limit was exceeded.
     pub(super) fn step(&mut self, v: VId) -> bool {
-        self.ev.spend(v, TASK_STEPS);
+        self.ev.spend(v, RUN_STEPS);
         self.ev.is_over()
     }
 
@@ -198,11 +193,11 @@ impl Meter<'_> {
         }
         let running = self
             .ev
-            .tasks
+            .stack
             .running
             .iter()
             .rev()
-            .map(|t| self.ev.tasks[*t].node);
+            .map(|running| running.vertex);
         let named = std::iter::once(v).chain(running);
         let named = named.into_iter().find(|v| !self.ev.path(*v).is_empty());
         let saved = std::mem::replace(&mut self.ev.reg.vertex, named.unwrap_or(v));
@@ -220,23 +215,6 @@ impl Meter<'_> {
         let pause = self.ev.budget.limits.steps / MEASURES + 2 * entries as u64;
         self.ev.budget.measure_at = self.ev.budget.steps + pause;
     }
-
-    /// Finishes a vertex with the error for the exceeded limit.
-    pub(super) fn give_up(&mut self, v: VId) {
-        let over = self.ev.budget.over;
-        self.ev.vertices.note_touch(v);
-        let x = &mut self.ev.vertices[v];
-        x.base = Val::bare(Data::Err(over));
-        x.status = Status::Finalized;
-    }
-
-    /// Ends a task that may not run any more.
-    pub(super) fn drop_task(&mut self, t: TId) {
-        let task = &mut self.ev.tasks[t];
-        task.state = TaskState::Failed;
-        let (v, completes) = (task.node, std::mem::take(&mut task.completes));
-        self.ev.scheduler().decrement(v, completes);
-    }
 }
 
 impl View<'_> {
@@ -247,7 +225,7 @@ impl View<'_> {
 
     pub(crate) fn bytes_held(&self) -> u64 {
         let values = self.ev.vertices.table_bytes() + self.ev.errors.table_bytes();
-        let context = self.ev.tasks.table_bytes() + self.ev.frames.table_bytes();
+        let context = self.ev.frames.table_bytes();
         let program = self.ev.program.exprs.len() * size_of::<Expr>();
         let tables = values + context + program;
         tables as u64 + self.ev.budget.lists + self.ev.budget.other

@@ -39,6 +39,7 @@ use crate::syntax::source::Pos;
 pub use answers::AddressId;
 pub use clauses::Mention;
 pub use reading::FieldsToCome;
+pub(super) use rules::{Reads, reads};
 pub use wait::Cause;
 
 /// Says which structs get an answer, and which of their fields.
@@ -106,6 +107,11 @@ impl Evaluator {
     #[inline]
     pub fn expects_answers(&self) -> bool {
         self.unknowns.is_some()
+    }
+
+    /// Returns the field that makes a struct a node.
+    pub(super) fn kind_label(&self) -> Option<Label> {
+        Some(self.unknowns.as_ref()?.rules.kind)
     }
 
     fn unknowns(&self) -> &Unknowns {

@@ -1,19 +1,14 @@
-//! Searches a finished value for fatal errors, incomplete values and missing fields.
-//!
-//! Ported to Rust from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! Collects the errors of a finished value, and what keeps it from being data.
 
 use rustc_hash::FxHashSet;
 
 use crate::eval::Evaluator;
-use crate::eval::library::R;
-use crate::eval::model::error::{Arg, ErrId};
+use crate::eval::model::error::{Arg, ErrId, args};
 use crate::eval::model::kind::{ArcType, Code};
-use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Item, Status, VId};
+use crate::eval::model::label::Label;
+use crate::eval::model::value::Data;
+use crate::eval::model::vertex::VId;
 use crate::syntax::source::Pos;
-
-/// The maximum number of vertices that are evaluated only to be shown in a message.
-const MAX_SHOWN_VERTICES: usize = 10_000;
 
 /// Selects the errors that a validation reports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -30,277 +25,147 @@ pub struct Config {
     pub all: bool,
 }
 
-struct Progress {
-    config: Config,
-    errs: Vec<ErrId>,
-    definitions: u32,
-    shared: Vec<Pos>,
-    visited: FxHashSet<VId>,
-}
-
-/// Searches an evaluated value for errors.
-pub(crate) struct Validation<'e> {
+struct Validation<'e> {
     ev: &'e mut Evaluator,
+    config: Config,
+    found: Vec<ErrId>,
+    /// The path by which the current value was reached.
+    path: Vec<Label>,
+    /// The positions of the lone references on that path.
+    references: Vec<Pos>,
+    /// The targets of lone references so far. Each is reported for its first user.
+    targets: FxHashSet<(VId, bool)>,
 }
 
 impl Evaluator {
-    pub(crate) fn validation(&mut self) -> Validation<'_> {
-        Validation { ev: self }
-    }
-
     /// Validates a finalized vertex. Returns its errors, or 0 if it is valid.
     pub fn validate(&mut self, v: VId, config: Config) -> ErrId {
-        let flawless = self.validation().is_flawless(v, config);
-        let e = if flawless && !cfg!(debug_assertions) {
-            ErrId::NONE
-        } else {
-            self.validation()
-                .validate_inner(v, config)
-                .unwrap_or(ErrId::NONE)
-        };
-        debug_assert!(!flawless || !e.is_some(), "an error in no vertex");
-        // Work that was skipped at a limit could have hidden any error.
-        let over = self.over_limit();
-        if over.is_some() {
-            return over;
+        if self.is_over() {
+            return self.over_limit();
         }
-        self.validation().complete_messages(e);
-        e
+        let path = self.path(v);
+        let mut validation = Validation {
+            ev: self,
+            config,
+            found: Vec::new(),
+            path,
+            references: Vec::new(),
+            targets: FxHashSet::default(),
+        };
+        validation.visit(v, true);
+        let found = validation.found;
+        self.combine_many(&found)
     }
 
     /// Returns the default of a value if it has exactly one, and otherwise the vertex itself.
     pub fn default_vertex(&mut self, v: VId) -> VId {
-        let v = self.deref(v);
-        match self.vertices[v].base.data {
-            Data::Disj(d) => {
-                let d = self.disjunction(d).clone();
-                match d.defaults {
-                    0 => v,
-                    1 => match d.values[0].data {
-                        Data::Vertex(w) => self.default_vertex(w),
-                        _ => self.validation().with_base(v, d.values[0]),
-                    },
-                    n => {
-                        let values = d.values[..n].to_vec();
-                        let d = crate::eval::model::value::Disjunction {
-                            values,
-                            defaults: 0,
-                            has_defaults: false,
-                        };
-                        let base = self.values.new_disj(d, Pos::NONE);
-                        self.validation().with_base(v, base)
-                    }
-                }
-            }
-            Data::List(true) => self.validation().with_base(v, Val::bare(Data::List(false))),
-            _ => v,
+        let chosen = self.chosen(v);
+        let base = self.base(chosen);
+        let default = self.view().plain_default(base);
+        if default == base {
+            return chosen;
         }
+        let mut holder = self.vertices[chosen].frozen();
+        holder.base = default;
+        self.new_vertex(holder)
     }
 }
 
 impl Validation<'_> {
-    /// Returns true if no vertex has an error to report or needs evaluation, so that the walk can
-    /// be skipped. Scanning the vertex table is several times faster than following the arcs.
-    fn is_flawless(&self, root: VId, c: Config) -> bool {
-        let fatal_only = !(c.concrete || c.required || c.no_cycles || c.incomplete);
-        let whole = self.ev.packages.iter().any(|p| p.root == root);
-        if !fatal_only || !whole || self.ev.vertices[root].status != Status::Finalized {
-            return false;
+    /// `is_data` is false in definitions and hidden fields, where only fatal errors count.
+    fn visit(&mut self, v: VId, is_data: bool) {
+        let vertex = &self.ev.vertices[v];
+        if !vertex.is_shared() {
+            return self.visit_value(v, is_data);
         }
-        let fatal = |e| !matches!(self.ev.errors.code(e), Code::Cycle | Code::Incomplete);
-        let settled = |a: &VId| self.ev.vertices[*a].arc == ArcType::Member;
-        self.ev.vertices.iter().all(|x| {
-            !x.base.err().is_some_and(fatal)
-                && (x.status == Status::Finalized || x.arcs.iter().all(settled))
-        })
+        let target = self.ev.vertices.shared(v);
+        if !self.ev.base(target).is_atom() && self.targets.insert((target, is_data)) {
+            self.references.push(vertex.base.pos);
+            self.visit_value(target, is_data);
+            self.references.pop();
+        }
     }
 
-    /// Evaluates the values that the messages of an error show.
-    fn complete_messages(&mut self, e: ErrId) {
-        let mut messages = self.ev.errors[e].messages.clone();
-        let mut seen = FxHashSet::default();
-        while let Some(m) = messages.pop() {
-            if !seen.insert(m) {
-                continue;
-            }
-            messages.extend(&self.ev.errors[m].cause);
-            for arg in self.ev.errors[m].args.clone() {
-                if let Arg::Val(val) = arg {
-                    self.complete_optional(val);
+    fn visit_value(&mut self, declared: VId, is_data: bool) {
+        let Config {
+            concrete,
+            required,
+            no_cycles,
+            incomplete,
+            ..
+        } = self.config;
+        let v = self.ev.chosen(declared);
+        let value = self.ev.view().plain_default(self.ev.base(v));
+        let is_fatal = value
+            .err()
+            .is_some_and(|error| self.ev.errors.is_fatal(error));
+        let wants_more = no_cycles || is_data && (concrete || required || incomplete);
+        // A fatal error spreads upwards, unless a field was evaluated again on its own.
+        if !is_fatal && !wants_more && !self.ev.has_resets {
+            return;
+        }
+
+        let before = self.found.len();
+        match value.data {
+            Data::Err(error) if self.ev.errors[error].child_error => {}
+            Data::Err(error) => {
+                let is_cycle = self.ev.errors.code(error) == Code::Cycle;
+                if is_fatal || is_data && (concrete || incomplete) || is_cycle && no_cycles {
+                    return self.found.push(error);
+                }
+                if !self.ev.has_resets {
+                    return;
                 }
             }
+            _ if is_data && concrete && !self.ev.view().is_concrete(value) => {
+                let shown = self.ev.defaults_alone(value);
+                self.report("incomplete value {}", args![shown], Vec::new());
+            }
+            _ => {}
         }
-    }
 
-    fn complete_optional(&mut self, val: Val) {
-        let (mut work, mut seen) = (vec![val], FxHashSet::default());
-        while let Some(val) = work.pop() {
-            match val.data {
-                Data::Disj(d) => work.extend(&self.ev.disjunction(d).values),
-                Data::Vertex(v) if seen.len() < MAX_SHOWN_VERTICES && seen.insert(v) => {
-                    work.push(self.ev.vertices[v].base);
-                    let mut next = 0;
-                    // Completing an arc can add or remove others.
-                    while let Some(a) = self.ev.vertices[v].arcs.get(next).copied() {
-                        next += 1;
-                        if self.ev.vertices[a].arc == ArcType::Optional {
-                            self.ev.finalize(a);
-                        }
-                        work.push(Val::bare(Data::Vertex(a)));
-                    }
-                }
-                _ => {}
+        self.ev.count_looks(v, self.ev.arcs(v).len());
+        for index in 0..self.ev.arcs(v).len() {
+            if self.config.all || self.found.is_empty() {
+                self.visit_field(self.ev.arcs(v)[index], is_data);
             }
         }
-    }
-
-    pub(crate) fn validate_inner(&mut self, v: VId, config: Config) -> R<ErrId> {
-        let (shared, visited) = (Vec::new(), FxHashSet::default());
-        let mut walk = Progress {
-            config,
-            errs: Vec::new(),
-            definitions: 0,
-            shared,
-            visited,
-        };
-        let saved = self.ev.reg.vertex;
-        let paths = self.ev.errors.path_override.len();
-        let r = self.validate_vertex(v, &mut walk);
-        self.ev.reg.vertex = saved;
-        self.ev.errors.path_override.truncate(paths);
-        r.map(|()| self.ev.reporter().combine_many(&walk.errs))
-    }
-
-    fn validate_vertex(&mut self, v: VId, w: &mut Progress) -> R<()> {
-        let saved = self.ev.reg.vertex;
-        self.ev.reg.vertex = v;
-        self.ev.errors.path_override.push(v);
-        let shared = w.shared.len();
-        let r = self.ev.nested(|e| e.validation().validate_walk(v, w));
-        w.shared.truncate(shared);
-        self.ev.errors.path_override.pop();
-        self.ev.reg.vertex = saved;
-        r
-    }
-
-    fn report(&mut self, w: &mut Progress, e: ErrId) {
-        if !w.config.all || !self.ev.errors[e].child_error {
-            w.errs.push(e);
+        if is_fatal && self.found.len() == before {
+            self.found.extend(value.err());
         }
     }
 
-    fn validate_walk(&mut self, v: VId, w: &mut Progress) -> R<()> {
-        if self.ev.vertices[v].is_shared()
-            && let Some(c) = self.ev.vertices[v].conjuncts.last()
+    fn visit_field(&mut self, field: VId, is_data: bool) {
+        let vertex = &self.ev.vertices[field];
+        if vertex.arc == ArcType::Optional || vertex.arc == ArcType::Member && vertex.base.is_atom()
         {
-            let pos = match c.item {
-                Item::Val(val) => self.ev.vertices.pos_of(val),
-                _ => self.ev.program.pos(self.ev.program.conjunct_expr(c)),
-            };
-            w.shared.push(pos);
+            return;
         }
-        let mut x = self.ev.deref(v);
-        if x != v && (w.definitions > 0 || !w.visited.insert(x)) {
-            return Ok(());
+
+        self.path.push(vertex.label);
+        if vertex.arc == ArcType::Member {
+            let is_data = is_data && vertex.label.is_regular();
+            crate::syntax::deeper(|| self.visit(field, is_data));
+        } else if is_data && self.config.required {
+            let trails = vertex
+                .conjuncts
+                .iter()
+                .flat_map(|conjunct| self.ev.frames.trail(conjunct.info.trail));
+            let mut positions = self.ev.positions(field);
+            positions.extend(trails.map(|visit| self.ev.program.pos(visit.expr)));
+            self.report("field is required but not present", args![], positions);
         }
-        let e = self.ev.vertices.bottom(x);
-        if e.is_some() {
-            let c = w.config;
-            let open = w.definitions == 0;
-            let report = match self.ev.errors.code(e) {
-                Code::Cycle => (c.concrete || c.required) && open || c.no_cycles,
-                Code::Incomplete => c.incomplete || c.concrete && open,
-                _ => true,
-            };
-            if report {
-                self.report(w, e);
-            }
-            if !self.ev.errors[e].has_recursive {
-                return Ok(());
-            }
-        } else if w.config.concrete && w.definitions == 0 {
-            x = self.ev.default_vertex(x);
-            let val = Val::bare(Data::Vertex(x));
-            if !self.ev.vertices.is_concrete(val) {
-                let val = self.ev.value(x);
-                let pos = self.ev.reg.src;
-                let m = self
-                    .ev
-                    .message_at(pos, "incomplete value {}", vec![Arg::Val(val)]);
-                let shared = w.shared.clone();
-                self.ev.errors[m].more.extend(shared);
-                let e = self.ev.reporter().error_at(Code::Incomplete, m, VId::NONE);
-                self.report(w, e);
-            }
-        }
-        let mut next = 0;
-        while let Some(a) = self.ev.vertices[x].arcs.get(next).copied() {
-            next += 1;
-            self.validate_arc(x, a, w)?;
-            if !w.config.all && !w.errs.is_empty() {
-                break;
-            }
-        }
-        Ok(())
+        self.path.pop();
     }
 
-    fn validate_arc(&mut self, x: VId, a: VId, w: &mut Progress) -> R<()> {
-        if self.ev.vertices[a].arc == ArcType::Required && w.config.required && w.definitions == 0 {
-            let e = self.missing_field(a, &w.shared);
-            self.report(w, e);
-            return Ok(());
-        }
-        if self.ev.vertices[a].label.is_let() {
-            return Ok(());
-        }
-        if self.ev.vertices[a].arc != ArcType::Member {
-            if self.ev.vertices[x].status == Status::Finalized {
-                return Ok(());
-            }
-            self.ev.unifier().finalize_inner(a)?;
-            if self.ev.vertices[a].arc != ArcType::Member {
-                return Ok(());
-            }
-        }
-        if self.ev.vertices[a].label.is_regular() {
-            return self.validate_vertex(a, w);
-        }
-        w.definitions += 1;
-        let r = self.validate_vertex(a, w);
-        w.definitions -= 1;
-        r
-    }
-
-    fn missing_field(&mut self, a: VId, shared: &[Pos]) -> ErrId {
-        let saved = std::mem::replace(&mut self.ev.reg.vertex, a);
-        self.ev.errors.path_override.push(a);
-        let pos = self.ev.reg.src;
-        let m = self
-            .ev
-            .message_at(pos, "field is required but not present", vec![]);
-        self.ev.errors.path_override.pop();
-        self.ev.reg.vertex = saved;
-        let mut more = shared.to_vec();
-        for c in &self.ev.vertices[a].conjuncts {
-            if let Item::Decl(d) = c.item
-                && let crate::eval::model::program::Decl::Field {
-                    arc: ArcType::Required,
-                    ..
-                } = self.ev.program.decl(d)
-            {
-                more.push(self.ev.program.decl_pos(d));
-            }
-        }
-        self.ev.errors[m].more.extend(more);
-        self.ev.reporter().error_at(Code::Incomplete, m, a)
-    }
-
-    /// Returns a finished copy of a vertex with another value.
-    fn with_base(&mut self, v: VId, base: Val) -> VId {
-        let mut x = self.ev.vertices[v].clone();
-        x.base = base;
-        x.state = crate::eval::model::vertex::NId::NONE;
-        x.status = Status::Finalized;
-        self.ev.new_vertex(x)
+    fn report(&mut self, template: &'static str, args: Vec<Arg>, positions: Vec<Pos>) {
+        let id = self.ev.message_at(Pos::NONE, template, args);
+        let message = &mut self.ev.errors[id];
+        message.path.clone_from(&self.path);
+        message
+            .more
+            .extend(positions.iter().chain(&self.references));
+        self.found
+            .push(self.ev.errors.of_message(Code::Incomplete, id, VId::NONE));
     }
 }

@@ -1,4 +1,4 @@
-//! Results that are kept so that they are computed only once.
+//! Results that are worth keeping.
 
 use std::sync::Arc;
 
@@ -9,24 +9,32 @@ use crate::eval::model::value::{Matcher, Val};
 use crate::eval::model::vertex::{EnvId, VId};
 use crate::syntax::names::Name;
 
-/// The vertex that holds the value of a `let` clause in one frame.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct LetEntry {
-    pub(crate) vertex: VId,
-    pub(crate) recomputed: bool,
-}
-
-/// The caches of an evaluator.
 #[derive(Clone, Default)]
 pub(crate) struct Caches {
-    /// The values of disjunctions that consist of literals and types.
-    pub(crate) plain_disjunctions: FxHashMap<XId, Val>,
-    /// The compiled regular expressions, by their source.
-    pub(crate) regexps: FxHashMap<Name, Result<Arc<Matcher>, String>>,
-    /// The evaluated `let` clauses. They point to vertices, so a reset of any vertex clears them.
-    pub(crate) lets: FxHashMap<(EnvId, XId, VId), LetEntry>,
-    /// The roots of the standard packages, by import path.
+    /// The vertex of each operand, by expression and frame.
+    pub(crate) operands: FxHashMap<(XId, EnvId), VId>,
+    /// The vertex of each `let`, by expression, outer frame and struct.
+    pub(crate) lets: FxHashMap<(XId, EnvId, VId), VId>,
+    /// The result of each call. A copy of the call has the same expression and frame.
+    pub(crate) calls: FxHashMap<(XId, EnvId), Val>,
+    /// The value of each disjunction of atoms and types that stands alone.
+    pub(crate) lone_choices: FxHashMap<XId, Val>,
+    /// The root of each standard package, by its path.
     pub(crate) standard: FxHashMap<String, VId>,
-    /// The expressions that the library defines as CUE source.
     pub(crate) snippets: FxHashMap<(String, &'static str), XId>,
+    pub(crate) regexps: FxHashMap<Name, Result<Arc<Matcher>, String>>,
+}
+
+impl Caches {
+    /// Forgets the values of expressions, because a vertex that they may have read was reset.
+    pub(crate) fn forget_operands(&mut self) {
+        self.operands = FxHashMap::default();
+        self.calls = FxHashMap::default();
+    }
+
+    /// Forgets those of `let` clauses too.
+    pub(crate) fn forget_values(&mut self) {
+        self.forget_operands();
+        self.lets = FxHashMap::default();
+    }
 }

@@ -5,7 +5,6 @@ use crate::eval::model::error::{Bottom, ErrId, Message, MsgId};
 use crate::eval::model::kind::Code;
 use crate::eval::model::notes::WaitId;
 use crate::eval::model::vertex::VId;
-use crate::syntax::source::Pos;
 
 /// The arena of errors and messages.
 #[derive(Clone, Default)]
@@ -14,11 +13,6 @@ pub(crate) struct Errors {
     /// For each error, the values that it waits for if it is an unknown.
     waits: Vec<WaitId>,
     messages: Vec<Message>,
-    /// The positions that every new message gets in addition to its own.
-    pub(crate) extra_positions: Vec<Pos>,
-    /// The vertices whose labels form the path of new messages. If it is empty, the path is that of
-    /// the vertex that is being evaluated.
-    pub(crate) path_override: Vec<VId>,
 }
 
 index_by!(mut Errors, list, ErrId, Bottom);
@@ -29,6 +23,26 @@ impl Errors {
         self.list.push(error);
         self.waits.push(wait);
         ErrId(self.list.len() as u32 - 1)
+    }
+
+    pub(crate) fn of_message(&mut self, code: Code, message: MsgId, at: VId) -> ErrId {
+        self.add(Bottom::new(code, vec![message], at), WaitId::NONE)
+    }
+
+    /// Returns an error like another, but fatal.
+    pub(crate) fn made_fatal(&mut self, e: ErrId) -> ErrId {
+        self.add(
+            Bottom {
+                code: Code::Eval,
+                ..self[e].clone()
+            },
+            WaitId::NONE,
+        )
+    }
+
+    #[inline]
+    pub(crate) fn is_fatal(&self, e: ErrId) -> bool {
+        e.is_some() && !self[e].code.is_incomplete()
     }
 
     pub(crate) fn add_message(&mut self, message: Message) -> MsgId {

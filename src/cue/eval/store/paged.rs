@@ -47,11 +47,6 @@ impl<T> Paged<T> {
         let page: Box<[T]> = std::iter::repeat_with(self.blank).take(PAGE).collect();
         self.pages.extend(page.try_into().ok());
     }
-
-    pub(crate) fn clear(&mut self) {
-        self.pages.clear();
-        self.len = 0;
-    }
 }
 
 impl<T> Index<usize> for Paged<T> {

@@ -1,60 +1,48 @@
-//! The vertices, and the working state of those that are being evaluated.
-
-mod queries;
+//! The table of vertices and of their working states. Freed entries are used again.
 
 use super::index_by;
 use super::paged::Paged;
-use crate::eval::model::kind::ArcType;
+use crate::eval::model::error::ErrId;
 use crate::eval::model::label::Label;
-use crate::eval::model::state::VertexState;
-use crate::eval::model::vertex::{Conjunct, NId, VId, Vertex};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{NId, Role, Stage, VId, Vertex};
+use crate::eval::model::work::Work;
 
-/// The arena of vertices. Entry 0 stands for no vertex.
+/// A vertex with more fields than this gets an index.
+const FEW_FIELDS: usize = 16;
+
 #[derive(Clone)]
 pub(crate) struct Vertices {
     list: Paged<Vertex>,
-    /// The entries that can be reused, because nothing points to them.
     free: Vec<VId>,
+    /// Entry 0 stays empty, and stands for the state of a vertex that has none.
+    works: Vec<Work>,
+    free_works: Vec<NId>,
     /// The watched vertices whose evaluation has begun.
-    touched: Vec<VId>,
-    /// The working states. Entry 0 is read for a vertex that has none, and is never written.
-    states: Vec<VertexState>,
-    free_states: Vec<NId>,
+    pub(crate) touched: Vec<VId>,
 }
 
 index_by!(mut Vertices, list, VId, Vertex);
-index_by!(mut Vertices, states, NId, VertexState);
+
+fn blank() -> Vertex {
+    let mut vertex = Vertex::new(VId::NONE, Label::NONE, Role::Apart);
+    vertex.stage = Stage::Finished;
+    vertex
+}
 
 impl Vertices {
     pub(crate) fn new() -> Self {
-        let blank = || Vertex::new(VId::NONE, Label::NONE, ArcType::Member);
         let mut list = Paged::new(blank);
         list.push(blank());
-
         Self {
             list,
             free: Vec::new(),
+            works: vec![Work::default()],
+            free_works: Vec::new(),
             touched: Vec::new(),
-            states: vec![VertexState::new()],
-            free_states: Vec::new(),
         }
     }
 
-    /// Returns the number of entries, including free ones.
-    pub(crate) fn len(&self) -> usize {
-        self.list.len()
-    }
-
-    /// Returns the number of entries that are in use.
-    pub(crate) fn used(&self) -> usize {
-        self.list.len() - self.free.len()
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Vertex> {
-        self.list.iter()
-    }
-
-    /// Adds a vertex, in a free entry if there is one.
     #[inline]
     pub(crate) fn add(&mut self, vertex: Vertex) -> VId {
         if let Some(v) = self.free.pop() {
@@ -65,125 +53,174 @@ impl Vertices {
         VId(self.list.len() as u32 - 1)
     }
 
-    /// Frees the entry of a vertex. Nothing may point to it any more.
-    pub(crate) fn remove(&mut self, v: VId) {
-        self[v] = Vertex::new(VId::NONE, Label::NONE, ArcType::NotPresent);
-        self.free.push(v);
-    }
-
-    /// Returns a copy of all vertices, without working states.
-    pub(crate) fn snapshot(&self) -> Vec<Vertex> {
-        let mut vertices = Vec::from_iter(self.list.iter().cloned());
-        for vertex in &mut vertices {
-            vertex.state = NId::NONE;
+    /// Frees a vertex and all that it owns. Nothing may point to them any more.
+    pub(crate) fn remove_tree(&mut self, top: VId) {
+        let mut left = vec![top];
+        while let Some(v) = left.pop() {
+            self.push_owned(v, &mut left);
+            self.free_work(v);
+            self[v] = blank();
+            self.free.push(v);
         }
-        vertices
     }
 
-    /// Replaces all vertices with a [`Vertices::snapshot`], and drops all working states.
+    /// Adds the fields, patterns, operands and trials of a vertex to `out`.
+    pub(crate) fn push_owned(&self, v: VId, out: &mut Vec<VId>) {
+        let vertex = &self[v];
+        let patterns = vertex.patterns().iter().map(|pattern| &pattern.constraint);
+        out.extend(vertex.arcs.iter().chain(patterns));
+        out.extend(vertex.body().iter().flat_map(|body| &body.operands));
+        out.extend(self.work(v).trials.iter().filter(|trial| trial.is_some()));
+    }
+
+    /// Takes a vertex back to before its evaluation. Its old fields stay for those that point there.
+    pub(crate) fn reset(&mut self, v: VId) {
+        self.free_work(v);
+        self[v] = self[v].unevaluated();
+    }
+
+    #[inline]
+    pub(crate) fn work(&self, v: VId) -> &Work {
+        &self.works[self[v].work.i()]
+    }
+
+    #[inline]
+    pub(crate) fn work_mut(&mut self, v: VId) -> &mut Work {
+        let mut id = self[v].work;
+        if !id.is_some() {
+            id = self.free_works.pop().unwrap_or_else(|| {
+                self.works.push(Work::default());
+                NId(self.works.len() as u32 - 1)
+            });
+            self[v].work = id;
+        }
+        &mut self.works[id.i()]
+    }
+
+    pub(crate) fn free_work(&mut self, v: VId) {
+        let id = std::mem::take(&mut self[v].work);
+        if id.is_some() {
+            self.works[id.i()].clear();
+            self.free_works.push(id);
+        }
+    }
+
+    /// Returns the vertex's own field with this label, even if it is optional.
+    #[inline]
+    pub(crate) fn field(&self, v: VId, label: Label) -> Option<VId> {
+        let vertex = &self[v];
+        match vertex.body().and_then(|body| body.index.as_ref()) {
+            Some(index) => index.get(&label).copied(),
+            None => vertex
+                .arcs
+                .iter()
+                .copied()
+                .find(|field| self[*field].label == label),
+        }
+    }
+
+    pub(crate) fn push_field(&mut self, v: VId, field: VId) {
+        self[v].arcs.push(field);
+        if self[v].arcs.len() <= FEW_FIELDS {
+            return;
+        }
+        let mut index = self[v].body_mut().index.take().unwrap_or_default();
+        for field in &self[v].arcs[index.len()..] {
+            index.insert(self[*field].label, *field);
+        }
+        self[v].body_mut().index = Some(index);
+    }
+
+    pub(crate) fn take_fields(&mut self, v: VId) -> thin_vec::ThinVec<VId> {
+        if self[v].arcs.len() > FEW_FIELDS {
+            self[v].body_mut().index = None;
+        }
+        std::mem::take(&mut self[v].arcs)
+    }
+
+    /// Returns a vertex and its ancestors, from the inside out.
+    #[inline]
+    pub(crate) fn upwards(&self, v: VId) -> impl Iterator<Item = VId> {
+        std::iter::successors(Some(v), |v| Some(self[*v].parent)).take_while(|v| v.is_some())
+    }
+
+    /// Follows lone references and lone alternatives to the vertex that holds the value.
+    #[inline]
+    pub(crate) fn deref(&self, v: VId) -> VId {
+        self.follow(v, |_| true)
+    }
+
+    /// Follows only lone references.
+    pub(crate) fn shared(&self, v: VId) -> VId {
+        self.follow(v, |vertex| !vertex.has_choices)
+    }
+
+    /// Follows only a lone alternative.
+    pub(crate) fn alternative(&self, v: VId) -> VId {
+        self.follow(v, |vertex| vertex.has_choices)
+    }
+
+    #[inline]
+    fn follow(&self, mut v: VId, goes_on: impl Fn(&Vertex) -> bool) -> VId {
+        while let Data::Vertex(next) = self[v].base.data
+            && goes_on(&self[v])
+        {
+            v = next;
+        }
+        v
+    }
+
+    #[inline]
+    pub(crate) fn error(&self, v: VId) -> ErrId {
+        self[self.deref(v)].base.err().unwrap_or_default()
+    }
+
+    /// Returns a value without its fields.
+    #[inline]
+    pub(crate) fn base_of(&self, value: Val) -> Val {
+        match value.data {
+            Data::Vertex(v) => self[self.deref(v)].base,
+            _ => value,
+        }
+    }
+
+    /// Returns all vertices as they were before their evaluation.
+    pub(crate) fn snapshot(&self) -> Vec<Vertex> {
+        self.list.iter().skip(1).map(Vertex::unevaluated).collect()
+    }
+
     pub(crate) fn restore(&mut self, snapshot: Vec<Vertex>) {
-        self.list.clear();
+        *self = Self::new();
         for vertex in snapshot {
             self.list.push(vertex);
         }
-        self.free.clear();
-        self.states.truncate(1);
-        self.free_states.clear();
     }
 
-    /// Records that a watched vertex is being evaluated. Call it wherever evaluation can begin.
-    #[inline]
-    pub(crate) fn note_touch(&mut self, v: VId) {
-        if self[v].is_watched() {
-            self[v].set_is_watched(false);
-            self.touched.push(v);
-        }
+    pub(crate) fn len(&self) -> usize {
+        self.list.len()
     }
 
-    pub(crate) fn take_touched(&mut self) -> Vec<VId> {
-        std::mem::take(&mut self.touched)
+    pub(crate) fn used(&self) -> usize {
+        self.list.len() - self.free.len()
     }
 
-    #[inline]
-    pub(crate) fn has_state(&self, v: VId) -> bool {
-        self[v].state.is_some()
-    }
-
-    /// Returns the working state of a vertex, or an empty one if it has none.
-    #[inline]
-    pub(crate) fn state(&self, v: VId) -> &VertexState {
-        &self[self[v].state]
-    }
-
-    /// Returns the working state of a vertex for writing, or `None` if the vertex is finished.
-    ///
-    /// In a cycle, a vertex can finish while one of its own tasks is still running further up the
-    /// stack. Its value is final by then, so that task has nothing left to record.
-    #[inline]
-    pub(crate) fn state_mut(&mut self, v: VId) -> Option<&mut VertexState> {
-        let id = self[v].state;
-        id.is_some().then(|| &mut self[id])
-    }
-
-    /// Changes the working state of a vertex, unless the vertex is finished.
-    #[inline]
-    pub(crate) fn if_unfinished(&mut self, v: VId, change: impl FnOnce(&mut VertexState)) {
-        if let Some(state) = self.state_mut(v) {
-            change(state);
-        }
-    }
-
-    /// Takes a field out of the working state of a vertex. A finished vertex gives an empty one.
-    #[inline]
-    pub(crate) fn take<T: Default>(
-        &mut self,
-        v: VId,
-        field: impl FnOnce(&mut VertexState) -> &mut T,
-    ) -> T {
-        self.state_mut(v)
-            .map(field)
-            .map(std::mem::take)
-            .unwrap_or_default()
-    }
-
-    /// Returns an empty working state that belongs to no vertex yet.
-    pub(crate) fn new_state(&mut self) -> NId {
-        self.free_states.pop().unwrap_or_else(|| {
-            self.states.push(VertexState::new());
-            NId(self.states.len() as u32 - 1)
-        })
-    }
-
-    /// Empties a working state, and keeps its memory for the next vertex.
-    pub(crate) fn remove_state(&mut self, id: NId) {
-        self[id].reset();
-        self.free_states.push(id);
-    }
-
-    /// Returns the number of working states that are in use.
-    pub(crate) fn states_used(&self) -> usize {
-        self.states.len() - self.free_states.len()
-    }
-
-    /// Returns the most working states that were in use at once.
     pub(crate) fn states_len(&self) -> usize {
-        self.states.len()
+        self.works.len() - 1
     }
 
-    /// Returns the bytes of the entries, without the lists that they own.
+    pub(crate) fn states_used(&self) -> usize {
+        self.states_len() - self.free_works.len()
+    }
+
     pub(crate) fn table_bytes(&self) -> usize {
-        let vertices = self.list.len() * (size_of::<Vertex>() + size_of::<Conjunct>());
-        vertices + self.states.len() * size_of::<VertexState>()
+        self.list.len() * size_of::<Vertex>() + size_of_val(&self.works[..])
     }
 
     /// Returns the bytes of the lists that the entries own. It visits every entry.
     pub(crate) fn list_bytes(&self) -> usize {
-        let vertices: usize = self.list.iter().map(Vertex::list_bytes).sum();
+        let vertices = self.list.iter().map(Vertex::list_bytes);
         vertices
-            + self
-                .states
-                .iter()
-                .map(VertexState::list_bytes)
-                .sum::<usize>()
+            .chain(self.works.iter().map(Work::list_bytes))
+            .sum()
     }
 }

@@ -6,7 +6,7 @@ use crate::eval::model::kind::{ArcType, Code};
 use crate::eval::model::label::Label;
 use crate::eval::model::program::DId;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Conjunct, Item, Pattern, RefId, Status, StructInfo, VId};
+use crate::eval::model::vertex::{Conjunct, Item, Pattern, StructInfo, VId};
 use crate::syntax::source::Pos;
 use crate::syntax::tree;
 
@@ -69,7 +69,7 @@ impl Evaluator {
 
     /// Returns the struct literals that contributed to a vertex.
     pub fn structs(&self, v: VId) -> &[StructInfo] {
-        &self.vertices[v].structs
+        self.vertices[v].structs()
     }
 
     /// Returns the pattern constraints of a vertex.
@@ -84,7 +84,7 @@ impl Evaluator {
 
     /// Returns true if a vertex is a closed struct.
     pub fn is_closed(&self, v: VId) -> bool {
-        self.vertices.is_closed_struct(v)
+        self.node(v).is_closed_struct()
     }
 
     /// Returns true if a vertex points at another that holds its value.
@@ -99,7 +99,7 @@ impl Evaluator {
 
     /// Returns the field with this label, even if it is optional. The vertex must be evaluated.
     pub fn field(&self, v: VId, label: Label) -> Option<VId> {
-        self.vertices.arc_raw(self.deref(v), label)
+        self.vertices.field(self.deref(v), label)
     }
 
     /// Returns the error of a vertex, if it has one. After an exceeded limit, every vertex has that
@@ -109,7 +109,7 @@ impl Evaluator {
         let e = if over.is_some() {
             over
         } else {
-            self.vertices.bottom(v)
+            self.vertices.error(v)
         };
         e.is_some().then_some(e)
     }
@@ -128,43 +128,15 @@ impl Evaluator {
         })
     }
 
-    /// Evaluates only what is needed for one path, and returns its vertex. Errors elsewhere are not
-    /// noticed.
-    ///
-    /// # Errors
-    /// Returns the error of the step that fails.
-    pub fn eval_path(&mut self, root: VId, path: &[Label]) -> Result<VId, ErrId> {
-        let mut v = root;
-        for label in path {
-            let saved = self.reg;
-            let flags = crate::eval::model::state::Flags::new(
-                crate::eval::model::state::Cond::NEED_FIELD_SET,
-                crate::eval::model::state::Mode::Finalize,
-            );
-            let found = self
-                .resolver()
-                .lookup_field(v, Pos::NONE, *label, flags)
-                .unwrap_or(VId::NONE);
-            let err = self.reg.errs;
-            self.reg = saved;
-            if !found.is_some() {
-                return Err(err);
-            }
-            v = found;
-        }
-        self.finalize(v);
-        Ok(v)
-    }
-
     /// Returns true if a vertex was evaluated with everything below it.
     pub fn is_final(&self, v: VId) -> bool {
-        self.vertices[self.deref(v)].status == Status::Finalized
+        self.vertices[self.deref(v)].is_finished()
     }
 
     /// Returns the position at which the value of a field was written. A struct or list has none.
     pub fn value_pos(&self, v: VId) -> Pos {
         let v = self.deref(v);
-        self.vertices.pos_of(Val::bare(Data::Vertex(v)))
+        self.view().pos_of(Val::bare(Data::Vertex(v)))
     }
 
     /// Returns the positions of the conjuncts of a field, in the order of their arrival.
@@ -174,7 +146,7 @@ impl Evaluator {
             let pos = match c.item {
                 Item::Decl(d) => self.program.decl_pos(d),
                 Item::Expr(x) => self.program.pos(x),
-                Item::Val(w) => self.vertices.pos_of(w),
+                Item::Val(w) => self.view().pos_of(w),
             };
             if pos.is_valid() && !out.contains(&pos) {
                 out.push(pos);
@@ -218,13 +190,7 @@ impl Evaluator {
 
     /// Returns the references through which a conjunct arrived, innermost first.
     pub fn history(&self, c: &Conjunct) -> Vec<crate::eval::model::vertex::RefNode> {
-        let mut out = Vec::new();
-        let mut id: RefId = c.info.refs;
-        while let Some(r) = self.reference(id) {
-            out.push(r);
-            id = r.next;
-        }
-        out
+        self.frames.trail(c.info.trail).copied().collect()
     }
 
     /// Turns on or off the recording of results that depend on a value that is not final, such as a

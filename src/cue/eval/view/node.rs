@@ -4,13 +4,14 @@
 use super::View;
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
-use crate::eval::model::kind::ArcType;
+use crate::eval::model::history::{Frame, Turn};
+use crate::eval::model::kind::{ArcType, Kind};
 use crate::eval::model::label::Label;
 use crate::eval::model::notes::Undecided;
-use crate::eval::model::value::Val;
-use crate::eval::model::vertex::{Conjunct, Env, EnvId, Pattern, Status, StructInfo, VId};
+use crate::eval::model::program::{Expr, SId, XId};
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{Conjunct, EnvId, Item, Pattern, Role, StructInfo, VId};
 use crate::eval::store::vertices::Vertices;
-use crate::syntax::source::Pos;
 
 /// A vertex, as far as it is evaluated.
 #[derive(Clone, Copy)]
@@ -30,6 +31,13 @@ impl Evaluator {
 }
 
 impl<'e> Node<'e> {
+    /// Returns true if the path of the vertex has a definition.
+    pub(crate) fn is_in_definition(self) -> bool {
+        let line = self.all.upwards(self.id).map(|above| &self.all[above]);
+        line.take_while(|vertex| vertex.role != Role::Operand)
+            .any(|vertex| vertex.label.is_definition())
+    }
+
     #[inline]
     pub(crate) fn label(self) -> Label {
         self.all[self.id].label
@@ -53,11 +61,6 @@ impl<'e> Node<'e> {
         self.all[self.id].base
     }
 
-    #[inline]
-    pub(crate) fn status(self) -> Status {
-        self.all[self.id].status
-    }
-
     /// Returns its own fields, and not those of a vertex that it shares.
     #[inline]
     pub(crate) fn arcs(self) -> &'e [VId] {
@@ -66,7 +69,7 @@ impl<'e> Node<'e> {
 
     #[inline]
     pub(crate) fn field(self, label: Label) -> Option<VId> {
-        self.all.arc_raw(self.id, label)
+        self.all.field(self.id, label)
     }
 
     #[inline]
@@ -76,7 +79,7 @@ impl<'e> Node<'e> {
 
     #[inline]
     pub(crate) fn structs(self) -> &'e [StructInfo] {
-        &self.all[self.id].structs
+        self.all[self.id].structs()
     }
 
     #[inline]
@@ -89,93 +92,111 @@ impl<'e> Node<'e> {
         self.all[self.id].undecided()
     }
 
-    /// Returns true if the vertex is closed with all its fields, as a definition is.
-    #[inline]
-    pub(crate) fn closed_recursive(self) -> bool {
-        self.all[self.id].closed_recursive()
+    /// Returns true for the vertex of an expression that is no field.
+    pub(crate) fn is_operand(self) -> bool {
+        self.all[self.id].role == Role::Operand
     }
 
-    #[inline]
-    pub(crate) fn closed_here(self) -> bool {
-        self.all[self.id].closed_here()
+    /// Returns the vertex and those of which it is a field, from the inside out.
+    pub(crate) fn holders(self) -> impl Iterator<Item = VId> {
+        std::iter::successors(Some(self.id), move |v| {
+            (self.all[*v].role == Role::Field).then_some(self.all[*v].parent)
+        })
     }
 
-    #[inline]
-    pub(crate) fn is_disjunct(self) -> bool {
-        self.all[self.id].is_disjunct()
+    /// Returns true if one of its literals came through a definition.
+    pub(crate) fn has_definition(self) -> bool {
+        self.all[self.id]
+            .literals()
+            .iter()
+            .any(|literal| literal.info.from_def)
     }
 
-    #[inline]
-    pub(crate) fn dynamic(self) -> bool {
-        self.all[self.id].dynamic()
+    pub(crate) fn literal_exprs(self) -> Vec<XId> {
+        self.all[self.id]
+            .literals()
+            .iter()
+            .map(|literal| literal.x)
+            .collect()
     }
 
-    #[inline]
-    pub(crate) fn is_leaf(self) -> bool {
-        self.all[self.id].is_leaf()
-    }
-
-    #[inline]
-    pub(crate) fn anonymous(self) -> bool {
-        self.all[self.id].anonymous()
+    /// Returns the kinds of the value, or those of its conjuncts if it has an error.
+    pub(crate) fn possible_kinds(self, ev: &Evaluator) -> Kind {
+        if self.is_error() {
+            self.all[self.all.deref(self.id)].kind
+        } else {
+            ev.kind(Val::of(self.id))
+        }
     }
 
     #[inline]
     pub(crate) fn is_error(self) -> bool {
-        self.all.is_err(self.id)
-    }
-
-    #[inline]
-    pub(crate) fn is_data(self) -> bool {
-        self.all.is_data(self.id)
+        self.error().is_some()
     }
 
     #[inline]
     pub(crate) fn is_closed_struct(self) -> bool {
-        self.all.is_closed_struct(self.id)
-    }
-
-    #[inline]
-    pub(crate) fn is_closed_list(self) -> bool {
-        self.all.is_closed_list(self.id)
+        let vertex = &self.all[self.id];
+        vertex.is_closed || self.is_in_definition() && !vertex.has_ellipsis()
     }
 
     #[inline]
     pub(crate) fn error(self) -> ErrId {
-        self.all.bottom(self.id)
-    }
-
-    #[inline]
-    pub(crate) fn is_open_struct(self) -> bool {
-        self.all.is_open_struct(self.id)
+        self.all.error(self.id)
     }
 
     #[inline]
     pub(crate) fn is_list(self) -> bool {
-        self.all.is_list(self.id)
+        matches!(self.base().data, Data::List(_))
     }
 
     /// Follows shared vertices, up to an alternative of a disjunction.
     #[inline]
     pub(crate) fn shared(self) -> VId {
-        self.all.deref_non_disjunct(self.id)
+        self.all.shared(self.id)
     }
 
     /// Follows a disjunction to the alternative that is left.
     #[inline]
     pub(crate) fn alternative(self) -> VId {
-        self.all.deref_disjunct(self.id)
+        self.all.alternative(self.id)
     }
 
     #[inline]
     pub(crate) fn is_value_alone(self) -> bool {
-        self.all.is_value_alone(self.id)
+        self.all[self.id].literals().is_empty() || self.all[self.id].has_choices
     }
 }
 
 impl View<'_> {
+    /// For a field with a computed label, returns the body of the loop that spells out the way to it.
+    pub(crate) fn loop_above(&self, conjunct: &Conjunct) -> Option<SId> {
+        let mut turns = self.ev.frames.turns(conjunct.info.place);
+        turns.next().filter(|own| own.turn == Turn::Computed)?;
+        let round = turns
+            .find(|place| !matches!(place.turn, Turn::Field | Turn::OwnRead))
+            .filter(|place| matches!(place.turn, Turn::Round(_)))?;
+        let is_alone = matches!(conjunct.item, Item::Decl(d) if self.ev.program.struct_decls(self.ev.program.decl_struct(d)).len() == 1);
+        match self.ev.program.expr(round.at) {
+            Expr::Struct(body) if is_alone => Some(body),
+            _ => None,
+        }
+    }
+
+    /// Returns the outermost reference through which a conjunct came. It is 0 in a recursion.
+    pub(crate) fn first_reference(&self, conjunct: &Conjunct) -> XId {
+        let trail = || self.ev.frames.trail(conjunct.info.trail);
+        let first = trail()
+            .map(|visit| visit.expr)
+            .filter(|x| x.is_some())
+            .last();
+        first
+            .filter(|_| !trail().any(|visit| visit.repeats))
+            .unwrap_or_default()
+    }
+
     #[inline]
-    pub(crate) fn frame(&self, env: EnvId) -> Env {
+    pub(crate) fn frame(&self, env: EnvId) -> Frame {
         self.ev.frames[env]
     }
 
@@ -183,25 +204,5 @@ impl View<'_> {
     #[inline]
     pub(crate) fn outer_frame(&self, env: EnvId, levels: u32) -> EnvId {
         self.ev.frames.outer(env, levels)
-    }
-
-    #[inline]
-    pub(crate) fn is_concrete(&self, value: Val) -> bool {
-        self.ev.vertices.is_concrete(value)
-    }
-
-    #[inline]
-    pub(crate) fn is_scalar(&self, value: Val) -> bool {
-        self.ev.vertices.is_scalar(value)
-    }
-
-    #[inline]
-    pub(crate) fn is_plain_scalar(&self, value: Val) -> bool {
-        self.ev.vertices.is_plain_scalar(value)
-    }
-
-    #[inline]
-    pub(crate) fn pos_of(&self, value: Val) -> Pos {
-        self.ev.vertices.pos_of(value)
     }
 }

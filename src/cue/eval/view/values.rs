@@ -2,13 +2,13 @@
 
 use super::View;
 use crate::eval::Evaluator;
-use crate::eval::model::kind::Kind;
+use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::label::{Label, LabelKind};
-use crate::eval::model::program::Op;
+use crate::eval::model::program::{Expr, Op, XId};
 use crate::eval::model::value::{
     Bound, BoundId, ConjId, Data, DisjId, Disjunction, Val, Validator, ValidatorId,
 };
-use crate::eval::model::vertex::{Item, VId};
+use crate::eval::model::vertex::{Conjunct, Item, VId};
 use crate::number::Number;
 use crate::syntax::source::Pos;
 
@@ -109,6 +109,26 @@ impl Evaluator {
         &self.values[d]
     }
 
+    /// Returns a disjunction without the alternatives that are no defaults, if it has defaults.
+    pub(crate) fn defaults_alone(&mut self, value: Val) -> Val {
+        let Data::Disj(d) = value.data else {
+            return value;
+        };
+        let values = self.values[d].values[..self.values[d].defaults].to_vec();
+        match values[..] {
+            [] => value,
+            [only] => only,
+            _ => self.values.new_disj(
+                Disjunction {
+                    values,
+                    defaults: 0,
+                    has_defaults: false,
+                },
+                value.pos,
+            ),
+        }
+    }
+
     /// Returns a validator.
     pub fn validator(&self, v: ValidatorId) -> &Validator {
         &self.values[v]
@@ -192,34 +212,17 @@ impl View<'_> {
     }
 
     pub(crate) fn vertex_kind(&self, v: VId) -> Kind {
-        let x = &self.ev.vertices[v];
-        if x.state.is_some() && self.ev.vertices[x.state].kind == Kind::BOTTOM {
-            return Kind::BOTTOM;
+        let vertex = &self.ev.vertices[self.ev.deref(v)];
+        match vertex.base.data {
+            Data::Unset => vertex.kind,
+            Data::Err(error) if self.ev.is_partial(v, error) => Kind::STRUCT,
+            _ => self.ev.kind(vertex.base),
         }
-        if !x.base.is_unset() && !self.ev.vertices.is_cycle(x.base) {
-            return self.ev.kind(x.base);
-        }
-        if x.state.is_some() {
-            return self.ev.vertices[x.state].kind;
-        }
-        Kind::TOP
     }
 
     /// Returns the value inside a vertex, or any other value as it is.
     pub(crate) fn unwrap(&self, v: Val) -> Val {
-        let Data::Vertex(x) = v.data else { return v };
-        let x = self.ev.deref(x);
-        let vertex = &self.ev.vertices[x];
-        if vertex.state.is_some() && self.ev.vertices.is_cycle(vertex.base) {
-            let n = self.ev.vertices.state(x);
-            if n.errs.is_some() && !self.ev.errors.incomplete(n.errs) {
-                return Val::bare(Data::Err(n.errs));
-            }
-            if !n.scalar.is_unset() {
-                return n.scalar;
-            }
-        }
-        self.ev.value(x)
+        v.vertex().map_or(v, |x| self.ev.value(self.ev.deref(x)))
     }
 
     /// Adds to `out` all positions that a value comes from. Returns the number of looks.
@@ -233,7 +236,7 @@ impl View<'_> {
             looked += 1;
             match item {
                 Item::Val(v) => {
-                    let pos = self.ev.vertices.pos_of(v);
+                    let pos = self.pos_of(v);
                     if pos.is_valid() {
                         out.push(pos);
                     }
@@ -258,8 +261,45 @@ impl View<'_> {
         looked
     }
 
-    /// Returns true if two values are the same table entry.
-    pub(crate) fn identical(&self, a: Val, b: Val) -> bool {
-        a.data == b.data
+    /// Returns the default of a value if it has exactly one, and otherwise the value itself.
+    pub(crate) fn plain_default(&self, value: Val) -> Val {
+        match (self.ev.vertices.base_of(value).data, value.data) {
+            (Data::Disj(d), _) if self.ev.values[d].defaults == 1 => self.ev.values[d].values[0],
+            (_, Data::Vertex(v)) => Val::new(Data::Vertex(self.ev.deref(v)), value.pos),
+            _ => value,
+        }
+    }
+
+    pub(crate) fn is_concrete(&self, value: Val) -> bool {
+        let base = self.ev.vertices.base_of(value);
+        base.is_atom() || matches!(base.data, Data::Struct | Data::List(_))
+    }
+
+    /// Returns the position at which a value was written or computed.
+    pub(crate) fn pos_of(&self, value: Val) -> Pos {
+        self.ev.vertices.base_of(value).pos
+    }
+
+    pub(crate) fn conjunct_pos(&self, conjunct: &Conjunct) -> Pos {
+        match conjunct.item {
+            Item::Val(value) => self.pos_of(value),
+            _ => self.ev.program.pos(self.ev.program.conjunct_expr(conjunct)),
+        }
+    }
+
+    /// Returns false for a type or a bound, which no operator takes.
+    pub(crate) fn can_be_concrete(&self, x: XId) -> bool {
+        !matches!(
+            self.ev.program.expr(x),
+            Expr::Bound(..)
+                | Expr::Val(Val {
+                    data: Data::Kind(_) | Data::Conj(_),
+                    ..
+                })
+        )
+    }
+
+    pub(crate) fn is_literal_bottom(&self, x: XId) -> bool {
+        matches!(self.ev.program.expr(x), Expr::Val(Val { data: Data::Err(e), .. }) if self.ev.errors.code(e) == Code::Literal)
     }
 }

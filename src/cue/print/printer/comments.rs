@@ -1,59 +1,92 @@
 //! Attaches doc comments and attributes to the printed nodes.
 
+use super::Printer;
 use super::build::doc_group;
-use super::{Member, Printer};
-use crate::eval::program::{DId, Decl};
-use crate::eval::vertex::{Item, VId};
+use crate::eval::model::kind::ArcType;
+use crate::eval::model::program::{Comprehension, DId, Decl};
 use crate::print::origin::{Attribute, Doc};
 use crate::syntax::source::Rel;
-use crate::syntax::tree::{CommentGroup, NodeId};
+use crate::syntax::tree::{Clauses, CommentGroup, Constraint, DeclId, ExprId, NodeId};
 
 impl Printer<'_> {
-    /// Attaches the doc comments of all declarations of a vertex to a node.
-    pub(super) fn doc_comments(&mut self, v: VId, node: NodeId) {
-        let decls: Vec<DId> = self
-            .ev
-            .node(v)
-            .conjuncts()
+    /// Returns a field with the attributes of its declarations.
+    pub(super) fn field(
+        &mut self,
+        label: ExprId,
+        arc: ArcType,
+        value: ExprId,
+        decls: &[DId],
+    ) -> DeclId {
+        let mut texts = Vec::new();
+        for text in decls
             .iter()
-            .filter_map(|c| match c.item {
-                Item::Decl(d) => Some(d),
-                _ => None,
-            })
-            .collect();
-        self.doc_comments_of(&decls, node, true);
+            .filter(|_| self.profile.attributes)
+            .flat_map(|d| self.ev.origins().attributes_of_decl(*d))
+        {
+            if !texts.contains(&text) {
+                texts.push(text);
+            }
+        }
+        let constraint = match arc {
+            ArcType::Optional => Constraint::Optional,
+            ArcType::Required => Constraint::Required,
+            _ => Constraint::None,
+        };
+        let attrs = self.out.attrs(&texts);
+        self.out.field(label, constraint, value, attrs)
     }
 
-    /// Attaches the distinct doc comments of declarations to a node.
-    pub(super) fn doc_comments_of(&mut self, decls: &[DId], node: NodeId, chain: bool) {
+    /// Attaches the distinct doc comments of declarations to a field. With `chain`, the innermost
+    /// field of `a: b: c` gets the comment above it.
+    pub(super) fn document(&mut self, field: DeclId, decls: &[DId], chain: bool) {
         let mut seen: Vec<Doc> = Vec::new();
-        for d in decls {
-            if !matches!(self.ev.program.decl(*d), Decl::Field { .. }) {
-                continue;
-            }
+        for d in decls.iter().filter(|d| {
+            self.profile.docs && matches!(self.ev.program.decl(**d), Decl::Field { .. })
+        }) {
             for doc in self.ev.origins().docs_of(*d, chain) {
                 if !seen.iter().any(|s| s.lines == doc.lines) {
                     seen.push(doc);
                 }
             }
         }
-        self.put_docs(seen, node);
+        self.put_docs(seen, NodeId::Decl(field));
     }
 
-    /// Adds attribute declarations to the frame.
-    pub(super) fn add_attributes(&mut self, attributes: &[Attribute]) {
+    pub(super) fn document_clauses(
+        &mut self,
+        written: &Comprehension,
+        printed: ExprId,
+        clauses: Clauses,
+    ) {
+        if !self.profile.docs {
+            return;
+        }
+        let (whole, each) = self.ev.origins().comprehension_docs(written);
+        self.put_docs(whole, NodeId::Expr(printed));
+        let ids: Vec<_> = self
+            .out
+            .tree
+            .clause_list(clauses)
+            .map(|(id, _)| id)
+            .collect();
+        for (docs, id) in each.into_iter().zip(ids) {
+            self.put_docs(docs, NodeId::Clause(id));
+        }
+    }
+
+    /// Returns attributes that stand as members of a struct.
+    pub(super) fn attribute_members(&mut self, attributes: &[Attribute]) -> Vec<DeclId> {
+        let mut members = Vec::new();
         for attribute in attributes {
             let (d, id) = self.out.attribute(&attribute.text, attribute.rel);
             for (group, lines) in &attribute.comments {
                 let rel = group.list.first().map_or(Rel::None, |c| c.pos.rel());
-                let group = CommentGroup {
-                    list: Vec::new(),
-                    ..group.clone()
-                };
-                self.out.comment(NodeId::Attr(id), lines, rel, group);
+                self.out
+                    .comment(NodeId::Attr(id), lines, rel, group.clone());
             }
-            self.add(Member::Decl(d));
+            members.push(d);
         }
+        members
     }
 
     /// Attaches doc comments to a node.

@@ -5,11 +5,9 @@ use crate::eval::Evaluator;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Clause, Expr, XId};
-use crate::eval::model::state::{Cond, Flags, Mode};
-use crate::eval::model::value::{Data, Val};
+use crate::eval::model::value::Data;
 use crate::eval::model::vertex::{EnvId, VId};
 use crate::eval::reference::Reference;
-use crate::eval::store::registers::Registers;
 
 /// The steps of a reference, last first. `None` is a step whose label is not known.
 type Tail = Vec<Option<Label>>;
@@ -100,13 +98,13 @@ impl Walk<'_> {
                 }
                 Expr::ValueRef { up, .. } => {
                     let frame = self.frame(ev, scope, up.checked_sub(1)?)?;
-                    return self.path(ev, frame);
+                    return self.path(ev, ev.view().frame(frame).vertex);
                 }
                 Expr::DynamicRef { up, label, .. } => {
                     let frame = self.frame(ev, scope, up)?;
                     self.push(label, scope);
                     tail.push(None);
-                    return self.path(ev, frame);
+                    return self.path(ev, ev.view().frame(frame).vertex);
                 }
                 Expr::Import(..) => {
                     self.pathless.import |= work.own;
@@ -156,15 +154,15 @@ impl Walk<'_> {
         }
     }
 
-    /// Returns the vertex of the frame `up` levels out, or `None` for a literal that was not
+    /// Returns the frame `up` levels out, or `None` for a literal that was not
     /// evaluated.
-    fn frame(&self, ev: &Evaluator, mut scope: Scope, up: u32) -> Option<VId> {
+    fn frame(&self, ev: &Evaluator, mut scope: Scope, up: u32) -> Option<EnvId> {
         let mut left = up;
         loop {
             match scope {
                 Scope::Frame(env) => {
                     let env = ev.view().outer_frame(env, left);
-                    return env.is_some().then(|| ev.view().frame(env).vertex);
+                    return env.is_some().then_some(env);
                 }
                 Scope::Local(_) if left == 0 => return None,
                 Scope::Local(local) => {
@@ -204,35 +202,28 @@ impl Walk<'_> {
         }
     }
 
-    fn named(&self, ev: &Evaluator, frame: VId, label: Label) -> Named {
-        let arc = ev.node(ev.deref(frame)).field(label);
-        let bound = |arc: VId| {
-            let c = ev.node(arc).conjuncts().first()?;
-            let x = ev.program.conjunct_expr(c);
-            x.is_some().then_some(Named::Bound(x, c.env))
-        };
+    fn named(&self, ev: &Evaluator, env: EnvId, label: Label) -> Named {
+        let frame = ev.view().frame(env);
         if label.is_let() {
-            return arc.and_then(bound).unwrap_or(Named::Nothing);
+            return Named::Bound(ev.program.let_value(label), env);
         }
-        if let Some(arc) = arc
-            && ev.node(arc).anonymous()
-        {
-            if let Data::Vertex(target) = ev.node(arc).base().data {
-                return match self.path(ev, target) {
-                    Some(path) => Named::Path(path),
-                    None => bound(target)
-                        .or_else(|| bound(arc))
-                        .unwrap_or(Named::Nothing),
-                };
-            }
-            return bound(arc).unwrap_or(Named::Nothing);
+        if label == frame.key_name {
+            return Named::Nothing;
         }
-        match self.path(ev, frame) {
-            Some(mut path) => {
-                path.push(label);
-                Named::Path(path)
-            }
-            None => Named::Nothing,
+        if !frame.variable.is_some() {
+            let path = self.path(ev, frame.vertex);
+            return path.map_or(Named::Nothing, |path| {
+                Named::Path([&path[..], &[label]].concat())
+            });
+        }
+
+        match (
+            self.path(ev, frame.variable),
+            ev.conjuncts(frame.variable).first(),
+        ) {
+            (Some(path), _) => Named::Path(path),
+            (None, Some(first)) => Named::Bound(ev.program.conjunct_expr(first), first.env),
+            (None, None) => Named::Nothing,
         }
     }
 
@@ -240,7 +231,7 @@ impl Walk<'_> {
     fn path(&self, ev: &Evaluator, v: VId) -> Option<Vec<Label>> {
         let mut at = v;
         while ev.node(at).parent().is_some() {
-            if ev.node(at).anonymous() {
+            if ev.node(at).is_operand() {
                 return None;
             }
             at = ev.node(at).parent();
@@ -291,7 +282,7 @@ enum Named {
 fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
     let val = match (ev.program.expr(index), scope) {
         (Expr::Val(val), _) => val,
-        (_, Scope::Frame(env)) => evaluate(ev, index, env)?,
+        (_, Scope::Frame(env)) => ev.evaluate(index, env).ok()?,
         _ => return None,
     };
     match val.data {
@@ -299,19 +290,4 @@ fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
         Data::Int(i) => Some(Label::index_of(usize::try_from(i).ok()?)),
         _ => None,
     }
-}
-
-/// Returns the value of an expression in a frame, or `None` if it has an error or has to wait.
-pub(crate) fn evaluate(ev: &mut Evaluator, x: XId, env: EnvId) -> Option<Val> {
-    let saved = ev.reg;
-    ev.reg = Registers {
-        env,
-        ..Default::default()
-    };
-    let val = ev
-        .expressions()
-        .eval_value(x, Flags::new(Cond::SCALAR, Mode::Finalize));
-    let clean = !ev.has_err();
-    ev.reg = saved;
-    val.ok().filter(|_| clean)
 }

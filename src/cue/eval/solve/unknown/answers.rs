@@ -8,14 +8,14 @@ use smallvec::SmallVec;
 
 use super::{Cause, UnknownValues};
 use crate::eval::Evaluator;
-use crate::eval::library::R;
+use crate::eval::model::history::{PlaceId, Turn};
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
-use crate::eval::model::notes::NodeNote;
+use crate::eval::model::notes::{NodeNote, Notes};
 use crate::eval::model::program::{Expr, XId};
-use crate::eval::model::state::{Cond, Flags, Mode, Run, Subject};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Status, VId, Vertex};
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
+use crate::eval::model::work::Job;
 use crate::eval::view::View;
 
 pub use crate::eval::model::notes::AddressId;
@@ -137,11 +137,8 @@ impl Evaluator {
     /// Evaluates the node at a vertex once more without its own answer, as its configuration. Its
     /// fields read each other as they are written. Give the result to [`Evaluator::drop_config`].
     pub fn evaluate_config(&mut self, v: VId, node: AddressId) -> VId {
-        let original = &self.vertices[v];
-        let mut config = Vertex::new(original.parent, original.label, ArcType::Member);
-        config.conjuncts = original.conjuncts.clone();
-        config.notes_mut().config_of = Some(node);
-        let config = self.new_vertex(config);
+        let config = self.unevaluated_copy(v);
+        self.vertices[config].notes_mut().config_of = Some(node);
         self.unknown_values().inherit_writes(config);
         self.finalize(config);
         config
@@ -149,7 +146,7 @@ impl Evaluator {
 
     /// Frees what [`Evaluator::evaluate_config`] made.
     pub fn drop_config(&mut self, config: VId) {
-        self.editor().forget(config);
+        self.forget(config);
     }
 }
 
@@ -182,16 +179,13 @@ impl UnknownValues<'_> {
 
     /// Marks a struct as a node and gives it its answer, if the field that it gets is the kind.
     #[inline]
-    pub(crate) fn note_field(&mut self, v: VId, field: VId, c: &Conjunct) -> R<()> {
-        match &self.ev.unknowns {
-            Some(unknowns) if unknowns.rules.kind == self.ev.vertices[field].label => {
-                self.note_node(v, field, c)
-            }
-            _ => Ok(()),
+    pub(crate) fn note_field(&mut self, v: VId, field: VId, c: &Conjunct) {
+        if self.ev.kind_label() == Some(self.ev.label(field)) {
+            self.note_node(v, field, c);
         }
     }
 
-    fn note_node(&mut self, v: VId, field: VId, c: &Conjunct) -> R<()> {
+    fn note_node(&mut self, v: VId, field: VId, c: &Conjunct) {
         let rules = &self.ev.unknowns().rules;
         let kind = match self.ev.program.expr(self.ev.program.conjunct_expr(c)) {
             Expr::Val(Val {
@@ -202,7 +196,7 @@ impl UnknownValues<'_> {
         };
         let is_plain = kind.is_some_and(|kind| rules.kinds_without_answer.contains(&kind));
         if is_plain || self.ev.vertices[field].arc != ArcType::Member {
-            return Ok(());
+            return;
         }
         let result = rules.results.iter().find(|(of, _)| Some(*of) == kind);
         let result = result.map_or(Label::NONE, |(_, label)| *label);
@@ -224,13 +218,34 @@ impl UnknownValues<'_> {
                 is_copy,
             });
             if answer.is_some() {
-                let (subject, info) = (Subject::Expr(answer), CloseInfo::default());
-                self.ev
-                    .scheduler()
-                    .schedule(v, Run::Answer, EnvId::NONE, subject, info)?;
+                let mut conjunct = Conjunct::new(answer, EnvId::NONE);
+                conjunct.info.place =
+                    self.ev
+                        .frames
+                        .add_place(PlaceId::NONE, answer, Turn::Alternative(u32::MAX));
+                self.ev.put_off(v, Job::Answer, conjunct);
             }
         }
-        Ok(())
+    }
+
+    /// Gives a trial what its owner has from outside.
+    pub(crate) fn note_trial(&mut self, trial: VId, owner: VId) {
+        let Some(notes) = self.ev.vertices[owner].notes() else {
+            return;
+        };
+        let writes = notes
+            .writes
+            .iter()
+            .filter(|write| write.is_inherited)
+            .copied()
+            .collect();
+        let copy_of = notes.copy_of.clone();
+        *self.ev.vertices[trial].notes_mut() = Notes {
+            writes,
+            copy_of,
+            config_of: notes.config_of,
+            ..Notes::default()
+        };
     }
 
     /// Returns true if a note is of a node that has not answered. A node that is built from plain
@@ -247,15 +262,11 @@ impl UnknownValues<'_> {
     fn evaluate_fields_at(&mut self, address: AddressId) {
         let mut v = self.ev.unknowns().root;
         for label in self.ev.address_path(address) {
-            let Some(field) = self.ev.vertices.arc_raw(self.ev.chosen(v), label) else {
+            let Some(field) = self.ev.vertices.field(self.ev.chosen(v), label) else {
                 return;
             };
             v = field;
-            if self.ev.vertices[v].status == Status::Unprocessed {
-                let needs = Flags::new(Cond::GENERIC_DISJUNCTION, Mode::Attempt);
-                // An attempt does not wait, and its errors stay in the vertex.
-                _ = self.ev.unifier().unify(v, needs);
-            }
+            self.ev.head(v);
         }
     }
 }
@@ -268,12 +279,12 @@ impl View<'_> {
     /// Returns the parent of a vertex if the vertex is a regular field or an element of it.
     fn regular_parent(&self, v: VId) -> Option<VId> {
         let x = &self.ev.vertices[v];
-        (x.parent.is_some() && x.label.is_regular() && !x.dynamic()).then_some(x.parent)
+        (x.parent.is_some() && x.label.is_regular()).then_some(x.parent)
     }
 
     /// Returns true if a struct has the field that makes it a node.
     pub(super) fn has_kind_field(&self, v: VId) -> bool {
-        let field = self.ev.vertices.arc_raw(v, self.ev.unknowns().rules.kind);
+        let field = self.ev.vertices.field(v, self.ev.unknowns().rules.kind);
         field.is_some_and(|field| self.ev.vertices[field].arc == ArcType::Member)
     }
 
@@ -284,7 +295,7 @@ impl View<'_> {
 
     fn is_package_root(&self, v: VId) -> bool {
         let root = self.ev.unknowns().root;
-        v == root || self.ev.vertices[v].underlying == root
+        v == root || self.ev.vertices[v].owner == root
     }
 
     /// Returns true if a vertex stands where a node would be found.

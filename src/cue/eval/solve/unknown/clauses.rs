@@ -12,27 +12,9 @@ use crate::eval::model::error::ErrId;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::notes::{Part, PendingWrite, Undecided, WritesId};
-use crate::eval::model::program::{Decl, Expr, Op, XId};
-use crate::eval::model::vertex::{EnvId, VId};
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
+use crate::eval::model::work::Job;
 use crate::eval::view::View;
-
-/// The writes that a clause makes at one path, according to its source.
-#[derive(Clone, Default)]
-struct Writes {
-    /// The fields with a fixed label.
-    fields: FxHashMap<Label, FieldWrites>,
-    /// The writes to fields with a computed label.
-    computed: Option<WritesId>,
-    /// The writes of its patterns.
-    patterns: Option<WritesId>,
-}
-
-#[derive(Clone, Copy)]
-struct FieldWrites {
-    writes: WritesId,
-    /// False if the clause only constrains the field, with `?` or `!`.
-    adds: bool,
-}
 
 /// The certainty that a clause writes a field, lowest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -45,12 +27,9 @@ pub enum Mention {
     Named,
 }
 
-/// The writes of the clauses that were analysed so far.
+/// What is known about the clauses that were looked at so far.
 #[derive(Clone, Default)]
 pub(super) struct Clauses {
-    /// Entry `n` belongs to the id `n + 1`.
-    table: Vec<Writes>,
-    of_part: FxHashMap<Part, WritesId>,
     /// The clauses whose computed labels could name a field that exists without them.
     overlapping: FxHashSet<Part>,
     /// The clauses whose computed labels are assumed to name only new fields.
@@ -62,22 +41,44 @@ pub(super) struct Clauses {
 /// The clauses of one struct; those under [`Label::NONE`] could write any field.
 pub(super) type ClauseIndex = FxHashMap<Label, Vec<Undecided>>;
 
-impl Clauses {
-    /// Returns `None` if the clause could write anything.
-    fn get(&self, id: WritesId) -> Option<&Writes> {
-        self.table.get(id.0.checked_sub(1)?)
-    }
-}
-
-/// The expressions that a clause writes at one path, sorted by their target.
-#[derive(Default)]
-struct Written {
-    fields: FxHashMap<Label, (Vec<XId>, bool)>,
-    computed: Vec<XId>,
-    patterns: Vec<XId>,
-}
-
 impl Evaluator {
+    /// Records whether a step that has ended decided its part or left it open.
+    pub(crate) fn note_outcome(&mut self, v: VId, job: Job, conjunct: Conjunct, error: ErrId) {
+        let env = conjunct.env;
+        let value = Part::Value(self.program.conjunct_expr(&conjunct));
+        match job {
+            Job::Clause(c) if !error.is_some() => {
+                self.unknown_values()
+                    .note_decided_part(v, Part::Comprehension(c), env)
+            }
+            _ if !self.errors.incomplete(error) => {}
+            Job::Clause(c) => self.note_undecided(v, Part::Comprehension(c), env, error),
+            Job::List => {
+                self.note_undecided(v, Part::Elements(self.so_far(v).failed_clause), env, error)
+            }
+            Job::Label(d) => self.note_undecided(v, Part::Label(d), env, error),
+            Job::Reference => self.note_undecided(v, value, env, error),
+            Job::Pattern(d) => {
+                self.unknown_values()
+                    .note_pending_part(v, Part::Label(d), env, error)
+            }
+            Job::Compute | Job::Alternative | Job::Answer => self
+                .unknown_values()
+                .note_pending_part(v, value, env, error),
+        }
+    }
+
+    pub(super) fn note_undecided(&mut self, v: VId, part: Part, env: EnvId, error: ErrId) {
+        if self.partial || self.vertices[v].body().is_some() {
+            self.unknown_values().note_pending_part(v, part, env, error);
+            self.vertices[v].notes_mut().undecided.push(Undecided {
+                part,
+                env,
+                error: Some(error),
+            });
+        }
+    }
+
     /// Returns true if a computed label of a clause was taken to name a field that exists without
     /// it.
     pub fn may_name_existing_field(&self, part: Part) -> bool {
@@ -162,7 +163,7 @@ impl UnknownValues<'_> {
         if known == unknown {
             return;
         }
-        self.ev.vertices[v].notes_mut().value = self.ev.reporter().combine(known, unknown);
+        self.ev.vertices[v].notes_mut().value = self.ev.combine(known, unknown);
         let write = PendingWrite {
             unknown,
             writes: WritesId::ANYTHING,
@@ -196,9 +197,6 @@ impl UnknownValues<'_> {
         }
         for below in self.writes_below(write, self.ev.vertices[field].label) {
             self.receive_write(field, below);
-            for receiver in self.ev.vertices.state(field).notify.clone() {
-                self.copy_write(receiver.vertex, below);
-            }
         }
     }
 
@@ -217,10 +215,6 @@ impl UnknownValues<'_> {
             .is_some_and(|n| n.writes.contains(&write))
         {
             return;
-        }
-        if self.ev.vertices.state(v).shared {
-            // Unsharing only schedules tasks, so it can't be suspended here.
-            let _ = self.ev.unifier().unshare(v);
         }
         self.add_write(v, write);
     }
@@ -263,10 +257,8 @@ impl UnknownValues<'_> {
             is_inherited: true,
             ..write
         };
-        let clauses = &mut self.ev.unknowns_mut().clauses;
-        let Some(writes) = clauses.get(write.writes) else {
-            let anything = below(WritesId::ANYTHING, deeper);
-            return (!label.is_let()).then_some(anything).into_iter().collect();
+        let Some(writes) = self.ev.shapes.get(write.writes) else {
+            return vec![below(WritesId::ANYTHING, deeper)];
         };
         let fixed = writes.fields.get(&label).map(|field| field.writes);
         let pattern = writes.patterns.filter(|_| label.is_regular());
@@ -274,6 +266,7 @@ impl UnknownValues<'_> {
         let mut found: Vec<_> = (fixed.into_iter().chain(pattern))
             .map(|writes| below(writes, deeper))
             .collect();
+        let clauses = &mut self.ev.unknowns_mut().clauses;
         if let (Some(writes), Some(part)) = (computed, write.part)
             && !clauses.adding.contains(&part)
         {
@@ -286,13 +279,13 @@ impl UnknownValues<'_> {
     /// Returns the regular fields that a write could add to a struct, or `None` if it could add
     /// any.
     pub(super) fn added_fields(&self, v: VId, write: PendingWrite) -> Option<Vec<Label>> {
-        let writes = self.ev.unknowns().clauses.get(write.writes);
+        let writes = self.ev.shapes.get(write.writes);
         let fields = writes
             .filter(|writes| writes.computed.is_none())?
             .fields
             .iter();
         let is_there = |label: Label| {
-            let field = self.ev.vertices.arc_raw(v, label);
+            let field = self.ev.vertices.field(v, label);
             field.is_some_and(|field| self.ev.vertices[field].arc == ArcType::Member)
         };
         let added = fields.filter(|(label, field)| field.adds && label.is_regular());
@@ -321,9 +314,9 @@ impl UnknownValues<'_> {
         let lists = [*first, Label::NONE].map(|label| clauses.by_label[&v].get(&label));
         let found = lists.into_iter().flatten().flatten().copied();
         let reaches = |clause: &Undecided| {
-            let mut at = clauses.of_part[&clause.part];
+            let mut at = self.ev.shapes.of_part[&clause.part];
             for label in below {
-                let Some(writes) = clauses.get(at) else {
+                let Some(writes) = self.ev.shapes.get(at) else {
                     return true;
                 };
                 let fixed = writes.fields.get(label).map(|field| field.writes);
@@ -345,7 +338,7 @@ impl UnknownValues<'_> {
         let mut index = ClauseIndex::default();
         for clause in all {
             let id = self.writes_of_part(clause.part);
-            let writes = self.ev.unknowns().clauses.get(id);
+            let writes = self.ev.shapes.get(id);
             let labels = match writes.filter(|writes| writes.patterns.is_none()) {
                 Some(writes) => writes.fields.keys().copied().collect(),
                 None => vec![Label::NONE],
@@ -358,83 +351,13 @@ impl UnknownValues<'_> {
     }
 
     fn writes_of_part(&mut self, part: Part) -> WritesId {
-        let mut written = Written::default();
-        let bodies = match part {
-            Part::Value(_) | Part::Elements(_) => return WritesId::ANYTHING,
-            Part::Comprehension(c) => {
-                let comprehension = self.ev.program.comprehension(c);
-                vec![comprehension.body, comprehension.orelse]
-            }
-            Part::Label(d) => {
-                self.sort_declaration(self.ev.program.decl(d), &mut written, &mut Vec::new());
-                Vec::new()
-            }
-        };
-        if let Some(id) = self.ev.unknowns().clauses.of_part.get(&part) {
-            return *id;
-        }
-        let id = self.writes_of(bodies, written);
-        self.ev.unknowns_mut().clauses.of_part.insert(part, id);
-        id
-    }
-
-    /// Returns what some expressions write, together with what is in `written` already.
-    fn writes_of(&mut self, mut open: Vec<XId>, mut written: Written) -> WritesId {
-        while let Some(x) = open.pop() {
-            match self.ev.program.expr(x) {
-                _ if !x.is_some() => {}
-                Expr::Binary(Op::And, a, b) => open.extend([a, b]),
-                Expr::Struct(s) => {
-                    for d in self.ev.program.struct_decls(s) {
-                        self.sort_declaration(self.ev.program.decl(*d), &mut written, &mut open);
-                    }
-                }
-                _ => return WritesId::ANYTHING,
-            }
-        }
-        let mut of = |values: Vec<XId>| {
-            self.ev
-                .nested(|e| e.unknown_values().writes_of(values, Written::default()))
-        };
-        let mut writes = Writes {
-            computed: (!written.computed.is_empty()).then(|| of(written.computed)),
-            patterns: (!written.patterns.is_empty()).then(|| of(written.patterns)),
-            ..Writes::default()
-        };
-        for (label, (values, adds)) in written.fields {
-            let field = FieldWrites {
-                writes: of(values),
-                adds,
-            };
-            writes.fields.insert(label, field);
-        }
-        let table = &mut self.ev.unknowns_mut().clauses.table;
-        table.push(writes);
-        WritesId(table.len())
-    }
-
-    fn sort_declaration(&self, decl: Decl, written: &mut Written, embedded: &mut Vec<XId>) {
-        match decl {
-            Decl::Field { label, arc, value } => {
-                let (values, adds) = written.fields.entry(label).or_default();
-                values.push(value);
-                *adds |= arc == ArcType::Member;
-            }
-            Decl::Dynamic { value, .. } => written.computed.push(value),
-            Decl::Pattern { value, .. } => written.patterns.push(value),
-            Decl::Comprehension(c) => {
-                let comprehension = self.ev.program.comprehension(c);
-                embedded.extend([comprehension.body, comprehension.orelse]);
-            }
-            Decl::Embed(x) => embedded.push(x),
-            Decl::Let { .. } | Decl::Ellipsis => {}
-        }
+        self.ev.shapes.of(&self.ev.program, part)
     }
 }
 
 impl<'e> View<'e> {
     fn mention(&self, write: PendingWrite, field: Option<Label>) -> Mention {
-        match (self.ev.unknowns().clauses.get(write.writes), field) {
+        match (self.ev.shapes.get(write.writes), field) {
             _ if write.label_depth > 0 => Mention::Computed,
             (None, None) if !write.is_inherited => Mention::Named,
             (None, _) => Mention::Indirect,
@@ -458,8 +381,8 @@ impl<'e> View<'e> {
 
     /// Returns true if a write could add a field with that label.
     pub(super) fn may_add(&self, write: PendingWrite, label: Label) -> bool {
-        let Some(writes) = self.ev.unknowns().clauses.get(write.writes) else {
-            return !label.is_let();
+        let Some(writes) = self.ev.shapes.get(write.writes) else {
+            return true;
         };
         writes.fields.get(&label).is_some_and(|field| field.adds)
             || writes.computed.is_some() && label.is_string()

@@ -9,13 +9,12 @@ use smallvec::SmallVec;
 
 use super::{AddressId, Cause, UnknownValues};
 use crate::eval::Evaluator;
-use crate::eval::library::R;
 use crate::eval::model::error::ErrId;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
 use crate::eval::model::notes::NodeNote;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Item, Status, VId};
+use crate::eval::model::vertex::{Item, VId};
 use crate::eval::view::View;
 
 /// The degree to which the source has decided a value.
@@ -59,7 +58,7 @@ impl Evaluator {
         self.unknowns.as_ref()?;
         let v = self.deref(v);
         let x = &self.vertices[v];
-        if x.notes().is_none() && self.vertices.is_plain_scalar(x.base) {
+        if x.notes().is_none() && x.base.is_atom() {
             return None;
         }
         let found = match self.noted_unknown(v) {
@@ -94,7 +93,7 @@ impl Evaluator {
             .or_else(|| {
                 let field = self
                     .vertices
-                    .arc_raw(v, label)
+                    .field(v, label)
                     .filter(|f| self.unknown_values().awaits_answer(*f))?;
                 let node = *self.unknown_values().unanswered_nodes(v, own).first()?;
                 let attribute = self.vertices[field].label;
@@ -107,7 +106,7 @@ impl Evaluator {
     pub fn fields_to_come(&mut self, v: VId, own: Option<AddressId>) -> FieldsToCome {
         let mut to_come = FieldsToCome::default();
         let v = self.deref(v);
-        if !self.expects_answers() || self.vertices.is_list(v) {
+        if !self.expects_answers() || self.node(v).is_list() {
             return to_come;
         }
         let mut any = Vec::new();
@@ -140,7 +139,7 @@ impl Evaluator {
     /// Returns the unknown that a vertex has as its value, also while it is being evaluated.
     pub fn stored_unknown(&mut self, v: VId) -> Option<ErrId> {
         let v = self.deref(v);
-        let errors = [self.vertices.bottom(v), self.vertices.state(v).errs];
+        let errors = [self.vertices.error(v), self.so_far(v).error];
         let found = errors.into_iter().find(|e| self.is_unknown(*e));
         self.refresher().seen_at(v, found)
     }
@@ -148,10 +147,7 @@ impl Evaluator {
     /// Returns an unknown for all that is unknown in the data of a value, at any depth. The meta
     /// fields of nodes are left out.
     pub fn unknown_data(&mut self, v: VId, own: Option<AddressId>) -> Option<ErrId> {
-        // Without a running task, nothing can be suspended.
-        self.unknown_values()
-            .unknown_data_inner(v, own)
-            .unwrap_or(None)
+        self.unknown_values().unknown_data_inner(v, own)
     }
 }
 
@@ -231,21 +227,13 @@ impl UnknownValues<'_> {
         })
     }
 
-    pub(crate) fn unknown_data_inner(
-        &mut self,
-        v: VId,
-        own: Option<AddressId>,
-    ) -> R<Option<ErrId>> {
+    pub(crate) fn unknown_data_inner(&mut self, v: VId, own: Option<AddressId>) -> Option<ErrId> {
         if !self.ev.expects_answers() {
-            return Ok(None);
+            return None;
         }
         let (mut found, mut seen, mut stack) = (Vec::new(), FxHashSet::default(), vec![v]);
         while let Some(v) = stack.pop() {
-            if self.ev.vertices[v].status == Status::Unprocessed
-                && !self.ev.fast_paths().finish_leaf(v)
-            {
-                self.ev.unifier().finalize_inner(v)?;
-            }
+            self.ev.finish(v);
             self.ev.refresher().note_read(v);
             let target = self.ev.deref(v);
             if target != v && !seen.insert(target) {
@@ -274,7 +262,7 @@ impl UnknownValues<'_> {
                     .filter(is_data),
             );
         }
-        Ok(self.join_unknowns(found))
+        self.join_unknowns(found)
     }
 
     fn defaults_of(&self, d: crate::eval::model::value::DisjId) -> &[Val] {
@@ -317,9 +305,7 @@ impl UnknownValues<'_> {
             }
             let counts = |field: &VId| {
                 let x = &self.ev.vertices[*field];
-                x.arc <= ArcType::Required
-                    && !x.label.is_let()
-                    && !self.ev.view().is_meta_field(x.label)
+                x.arc <= ArcType::Required && !self.ev.view().is_meta_field(x.label)
             };
             stack.extend(self.ev.vertices[target].arcs.iter().copied().filter(counts));
         }
@@ -331,7 +317,7 @@ impl UnknownValues<'_> {
         match unknowns[..] {
             [] => None,
             [one] => Some(one),
-            _ => Some(self.ev.reporter().combine_many(&unknowns)),
+            _ => Some(self.ev.combine_many(&unknowns)),
         }
     }
 }
@@ -343,16 +329,6 @@ impl View<'_> {
             Data::Disj(d) if self.ev.disjunction(d).defaults == 1 => Openness::Default,
             Data::List(true) => Openness::Default,
             Data::Kind(_) | Data::Bound(_) | Data::Conj(_) | Data::Validator(_) | Data::Disj(_) => {
-                Openness::Open
-            }
-            // All tasks have run and gave it nothing, but it has no value yet.
-            _ if x.base.data == Val::CYCLE.data
-                && x.arcs.is_empty()
-                && x.structs.is_empty()
-                && self.ev.vertices.state(v).scalar.is_unset()
-                && !self.ev.vertices.state(v).has_disjunction
-                && self.all_tasks_finished(v) =>
-            {
                 Openness::Open
             }
             _ => Openness::Decided,

@@ -15,7 +15,7 @@ use crate::eval::model::label::Label;
 use crate::eval::model::notes::NodeNote;
 use crate::eval::model::value::Data;
 use crate::eval::model::vertex::{VId, Vertex};
-use crate::eval::store::frames::FramesMark;
+use crate::eval::store::frames::Frames;
 
 /// The number of attempts at one vertex or path before the whole package is evaluated from the
 /// start.
@@ -32,8 +32,6 @@ pub(super) struct Refresh {
     outdated: Vec<VId>,
     /// The vertices as they were before anything was evaluated.
     first_vertices: Vec<Vertex>,
-    first_frames: FramesMark,
-    first_groups: usize,
 }
 
 impl Refresh {
@@ -43,8 +41,6 @@ impl Refresh {
             is_discarded: false,
             outdated: Vec::new(),
             first_vertices: ev.vertices.snapshot(),
-            first_frames: ev.frames.mark(),
-            first_groups: ev.groups.len(),
         }
     }
 }
@@ -83,13 +79,12 @@ impl Evaluator {
         (refresh.has_new_answers, refresh.is_discarded) = (false, false);
         refresh.outdated.clear();
         let vertices = refresh.first_vertices.clone();
-        let (frames, groups) = (refresh.first_frames, refresh.first_groups);
+
         self.caches.standard.retain(|_, v| v.i() < vertices.len());
         self.vertices.restore(vertices);
-        self.frames.truncate(frames);
-        self.groups.truncate(groups);
-        self.tasks.clear();
-        self.caches.lets.clear();
+        self.frames = Frames::new();
+        self.has_resets = false;
+        self.caches.forget_values();
         self.budget.start_again();
         self.finalize(root);
     }
@@ -106,7 +101,7 @@ impl Evaluator {
 
     /// Returns the vertex at a path below another, looking into defaults.
     pub fn vertex_at(&self, top: VId, path: &[Label]) -> Option<VId> {
-        let step = |v: VId, label: &Label| self.vertices.arc_raw(self.chosen(v), *label);
+        let step = |v: VId, label: &Label| self.vertices.field(self.chosen(v), *label);
         path.iter().try_fold(top, step)
     }
 
@@ -134,9 +129,7 @@ impl Evaluator {
             } else if !x.is_shared() || x.label.is_regular() && seen.insert(self.deref(v)) {
                 let counts = |field: &VId| {
                     let x = &self.vertices[*field];
-                    x.arc == ArcType::Member
-                        && !x.label.is_let()
-                        && !self.view().is_meta_field(x.label)
+                    x.arc == ArcType::Member && !self.view().is_meta_field(x.label)
                 };
                 let fields = self.vertices[self.chosen(v)].arcs.iter().rev().copied();
                 stack.extend(fields.filter(counts));
@@ -240,16 +233,17 @@ impl Refresher<'_> {
     }
 
     fn can_reset(&self, v: VId) -> bool {
-        self.ev.vertices[v].arc == ArcType::Member && !self.ev.vertices.is_data(v)
+        self.ev.vertices[v].arc == ArcType::Member
     }
 
     /// Takes a vertex back to before its evaluation. Its old fields stay for those that point
     /// there.
     fn reset(&mut self, v: VId) {
-        self.ev.scheduler().free_state(v);
+        self.ev.has_resets = true;
+        self.ev.caches.forget_operands();
         self.ev.unknowns_mut().clauses.by_label.remove(&v);
         let is_field = self.holding_parent(v).is_some();
-        self.ev.vertices[v] = self.ev.vertices[v].take_unevaluated();
+        self.ev.vertices.reset(v);
         if is_field {
             self.ev.unknown_values().inherit_writes(v);
         }
@@ -257,20 +251,15 @@ impl Refresher<'_> {
 
     /// Returns the vertex that has this one among its fields or elements.
     fn holding_parent(&self, v: VId) -> Option<VId> {
-        let x = &self.ev.vertices[v];
-        let is_field = !x.dynamic() && !x.label.is_let() && x.label != Label::NONE;
-        self.ev.parent(v).filter(|_| is_field)
+        self.ev
+            .parent(v)
+            .filter(|_| self.ev.label(v) != Label::NONE)
     }
 
     /// Returns the vertex that an alternative was tried for, or the vertex itself.
     fn original(&self, v: VId) -> VId {
-        let x = &self.ev.vertices[v];
-        if !x.is_disjunct() {
-            return v;
-        }
-        let field = self.holding_parent(v);
-        let field = field.and_then(|parent| self.ev.vertices.arc_raw(parent, x.label));
-        field.unwrap_or(x.underlying)
+        let owner = self.ev.vertices[v].owner;
+        if owner.is_some() { owner } else { v }
     }
 
     /// Returns true if a vertex was replaced when something around it was evaluated again.
@@ -282,13 +271,13 @@ impl Refresher<'_> {
                 _ => &[],
             };
             let is_held = original == v
-                || self.ev.vertices.deref_disjunct(original) == self.ev.vertices.deref_disjunct(v)
+                || self.ev.vertices.alternative(original) == self.ev.vertices.alternative(v)
                 || alternatives.iter().any(|one| one.data == Data::Vertex(v));
             let Some(parent) = self.holding_parent(v) else {
                 return !is_held;
             };
             if !is_held
-                || self.ev.vertices.arc_raw(parent, self.ev.vertices[v].label) != Some(original)
+                || self.ev.vertices.field(parent, self.ev.vertices[v].label) != Some(original)
             {
                 return true;
             }
@@ -316,7 +305,7 @@ impl Refresher<'_> {
 
     fn has_outdated_answer(&self, v: VId) -> bool {
         let is_old = |node: &NodeNote| self.ev.view().answer_version(node.address) != node.version;
-        let notes = self.ev.vertices[self.ev.vertices.deref_disjunct(v)].notes();
+        let notes = self.ev.vertices[self.ev.vertices.alternative(v)].notes();
         notes.is_some_and(|notes| notes.nodes.iter().any(is_old))
     }
 
@@ -332,20 +321,14 @@ impl Refresher<'_> {
             });
             if has_old_notes
                 || x.base.err().is_some_and(is_outdated)
-                || is_outdated(self.ev.vertices.state(v).errs)
+                || is_outdated(self.ev.so_far(v).error)
             {
                 return Some(self.original(v));
             }
             let Data::Vertex(target) = x.base.data else {
                 return None;
             };
-            if x.is_shared()
-                && !self
-                    .ev
-                    .vertices
-                    .is_plain_scalar(self.ev.vertices[target].base)
-                && self.is_orphan(target)
-            {
+            if x.is_shared() && !self.ev.vertices[target].base.is_atom() && self.is_orphan(target) {
                 return Some(self.original(v));
             }
             v = target;

@@ -3,130 +3,92 @@
 //! incomplete error.
 
 use super::{Cause, UnknownValues};
-use crate::eval::library::{Func, R};
+use crate::eval::library::Func;
 use crate::eval::model::error::ErrId;
 use crate::eval::model::label::Label;
 use crate::eval::model::notes::{NodeNote, Part};
-use crate::eval::model::program::XId;
-use crate::eval::model::state::{Cond, Flags, Mode};
+use crate::eval::model::program::{Expr, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, EnvId, Status, VId};
+use crate::eval::model::vertex::{Conjunct, EnvId, Role, VId};
 use crate::eval::view::View;
 
 /// The part of its first argument that a builtin reads.
 #[derive(Clone, Copy)]
-enum Reads {
-    /// Only that it is there.
-    Nothing,
+pub(crate) enum Reads {
     /// Its fields or elements, and those of the lists in it down to this depth, but not their
     /// values.
     Shape(u64),
+    /// The same, with the depth in the second argument.
+    ShapeToDepth,
     /// All of it.
     Everything,
 }
 
+pub(crate) fn reads(f: &Func, index: usize) -> Reads {
+    match (f.package, f.name) {
+        _ if index > 0 => Reads::Everything,
+        ("", "len")
+        | ("struct", "MinFields" | "MaxFields")
+        | ("list", "Drop" | "Take" | "Slice" | "Repeat" | "Reverse")
+        | ("list", "MinItems" | "MaxItems") => Reads::Shape(0),
+        ("list", "Concat") => Reads::Shape(1),
+        ("list", "FlattenN") => Reads::ShapeToDepth,
+        _ => Reads::Everything,
+    }
+}
+
 impl UnknownValues<'_> {
-    /// Turns the value of an expression into the unknown that it reads as, if there is one.
-    #[inline]
-    pub(crate) fn or_unknown(&mut self, val: Val) -> Val {
-        match val.data {
-            Data::Vertex(v) if self.ev.expects_answers() => {
-                let unknown = self.ev.unknown_value(v, None);
-                // The fields of a struct can be read although one of its clauses waits.
-                let has_fields = !self.ev.vertices[self.ev.deref(v)].structs.is_empty();
-                let unknown = unknown.or_else(|| self.ev.stored_unknown(v).filter(|_| !has_fields));
-                unknown.map_or(val, |unknown| Val::bare(Data::Err(unknown)))
-            }
-            _ => val,
-        }
-    }
-
-    /// Turns the cycle error of an argument into an unknown if the argument names an attribute of a
-    /// node without an answer. A loop with computed labels keeps the fields beside it unfinished.
-    pub(crate) fn unknown_for_cycle(&mut self, x: XId, val: Val, flags: Flags) -> R<Val> {
-        if val.data != Val::CYCLE.data
-            || !self.ev.expects_answers()
-            || !self.ev.program.is_reference(x)
-        {
-            return Ok(val);
-        }
-        let cycle = self.ev.reporter().take_err();
-        let v = self.ev.resolver().resolve(x, flags)?;
-        let nodes = v.is_some().then(|| self.unanswered_nodes(v, None));
-        let Some(node) = nodes.and_then(|nodes| nodes.first().copied()) else {
-            self.ev.reg.errs = cycle;
-            return Ok(val);
-        };
-        let unknown = self.unknown_attribute(node, Label::NONE);
-        self.ev.refresher().seen_at(v, Some(unknown));
-        self.ev.reg.errs = unknown;
-        Ok(Val::bare(Data::Err(unknown)))
-    }
-
-    /// Records an unknown as the error of a lookup if the field may still come. Returns true if it
-    /// did.
-    pub(crate) fn wait_for_field(&mut self, v: VId, label: Label) -> bool {
-        let unknown = self.ev.unknown_field(v, label, None);
-        unknown
-            .inspect(|e| self.ev.reporter().add_error(*e))
-            .is_some()
-    }
-
     /// Gives a vertex that copies the conjuncts of another what is still to come for that one.
-    /// Returns true if the vertex got the value instead, so that no conjunct has to be copied.
-    pub(crate) fn copy_unknowns(&mut self, v: VId, source: VId, info: CloseInfo) -> R<bool> {
+    /// Returns the value to take instead, if no conjunct has to be copied.
+    pub(crate) fn copy_unknowns(&mut self, v: VId, source: VId) -> Result<Option<Val>, ErrId> {
         self.ev.refresher().note_read(source);
         if self.ev.vertices[source].may_change() {
             self.copy_writes(v, source);
         }
-        let source = self.ev.vertices.deref_non_disjunct(source);
+        let source = self.ev.vertices.shared(source);
         let mut nodes = self.ev.view().enclosing_nodes(source);
         nodes.retain(|node| node.attribute != Label::NONE);
         if nodes.is_empty() && !self.is_tag(source) {
             self.note_copy(v, source);
-            return Ok(false);
+            return Ok(None);
         }
-        if self.ev.vertices[source].status == Status::Unprocessed {
-            let needs = Cond::GENERIC_DISJUNCTION.or(Cond::ARC_TYPE);
-            self.ev
-                .unifier()
-                .unify(source, Flags::new(needs, Mode::Attempt))?;
-        }
+        let wait = self.ev.head(source);
         let unknown = self.ev.unknown_value(source, None);
-        self.ev.unifier().unshare(v)?;
+        if let Some(unknown) = unknown.filter(|_| wait.is_some()) {
+            // A running step may still decide the attribute.
+            self.ev.reg.wait.add(wait);
+            return Err(unknown);
+        }
         if let Some(unknown) = unknown {
             self.note_unknown_value(v, unknown);
         }
         if let Some(value) = self.value_of_chain(source) {
-            self.ev
-                .inserter()
-                .insert_value(v, EnvId::NONE, value, info)?;
-            return Ok(true);
+            return value.err().map_or(Ok(Some(value)), Err);
         }
-        if unknown.is_none()
-            && !self
-                .ev
-                .vertices
-                .is_plain_scalar(self.ev.vertices[self.ev.deref(source)].base)
-        {
+        if unknown.is_none() && !self.ev.vertices[self.ev.deref(source)].base.is_atom() {
             let copies = nodes.into_iter().map(|node| NodeNote {
                 is_copy: true,
                 ..node
             });
             self.ev.vertices[v].notes_mut().nodes.extend(copies);
         }
-        Ok(false)
+        Ok(None)
     }
 
     /// Returns the value of a finished attribute without fields that was taken from elsewhere. To
     /// copy its conjuncts would follow every link of a chain of such attributes again.
     fn value_of_chain(&self, source: VId) -> Option<Val> {
         let x = &self.ev.vertices[source];
-        if x.status != Status::Finalized || x.is_leaf() || !x.structs.is_empty() {
+        let is_written = |c: &Conjunct| {
+            matches!(
+                self.ev.program.expr(self.ev.program.conjunct_expr(c)),
+                Expr::Val(_) | Expr::Disjunction(..)
+            )
+        };
+        if !x.is_finished() || x.conjuncts.iter().all(is_written) || !x.structs().is_empty() {
             return None;
         }
-        let is_simple =
-            |val: &Val| self.ev.vertices.is_plain_scalar(*val) || matches!(val.data, Data::Kind(_));
+        let is_simple = |val: &Val| val.is_atom() || matches!(val.data, Data::Kind(_));
         let has_all = match x.base.data {
             Data::Err(e) => self.ev.is_unknown(e) && x.arcs.is_empty(),
             Data::Disj(d) => self.ev.disjunction(d).values.iter().all(is_simple),
@@ -138,7 +100,7 @@ impl UnknownValues<'_> {
     /// Notes which addresses a vertex is a copy of, so that the nodes in it get their answers.
     pub(crate) fn note_copy(&mut self, v: VId, source: VId) {
         let x = &self.ev.vertices[source];
-        if x.status == Status::Finalized && self.ev.vertices.is_plain_scalar(x.base) {
+        if x.is_finished() && x.base.is_atom() {
             return;
         }
         for standing in self.standings(source) {
@@ -154,7 +116,7 @@ impl UnknownValues<'_> {
     pub(crate) fn unknown_test(&mut self, v: VId) -> Option<ErrId> {
         self.ev.unknowns.as_ref()?;
         let mut above = std::iter::successors(Some(v), |v| self.ev.parent(*v));
-        if above.all(|v| self.ev.vertices[v].rooted()) {
+        if above.all(|v| self.ev.vertices[v].role != Role::Operand) {
             return None;
         }
         let unknowns = self.unknown_constraints(v);
@@ -203,56 +165,35 @@ impl UnknownValues<'_> {
         }
         let unknown = self.join_unknowns(unknowns)?;
         self.ev
-            .tracer()
-            .note_part(v, Part::Value(XId::NONE), EnvId::NONE, unknown);
+            .note_undecided(v, Part::Value(XId::NONE), EnvId::NONE, unknown);
         Some(unknown)
     }
 
     /// Returns the unknown in what a builtin reads of its arguments.
-    pub(crate) fn unknown_arguments(&mut self, f: &Func, args: &[Val]) -> R<Option<ErrId>> {
+    pub(crate) fn unknown_arguments(&mut self, f: &Func, args: &[Val]) -> Option<ErrId> {
         let mut unknowns = Vec::new();
         for (index, arg) in args.iter().enumerate() {
             let Data::Vertex(v) = arg.data else { continue };
-            match self.reads(f, index, args) {
-                Reads::Nothing => {}
-                Reads::Shape(depth) => self.unknown_shapes(v, depth, &mut unknowns)?,
-                Reads::Everything => {
-                    let unknown = self.unknown_data_inner(v, None)?;
+            match (reads(f, index), args.get(1).map(|depth| depth.data)) {
+                (Reads::Shape(depth), _) => self.unknown_shapes(v, depth, &mut unknowns),
+                (Reads::ShapeToDepth, Some(Data::Int(depth))) => {
+                    self.unknown_shapes(v, u64::try_from(depth).unwrap_or(u64::MAX), &mut unknowns)
+                }
+                _ => {
+                    let unknown = self.unknown_data_inner(v, None);
                     unknowns.extend(
                         unknown.filter(|e| index == 0 || self.ev.view().waits_for_input(*e)),
                     );
                 }
             }
         }
-        Ok(self.join_unknowns(unknowns))
+        self.join_unknowns(unknowns)
     }
 
-    fn reads(&self, f: &Func, index: usize, args: &[Val]) -> Reads {
-        match (f.package, f.name) {
-            _ if index > 0 => Reads::Everything,
-            ("", "close" | "__closeAll" | "__reclose" | "testExperiment") => Reads::Nothing,
-            ("", "len" | "and" | "or")
-            | ("struct", "MinFields" | "MaxFields")
-            | ("list", "Drop" | "Take" | "Slice" | "Repeat" | "Reverse")
-            | ("list", "MinItems" | "MaxItems") => Reads::Shape(0),
-            ("list", "Concat") => Reads::Shape(1),
-            ("list", "FlattenN") => match args
-                .get(1)
-                .map(|depth| self.ev.view().unwrap(*depth).data)
-            {
-                Some(Data::Int(depth)) => Reads::Shape(u64::try_from(depth).unwrap_or(u64::MAX)),
-                _ => Reads::Everything,
-            },
-            _ => Reads::Everything,
-        }
-    }
-
-    fn unknown_shapes(&mut self, top: VId, depth: u64, unknowns: &mut Vec<ErrId>) -> R<()> {
+    fn unknown_shapes(&mut self, top: VId, depth: u64, unknowns: &mut Vec<ErrId>) {
         let mut stack = vec![(top, depth)];
         while let Some((v, depth)) = stack.pop() {
-            if v != top && self.ev.vertices[v].status == Status::Unprocessed {
-                self.ev.unifier().finalize_inner(v)?;
-            }
+            self.ev.head(v);
             self.ev.refresher().note_read(v);
             unknowns.extend(self.ev.stored_unknown(v));
             let shape = if v == top {
@@ -266,13 +207,12 @@ impl UnknownValues<'_> {
                 stack.extend(self.ev.elements(list).map(|element| (element, depth - 1)));
             }
         }
-        Ok(())
     }
 
     /// Notes that a validator or a `try` of a vertex waits, so that it runs again after the answer.
     pub(crate) fn note_waiting_check(&mut self, v: VId, unknown: ErrId) {
         let known = self.ev.vertices[v].notes_mut().check;
-        self.ev.vertices[v].notes_mut().check = self.ev.reporter().combine(known, unknown);
+        self.ev.vertices[v].notes_mut().check = self.ev.combine(known, unknown);
     }
 }
 
@@ -289,21 +229,10 @@ impl View<'_> {
             && (!self.has_address(v) || self.has_address(target))
     }
 
-    /// Returns true if a list is in a node, whose answer may give parts of its elements.
-    pub(crate) fn is_in_node(&self, v: VId) -> bool {
-        self.ev.expects_answers() && !self.enclosing_nodes(v).is_empty()
-    }
-
     /// Returns true if an unknown waits for a node or a tag. Other clauses that are not decided are
     /// usual in the comparators and schemas that builtins take after their data.
     pub(crate) fn waits_for_input(&self, unknown: ErrId) -> bool {
         let mut causes = self.ev.causes(unknown).into_iter();
         causes.any(|cause| !matches!(cause, Cause::Clause(_)))
-    }
-
-    /// Returns the unknown that a validator or a `try` of a vertex waits for.
-    pub(crate) fn waiting_check(&self, v: VId) -> Option<ErrId> {
-        let check = self.ev.vertices[v].notes()?.check;
-        check.is_some().then_some(check)
     }
 }

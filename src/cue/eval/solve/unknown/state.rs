@@ -28,7 +28,7 @@ impl UnknownValues<'_> {
             }
             // Where answers are written in as data, all nodes use the label of the root.
             let hidden = self.ev.state_label(AddressId::NONE);
-            return self.ev.vertices.arc_raw(v, hidden);
+            return self.ev.vertices.field(v, hidden);
         }
         if self.ev.unknowns().rules.state != label {
             return None;
@@ -37,7 +37,7 @@ impl UnknownValues<'_> {
         let nodes = nodes.filter(|node| node.attribute == Label::NONE);
         let node = nodes.min_by_key(|node| node.is_copy)?.address;
         let hidden = self.ev.state_label(node);
-        self.ev.vertices.arc_raw(v, hidden)
+        self.ev.vertices.field(v, hidden)
     }
 }
 

@@ -106,7 +106,7 @@ impl Evaluator {
         let shared = self.unknowns().waits.message;
         let mut rest = self.errors[e].clone();
         rest.messages.retain(|message| *message != shared);
-        (!rest.messages.is_empty()).then(|| self.reporter().push_error(rest))
+        (!rest.messages.is_empty()).then(|| self.errors.add(rest, WaitId::NONE))
     }
 
     /// Returns true if an unknown waits for a node that has answered since.
@@ -132,17 +132,9 @@ impl UnknownValues<'_> {
         if let Some(e) = key.and_then(|key| waits.errors.get(&key)) {
             return *e;
         }
-        let bottom = Bottom {
-            code: Code::Incomplete,
-            messages: vec![waits.message],
-            node: VId::NONE,
-            has_recursive: false,
-            child_error: false,
-            close_check: false,
-            list: false,
-        };
+        let bottom = Bottom::new(Code::Incomplete, vec![waits.message], VId::NONE);
         let wait = waits.add(cause, [WaitId::NONE; 2]);
-        let e = self.ev.reporter().push_waiting(bottom, wait);
+        let e = self.ev.errors.add(bottom, wait);
         let waits = &mut self.ev.unknowns_mut().waits;
         waits.errors.extend(key.map(|key| (key, e)));
         e
@@ -170,16 +162,6 @@ impl UnknownValues<'_> {
             left
         };
         self.ev.unknowns_mut().waits.add(first, [a, b])
-    }
-
-    /// Takes the error of the running expression if it is an unknown, so that the evaluation can go
-    /// on with the next part. `Reporter::add_error` puts it back.
-    #[inline]
-    pub(crate) fn set_unknown_aside(&mut self, aside: &mut ErrId) {
-        if self.ev.is_unknown(self.ev.reg.errs) {
-            let e = self.ev.reporter().take_err();
-            *aside = self.ev.reporter().combine(*aside, e);
-        }
     }
 }
 

@@ -39,7 +39,7 @@ fn steps_are_counted() {
         ..Limits::default()
     };
     let text = refused(&product(), limits);
-    assert_eq!(text, "q.r.p.b0: evaluation takes more than 2000 steps");
+    assert_eq!(text, "q.r.p: evaluation takes more than 2000 steps");
 }
 
 #[test]

@@ -1,0 +1,142 @@
+//! Explains why no alternative is left.
+
+use rustc_hash::FxHashSet;
+
+use super::trials::{Dropped, Search};
+use crate::eval::Evaluator;
+use crate::eval::model::error::{Arg, Bottom, ErrId, args};
+use crate::eval::model::kind::Code;
+use crate::eval::model::notes::WaitId;
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::VId;
+use crate::eval::solve::steps::Question;
+use crate::syntax::source::Pos;
+
+impl Evaluator {
+    pub(super) fn without_survivor(&mut self, v: VId, search: &mut Search) -> Val {
+        let incomplete: Vec<Dropped> = search
+            .dropped
+            .iter()
+            .copied()
+            .filter(|dropped| self.errors.incomplete(dropped.error))
+            .collect();
+        // No other alternative can ever fit, so the rest of this one can be read.
+        if let [only] = incomplete[..]
+            && (search.wait.is_some() || self.is_unknown(only.error))
+        {
+            return Val::of(self.trial(only.from, only.index));
+        }
+
+        let is_nested = self
+            .vertices
+            .upwards(v)
+            .any(|above| self.vertices[above].owner.is_some());
+        let mut errors = Vec::new();
+        for dropped in self.worth_listing(&search.dropped) {
+            errors.push(self.reason(dropped, is_nested));
+        }
+        errors.retain(|error| error.is_some());
+        Val::error(self.empty_disjunction(v, &errors))
+    }
+
+    /// Of several disjunctions, only the last is listed, each of its alternatives once.
+    fn worth_listing(&self, dropped: &[Dropped]) -> Vec<Dropped> {
+        let progress = |dropped: &Dropped| {
+            let choices = self.vertices.work(dropped.from).choices.iter();
+            let made = choices
+                .filter(|choice| choice.picked.is_some() && choice.conjunct.info.within == 0)
+                .count();
+            made + usize::from(
+                self.first_open_choice(dropped.from)
+                    .is_some_and(|choice| choice.conjunct.info.within == 0),
+            )
+        };
+        let furthest = dropped.iter().map(progress).max();
+
+        let mut seen = FxHashSet::default();
+        let mut listed: Vec<Dropped> = dropped.iter().rev().copied().collect();
+        listed.retain(|dropped| {
+            let choice = self
+                .first_open_choice(dropped.from)
+                .map(|choice| choice.key);
+            let is_incomplete = self.errors.incomplete(dropped.error);
+            (is_incomplete || Some(progress(dropped)) == furthest)
+                && seen.insert((choice, dropped.index, is_incomplete))
+        });
+        listed.reverse();
+        listed
+    }
+
+    /// Returns the error of a dropped alternative. In another trial it will hardly be read, and the
+    /// first that is at hand will do.
+    fn reason(&mut self, dropped: Dropped, is_nested: bool) -> ErrId {
+        if dropped.error.is_some() {
+            return dropped.error;
+        }
+        let trial = self.trial(dropped.from, dropped.index);
+        self.settle(trial, Question::All);
+        let early = self.early_error(trial);
+        if early.is_some() {
+            return early;
+        }
+        if is_nested && let Some(field) = self.unwanted_fields(trial).first() {
+            return self.refuse_field(trial, *field);
+        }
+        self.finish(trial);
+        self.vertices.error(trial)
+    }
+
+    fn empty_disjunction(&mut self, v: VId, errors: &[ErrId]) -> ErrId {
+        let code = errors
+            .iter()
+            .map(|error| self.errors.code(*error))
+            .max()
+            .unwrap_or(Code::Eval);
+        let has_user_error = errors
+            .iter()
+            .any(|error| self.errors.code(*error) == Code::User);
+
+        let mut messages = Vec::new();
+        let mut seen = FxHashSet::default();
+        for error in errors.iter().map(|error| &self.errors[*error]) {
+            let is_hidden = has_user_error && error.code != Code::User
+                || code.is_incomplete() && !error.code.is_incomplete() && errors.len() > 2;
+            for id in error.messages.iter().filter(|_| !is_hidden) {
+                let message = &self.errors[*id];
+                let mut places = [&message.more[..], &[message.pos]].concat();
+                places.sort();
+                let values: Vec<Data> = message
+                    .args
+                    .iter()
+                    .filter_map(|arg| {
+                        if let Arg::Val(value) = arg {
+                            Some(value.data)
+                        } else {
+                            None
+                        }
+                    })
+                    .collect();
+                if seen.insert((message.template, places, values, &message.path)) {
+                    messages.push(*id);
+                }
+            }
+        }
+
+        self.spend(v, messages.len() as u64);
+        match messages.len() {
+            0 => messages.push(self.message_at(Pos::NONE, "empty disjunction", args![])),
+            1 => {}
+            count => messages.insert(
+                0,
+                self.message_at(Pos::NONE, "{} errors in empty disjunction:", args![count]),
+            ),
+        }
+        let code = if has_user_error && !code.is_incomplete() {
+            Code::User
+        } else {
+            code
+        };
+        self.errors
+            .add(Bottom::new(code, messages, v), WaitId::NONE)
+    }
+}

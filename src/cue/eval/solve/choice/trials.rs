@@ -1,0 +1,293 @@
+//! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its owner
+//! and the picks so far. Nothing is undone.
+
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+
+use super::defaults::{self, Decision, Way};
+use crate::eval::Evaluator;
+use crate::eval::model::error::ErrId;
+use crate::eval::model::key::Key;
+use crate::eval::model::kind::{ArcType, Code};
+use crate::eval::model::program::Expr;
+use crate::eval::model::value::{Data, Val};
+use crate::eval::model::vertex::{Conjunct, VId};
+use crate::eval::model::work::{Choice, State, Wait};
+use crate::eval::solve::limit;
+use crate::eval::solve::steps::Question;
+
+/// A trial in which all choices are made and nothing has failed.
+#[derive(Clone)]
+pub(super) struct Survivor {
+    pub(super) trial: VId,
+    /// The sets of decisions that lead to this value.
+    pub(super) ways: SmallVec<[Way; 1]>,
+}
+
+/// An alternative that has failed.
+#[derive(Clone, Copy)]
+pub(super) struct Dropped {
+    /// The vertex or trial for whose first open choice it stands.
+    pub(super) from: VId,
+    pub(super) index: usize,
+    /// The error, unless the failure was plain without one.
+    pub(super) error: ErrId,
+}
+
+#[derive(Default)]
+pub(super) struct Search {
+    pub(super) wait: Wait,
+    pub(super) dropped: Vec<Dropped>,
+    /// The survivors below each state that a trial has reached.
+    reached: FxHashMap<Key, Vec<Survivor>>,
+}
+
+impl Evaluator {
+    pub(super) fn first_open_choice(&self, v: VId) -> Option<Choice> {
+        let choices = &self.vertices.work(v).choices;
+        let open = choices.iter().filter(|choice| choice.picked.is_none());
+        open.min_by_key(|choice| choice.conjunct.info.within == 0)
+            .copied()
+    }
+
+    /// Returns the survivors among the trials that go on from a vertex or a trial.
+    pub(super) fn survivors(&mut self, from: VId, search: &mut Search) -> Vec<Survivor> {
+        let mut found: Vec<Survivor> = Vec::new();
+        let Some(choice) = self.first_open_choice(from) else {
+            return found;
+        };
+        let around = self.enclosing_alternative(from, &choice);
+
+        for index in 0..self.alternative_count(&choice) {
+            let (alternative, is_marked) = self.alternative(&choice, index);
+            if self.is_over() || self.cannot_fit(from, alternative) {
+                search.dropped.push(Dropped {
+                    from,
+                    index,
+                    error: ErrId::NONE,
+                });
+                continue;
+            }
+
+            let decision = Decision {
+                around,
+                choice: choice.key,
+                index: index as u32,
+                is_marked,
+                has_marks: self.has_marks(&choice),
+            };
+            let earlier = found.len();
+            for mut survivor in self.deeper(from, |ev| ev.go_on(from, index, search)) {
+                survivor.ways.iter_mut().for_each(|way| way.push(decision));
+                self.count_looks(from, earlier / 8 + survivor.ways.len());
+                match found[..earlier]
+                    .iter_mut()
+                    .find(|known| known.trial == survivor.trial)
+                {
+                    Some(known) => defaults::add_ways(&mut known.ways, survivor.ways),
+                    None => found.push(survivor),
+                }
+            }
+        }
+        found
+    }
+
+    fn enclosing_alternative(&self, v: VId, choice: &Choice) -> Key {
+        let Some(index) = usize::from(choice.conjunct.info.within).checked_sub(1) else {
+            return Key::NONE;
+        };
+        let outer = &self.vertices.work(v).choices[index];
+        outer.key.with(outer.picked.unwrap_or_default())
+    }
+
+    /// Returns true if the text of an alternative already contradicts the kind or the atom so far.
+    fn cannot_fit(&mut self, v: VId, alternative: Conjunct) -> bool {
+        self.count_looks(v, limit::FAR_LOOKS);
+        let value = match self.program.expr(self.program.conjunct_expr(&alternative)) {
+            Expr::Struct(literal) if !self.program.struct_lit(literal).embeds => {
+                Val::bare(Data::Struct)
+            }
+            Expr::List(_) => Val::bare(Data::List(true)),
+            _ => match self.plain_alternative(alternative) {
+                Some(value) => value,
+                None => return false,
+            },
+        };
+        let atom = self.so_far(v).atom;
+        !self.vertices[v].kind.meets(self.kind(value))
+            || value.is_atom() && atom.is_atom() && !self.equal_atoms(value, atom)
+    }
+
+    /// Returns the trial of an alternative of the first open choice.
+    pub(super) fn trial(&mut self, from: VId, index: usize) -> VId {
+        let work = self.vertices.work(from);
+        if let Some(known) = work.trials.get(index).filter(|known| known.is_some()) {
+            return *known;
+        }
+        let mut picks: SmallVec<[(Key, u32); 4]> = SmallVec::from_slice(&work.picks);
+        picks.extend(
+            self.first_open_choice(from)
+                .map(|choice| (choice.key, index as u32)),
+        );
+
+        let owner = Some(self.vertices[from].owner)
+            .filter(|owner| owner.is_some())
+            .unwrap_or(from);
+        let mut vertex = self.vertices[owner].unevaluated();
+        vertex.owner = owner;
+        let trial = self.new_vertex(vertex);
+        self.meter().step(owner);
+        self.vertices.work_mut(trial).picks.extend(picks);
+        self.unknown_values().note_trial(trial, owner);
+
+        let trials = &mut self.vertices.work_mut(from).trials;
+        trials.resize(trials.len().max(index + 1), VId::NONE);
+        trials[index] = trial;
+        trial
+    }
+
+    fn go_on(&mut self, from: VId, index: usize, search: &mut Search) -> Vec<Survivor> {
+        let trial = self.trial(from, index);
+        let wait = self.settle(trial, Question::All);
+        let is_complete = self.so_far(trial).open_choices == 0;
+
+        let mut error = self.early_error(trial);
+        if !error.is_some() && is_complete {
+            if !wait.is_some() && self.has_unwanted_field(trial) {
+                search.dropped.push(Dropped { from, index, error });
+                return Vec::new();
+            }
+            let wait = self.finish(trial);
+            search.wait.add(wait);
+            error = self.final_error(trial);
+        }
+        if error.is_some() {
+            search.dropped.push(Dropped { from, index, error });
+            return Vec::new();
+        }
+        if is_complete {
+            return vec![Survivor {
+                trial,
+                ways: smallvec::smallvec![Way::new()],
+            }];
+        }
+
+        let state = self.state_key(trial);
+        if let Some(known) = search.reached.get(&state) {
+            return known.clone();
+        }
+        let survivors = self.survivors(trial, search);
+        search.reached.insert(state, survivors.clone());
+        survivors
+    }
+
+    fn has_unwanted_field(&mut self, trial: VId) -> bool {
+        let is_checked =
+            self.vertices[trial].body().is_some() && !self.so_far(trial).error.is_some();
+        is_checked && !self.unwanted_fields(trial).is_empty()
+    }
+
+    /// Returns a conflict in a trial or in one of its plain fields. No later choice can mend it.
+    pub(super) fn early_error(&mut self, trial: VId) -> ErrId {
+        let own = self.own_error(trial, Wait::NONE);
+        if self.errors.is_fatal(own) {
+            return own;
+        }
+
+        for index in 0..self.vertices[trial].arcs.len() {
+            let field = self.vertices[trial].arcs[index];
+            let is_constant = |conjunct: &Conjunct| {
+                matches!(
+                    self.program.expr(self.program.conjunct_expr(conjunct)),
+                    Expr::Val(_)
+                )
+            };
+            let conjuncts = self.conjuncts(field);
+            if self.arc_type(field) == ArcType::Optional
+                || conjuncts.len() < 2
+                || !conjuncts.iter().any(is_constant)
+            {
+                continue;
+            }
+            self.settle(field, Question::Value);
+            let error = self.own_error(field, Wait::NONE);
+            if self.errors.is_fatal(error) && self.errors.code(error) != Code::Structural {
+                return error;
+            }
+        }
+        ErrId::NONE
+    }
+
+    /// Returns the error that drops a finished trial: a fatal one anywhere, or an incomplete one in
+    /// the trial or in one of its own fields.
+    fn final_error(&mut self, trial: VId) -> ErrId {
+        let own = self.vertices.error(trial);
+        if self.errors.is_fatal(own) {
+            return own;
+        }
+
+        let fields = self.vertices[trial]
+            .arcs
+            .iter()
+            .filter(|field| self.arc_type(**field) != ArcType::Optional);
+        let mut errors =
+            std::iter::once(own).chain(fields.filter_map(|field| self.vertices[*field].base.err()));
+        let drops = |error: &ErrId| {
+            self.errors.code(*error) == Code::Incomplete
+                && !(self.is_unknown(*error) && self.view().waits_for_input(*error))
+        };
+        let error = errors.find(drops).unwrap_or_default();
+        if error.is_some() {
+            self.note_unsettled(self.errors[error].node);
+        }
+        error
+    }
+
+    /// Returns a key that two unfinished trials share if all further picks give both the same value.
+    fn state_key(&mut self, trial: VId) -> Key {
+        let atom = self.so_far(trial).atom;
+        let value = if atom.is_unset() {
+            self.constraint(trial)
+        } else {
+            atom
+        };
+        let work = self.vertices.work(trial);
+        if work.so_far.error.is_some()
+            || !work.repeats.is_empty()
+            || self.vertices[trial].may_change()
+        {
+            return Key::NONE.with(trial.0);
+        }
+
+        let mut parts = vec![self.value_key(value)];
+        parts.extend(work.checks.iter().map(|(check, _)| self.value_key(*check)));
+        for choice in work.choices.iter().filter(|choice| choice.picked.is_none()) {
+            parts.push(choice.key.with(self.enclosing_alternative(trial, choice)));
+        }
+        for step in self
+            .open_steps(trial)
+            .iter()
+            .filter(|step| step.state != State::Done)
+        {
+            parts.push(self.key_of(&step.conjunct));
+        }
+        // The constraints on elements mean nothing to a list that can't have any.
+        let is_empty_list = work.so_far.is_closed_list && self.vertices[trial].arcs.is_empty();
+        for literal in self.vertices[trial]
+            .literals()
+            .iter()
+            .filter(|_| !is_empty_list)
+        {
+            let content = self
+                .constant_key(literal.x, 0)
+                .unwrap_or(self.frames[literal.env].key);
+
+            parts.push(content.with(self.witness_key(literal.info.marks)));
+        }
+
+        self.spend(trial, parts.len() as u64);
+        parts.sort();
+        parts.dedup();
+        parts.into_iter().fold(Key::NONE, Key::with)
+    }
+}

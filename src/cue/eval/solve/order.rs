@@ -1,0 +1,234 @@
+//! The order in which a loop yields fields. It comes from the text, never from the order in which
+//! steps happened to run (rule 10).
+//!
+//! Fields that take fewer steps come first. A clause announces the labels that it spells out, so
+//! those take no step, and even precede the own fields of a struct further down. A computed
+//! label or an embedding that reads its own struct comes last, and several of them come in reverse.
+//! That is how `cue` orders them, and the order of a list is data.
+
+use std::cmp::Reverse;
+
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+
+use crate::eval::Evaluator;
+use crate::eval::model::history::{Place, PlaceId, Turn};
+use crate::eval::model::kind::Kind;
+use crate::eval::model::label::Label;
+use crate::eval::model::program::{DId, Decl, Expr, XId};
+use crate::eval::model::vertex::{CloseInfo, VId};
+
+/// Where a declaration stands. The parts are compared in this order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct Rank {
+    /// The number of levels between the struct and the clause that announces the label.
+    announced: Reverse<usize>,
+    /// How late the declaration comes in its struct, then how late that does in its parent, and so on.
+    delays: Vec<Delay>,
+    /// The way through the text, from the outside in.
+    way: Vec<u32>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+struct Delay {
+    /// The number of choices that have to be made first.
+    alternatives: u32,
+    is_reversed: bool,
+    /// The number of steps that have to run one after another.
+    steps: u32,
+    /// True for a pattern that has to wait for the first declaration of its field.
+    follows_field: bool,
+}
+
+/// The most copies of copies that are looked into.
+const MAX_DEPTH: u32 = 4;
+
+impl Evaluator {
+    /// Notes in the place of the running step whether it has read its own struct.
+    pub(super) fn after_reads(&mut self, mut info: CloseInfo, at: XId) -> CloseInfo {
+        if self.reg.reads_own {
+            info.place = self.frames.add_place(info.place, at, Turn::OwnRead);
+            self.so_far_mut(self.reg.vertex).needs_sorting = true;
+        }
+        info
+    }
+
+    pub(super) fn sort_fields(&mut self, v: VId) {
+        let vertex = &self.vertices[v];
+        if vertex.kind == Kind::LIST || vertex.body().is_none_or(|body| body.is_sorted) {
+            return;
+        }
+
+        let mut fields = vertex.arcs.clone();
+        self.spend(v, fields.len() as u64);
+        let announced = self.announced_labels(v);
+        let declared = self
+            .conjuncts(v)
+            .iter()
+            .filter(|conjunct| self.frames[conjunct.info.place].turn != Turn::Pattern);
+        let first = declared
+            .filter_map(|conjunct| {
+                self.rank(conjunct.info.place, XId::NONE, MAX_DEPTH)
+                    .delays
+                    .get(1)
+                    .copied()
+            })
+            .min();
+        fields.sort_by_cached_key(|field| {
+            let declarations = self
+                .conjuncts(*field)
+                .iter()
+                .map(|conjunct| (conjunct.info.place, self.program.conjunct_expr(conjunct)));
+            let all = declarations.chain(
+                announced
+                    .get(&self.label(*field))
+                    .into_iter()
+                    .flatten()
+                    .copied(),
+            );
+            all.filter(|(place, _)| self.frames[*place].turn != Turn::Pattern)
+                .map(|(place, x)| self.rank_of_label(place, x, first.unwrap_or_default()))
+                .min()
+        });
+        self.vertices[v].arcs = fields;
+        self.vertices[v].body_mut().is_sorted = true;
+    }
+
+    /// Returns the fixed labels in the clauses of a struct, whether these yield anything or not.
+    fn announced_labels(&self, v: VId) -> FxHashMap<Label, Vec<(PlaceId, XId)>> {
+        let mut found: FxHashMap<Label, Vec<(PlaceId, XId)>> = FxHashMap::default();
+        let literals = self.vertices[v].literals().iter();
+        let mut left: Vec<_> = literals
+            .map(|literal| (literal.info.place, literal.x, false))
+            .collect();
+        while let Some((place, x, is_body)) = left.pop() {
+            let Expr::Struct(literal) = self.program.expr(x) else {
+                continue;
+            };
+            for d in self.program.struct_decls(literal) {
+                match self.program.decl(*d) {
+                    Decl::Comprehension(c) => {
+                        left.push((place, self.program.comprehension(c).body, true))
+                    }
+                    Decl::Field { label, value, .. } if is_body => {
+                        found.entry(label).or_default().push((place, value))
+                    }
+                    _ => {}
+                }
+            }
+        }
+        found
+    }
+
+    /// `first` is the delay of the first declaration of the struct itself.
+    fn rank_of_label(&self, place: PlaceId, x: XId, first: Delay) -> Rank {
+        let mut announcement = None;
+        let mut levels = 0;
+        let mut inner = XId::NONE;
+        for turn in self.frames.turns(place) {
+            match turn.turn {
+                Turn::Field if inner.is_some() && !self.spells_out(turn.at, inner) => break,
+                Turn::Field => levels += 1,
+                Turn::OwnRead => {}
+                Turn::Round(_) => announcement = Some((turn.up, levels - 1)),
+                Turn::Alternative(_) if levels > 1 => {
+                    announcement = announcement.filter(|(_, levels)| *levels == 0);
+                    break;
+                }
+                _ => break,
+            }
+            inner = turn.at;
+        }
+
+        match announcement {
+            Some((clause, levels)) => Rank {
+                announced: Reverse(levels),
+                ..self.rank(clause, x, 0)
+            },
+            None => {
+                let mut rank = self.rank(place, x, 0);
+                rank.delays.remove(0);
+                let mut above = self
+                    .frames
+                    .turns(place)
+                    .map(|place| place.turn)
+                    .filter(|turn| matches!(turn, Turn::Field | Turn::Computed | Turn::Pattern));
+                if above.nth(1) == Some(Turn::Pattern) {
+                    rank.delays[1] = rank.delays[1].max(Delay {
+                        follows_field: true,
+                        ..first
+                    });
+                }
+                rank
+            }
+        }
+    }
+
+    /// Returns true if the literal `inner` stands in a field of `outer` that is itself a literal.
+    fn spells_out(&self, outer: XId, inner: XId) -> bool {
+        let Expr::Struct(literal) = self.program.expr(outer) else {
+            return false;
+        };
+        let last_expr = |d: &DId| match self.program.decl(*d) {
+            Decl::Comprehension(c) => self.program.comprehension(c).body,
+            _ => self.program.decl_value(*d),
+        };
+        let decls = self.program.struct_decls(literal);
+        let holder = decls.get(decls.partition_point(|d| last_expr(d) < inner));
+        holder.is_none_or(|d| matches!(self.program.expr(last_expr(d)), Expr::Struct(_)))
+    }
+
+    fn rank(&self, place: PlaceId, x: XId, depth: u32) -> Rank {
+        let mut rank = Rank::default();
+        let mut delay = Delay::default();
+        let turns: SmallVec<[&Place; 16]> = self.frames.turns(place).collect();
+        let mut has_read_own = false;
+        for place in turns.into_iter().rev() {
+            match place.turn {
+                // Only the first such read in a struct counts, and that of a clause changes nothing.
+                Turn::OwnRead
+                    if std::mem::replace(&mut has_read_own, true)
+                        || matches!(self.program.expr(place.at), Expr::Struct(_)) => {}
+                Turn::OwnRead => {
+                    delay = Delay {
+                        is_reversed: true,
+                        steps: u32::MAX / 2 - delay.steps,
+                        ..delay
+                    };
+                    rank.way.push(place.at.0);
+                    rank.way.iter_mut().for_each(|turn| *turn = !*turn);
+                }
+                Turn::Field | Turn::Computed | Turn::Pattern => {
+                    delay.steps += u32::from(place.turn != Turn::Field);
+                    rank.delays.push(std::mem::take(&mut delay));
+                    has_read_own = false;
+                }
+                Turn::Alternative(number) => delay.alternatives = number,
+                Turn::Round(number) => {
+                    delay.steps += 1;
+                    rank.way.extend([place.at.0, number]);
+                }
+                Turn::Copy(source, copied) => {
+                    // A reference to an earlier reference goes straight to the end of the chain.
+                    delay.steps +=
+                        u32::from(!self.program.is_reference(copied) || copied >= place.at);
+                    rank.way.push(place.at.0);
+                    if depth < MAX_DEPTH {
+                        let source = self.rank(source, copied, depth + 1);
+                        rank.way.extend(
+                            source
+                                .delays
+                                .iter()
+                                .flat_map(|delay| [delay.alternatives, delay.steps]),
+                        );
+                        rank.way.extend(source.way);
+                    }
+                }
+            }
+        }
+        rank.delays.push(delay);
+        rank.delays.reverse();
+        rank.way.push(x.0);
+        rank
+    }
+}

@@ -1,0 +1,171 @@
+//! Runs validators on the whole value of a vertex, and has the two that take schemas.
+
+use crate::eval::Evaluator;
+use crate::eval::model::error::{Arg, ErrId, args};
+use crate::eval::model::kind::Code;
+use crate::eval::model::notes::WaitId;
+use crate::eval::model::value::{Data, Val, Validator, ValidatorId};
+use crate::eval::model::vertex::{Conjunct, VId};
+use crate::eval::model::work::Wait;
+use crate::eval::solve::call;
+use crate::eval::solve::validate::Config;
+use crate::eval::store::stack::Registers;
+
+impl Evaluator {
+    /// Checks a concrete value, and makes it an error if a check fails.
+    pub(super) fn run_validators(&mut self, v: VId) -> Wait {
+        let value = self.value(v);
+        if !value.is_atom() && value.vertex().is_none() {
+            return Wait::NONE;
+        }
+
+        let outer = std::mem::replace(&mut self.reg, Registers::at(v));
+        self.so_far_mut(v).is_checking = true;
+        let mut errors = Vec::new();
+        for (check, info) in self.vertices.work(v).checks.clone() {
+            self.reg.trail = info.trail;
+            let result = match check.data {
+                Data::Validator(id) => self.run_validator(id, value),
+                _ if value.is_atom() => Ok(()),
+                _ => self.check_bound(check, value),
+            };
+            match result {
+                Err(unknown) if self.is_unknown(unknown) => {
+                    self.unknown_values().note_waiting_check(v, unknown)
+                }
+                result => errors.extend(result.err()),
+            }
+        }
+        self.so_far_mut(v).is_checking = false;
+
+        if !errors.is_empty() {
+            self.vertices[v].base = Val::error(self.combine_many(&errors));
+        }
+        std::mem::replace(&mut self.reg, outer).wait
+    }
+
+    pub(super) fn run_validator(&mut self, id: ValidatorId, value: Val) -> Result<(), ErrId> {
+        const REFUSED: &str = "invalid value {} (does not satisfy {})";
+        let Validator {
+            func,
+            call,
+            mut args,
+        } = self.values[id].clone();
+        let shows_arguments = !args.is_empty() && !self.func(func).non_concrete;
+        let mut shown = args![&*call::qualified(self.func(func))];
+        for (index, arg) in args.iter().enumerate() {
+            self.check_argument(func, index + 1, call, *arg)?;
+            if shows_arguments {
+                shown.extend(args![if index == 0 { "(" } else { ", " }, *arg]);
+            }
+        }
+        shown.extend(args![if shows_arguments { ")" } else { "" }]);
+        let shown = Arg::Parts(shown.into());
+        let positions = args.iter().map(|arg| self.view().pos_of(*arg)).collect();
+        args.insert(0, value);
+
+        self.at_pos(self.program.pos(call), |ev| {
+            let error = match ev.invoke(func, call, args, true) {
+                Ok(result) if result.data != Data::Bool(false) => return Ok(()),
+                Ok(_) => ev.errf(REFUSED, args![value, shown]),
+                Err(unknown) if ev.is_unknown(unknown) => return Err(unknown),
+                Err(cause) if ev.func(func).name == "matchN" => {
+                    ev.wrap_first(cause, REFUSED, args![value, shown])
+                }
+                Err(cause) => ev.wrap(cause, REFUSED, args![value, shown]),
+            };
+            ev.point_at(error, positions);
+            Err(error)
+        })
+    }
+
+    fn wrap_first(&mut self, cause: ErrId, template: &'static str, args: Vec<Arg>) -> ErrId {
+        let mut error = self.errors[cause].clone();
+        let outer = self.message_at(self.reg.src, template, args);
+        self.errors[outer]
+            .cause
+            .extend(error.messages.splice(..1, [outer]));
+        self.errors.add(error, WaitId::NONE)
+    }
+
+    /// Returns the errors that the data of a value has under a schema.
+    fn against_schema(&mut self, value: Val, schema: Val) -> ErrId {
+        let mut sides = [value, schema].map(Conjunct::of_value);
+        sides[0].info.is_data = true;
+        sides[1].info.trail = self.reg.trail;
+
+        // With the key of the checked vertex, a schema that comes back to itself adds nothing.
+        let v = self.unify_conjuncts(sides);
+        self.vertices[v].key = self.vertices[self.reg.vertex].key;
+        self.finalize(v);
+        self.validate(
+            v,
+            Config {
+                required: true,
+                incomplete: true,
+                ..Config::default()
+            },
+        )
+    }
+
+    /// `matchN(count, schemas)`.
+    pub(super) fn match_n(&mut self, value: Val, count: Val, schemas: Val) -> Result<(), ErrId> {
+        let list = self
+            .read(schemas.vertex().unwrap_or_default())
+            .map(Val::vertex);
+        let list = match list {
+            Err(error) if self.errors[error].child_error => {
+                self.deref(schemas.vertex().unwrap_or_default())
+            }
+            list => list?.unwrap_or_default(),
+        };
+
+        let mut matched = 0;
+        let mut errors = Vec::new();
+        for schema in self.data_fields(list) {
+            match self.against_schema(value, Val::of(schema)) {
+                ErrId::NONE => matched += 1,
+                error => errors.push(error),
+            }
+        }
+        let is_enough = |ev: &mut Self, number: usize| {
+            ev.fits(count, Val::bare(Data::Int(number as i32))) == Ok(true)
+        };
+        if is_enough(self, matched) {
+            return Ok(());
+        }
+
+        let undecided = errors
+            .iter()
+            .filter(|error| self.errors.incomplete(**error))
+            .count();
+        let may_pass = (1..=undecided).any(|more| is_enough(self, matched + more));
+        let code = if may_pass {
+            Code::Incomplete
+        } else {
+            Code::Eval
+        };
+        let error = self.errf_at(
+            code,
+            self.reg.src,
+            "{} matched, expected {}",
+            args![matched, count],
+        );
+        for reason in errors {
+            let messages = self.errors[reason].messages.clone();
+            self.errors[error].messages.extend(messages);
+        }
+        Err(error)
+    }
+
+    /// `matchIf(condition, then, otherwise)`.
+    pub(super) fn match_if(
+        &mut self,
+        value: Val,
+        [condition, then, otherwise]: [Val; 3],
+    ) -> Result<(), ErrId> {
+        let holds = !self.against_schema(value, condition).is_some();
+        self.against_schema(value, if holds { then } else { otherwise })
+            .into_result()
+    }
+}
