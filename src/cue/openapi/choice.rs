@@ -11,23 +11,29 @@ use crate::eval::model::vertex::VId;
 impl Writer<'_> {
     pub(super) fn choice(
         &mut self,
-        alternatives: &[VId],
+        alternatives: &[(VId, bool)],
         has_type: bool,
         draft: &mut Draft,
     ) -> Result<(), ErrId> {
         let mut constants = Vec::new();
         let mut others = Vec::new();
-        for v in alternatives.iter().copied() {
+        for (v, is_default) in alternatives.iter().copied() {
             let value = self.ev.base(self.ev.deref(v));
             let is_data = value.is_atom() || value.data == Data::List(false);
             match value.data {
-                Data::Null => draft.top.set("nullable", Content::TRUE),
+                Data::Null => {
+                    draft.top.set("nullable", Content::TRUE);
+                    draft.is_null_first = others.is_empty();
+                }
                 Data::Err(error) if self.ev.errors.is_fatal(error) => {}
-                _ if is_data
+                _ if is_default
+                    && is_data
                     && alternatives
                         .iter()
-                        .any(|other| !self.covers(v, *other) && self.covers(*other, v)) => {}
+                        .any(|(other, _)| !self.covers(v, *other) && self.covers(*other, v)) => {}
                 _ if value.is_atom() => constants.push(self.json(value)?),
+                _ if (self.request.expand || !self.ev.is_shared(v))
+                    && others.iter().any(|other| self.ev.same_value(*other, v)) => {}
                 _ => others.push(v),
             }
         }
@@ -81,7 +87,7 @@ impl Writer<'_> {
         Ok(schemas)
     }
 
-    /// Returns true if all that fits `narrow` fits `wide`. Closedness and optional fields do not count.
+    /// Returns true if all that fits `narrow` fits `wide`. Closedness does not count.
     fn covers(&mut self, wide: VId, narrow: VId) -> bool {
         let [wide, narrow] = [wide, narrow].map(|v| self.ev.deref(v));
         let value = self.ev.base(narrow);
@@ -91,22 +97,33 @@ impl Writer<'_> {
             _ if value.is_atom() => self.ev.fits(Val::of(wide), value) == Ok(true),
             (Data::Kind(kind), _) => self.ev.kind(value).within(kind),
             (Data::Struct, Data::Struct) | (Data::List(true), Data::List(_)) => {
-                self.ev.arcs(wide).to_vec().into_iter().all(|field| {
-                    let is_demanded = |field: &VId| {
-                        self.ev.arc_type(*field) != ArcType::Optional
-                            && self.ev.label(*field).is_regular()
-                    };
-                    let other = self
-                        .ev
-                        .field(narrow, self.ev.label(field))
-                        .filter(is_demanded);
-                    !is_demanded(&field)
-                        || other.is_some_and(|other| {
-                            crate::syntax::deeper(|| self.covers(field, other))
-                        })
-                })
+                let fields = self.ev.arcs(wide).to_vec();
+                fields
+                    .into_iter()
+                    .all(|field| crate::syntax::deeper(|| self.covers_field(field, narrow)))
             }
             _ => self.ev.same_value(wide, narrow),
+        }
+    }
+
+    fn covers_field(&mut self, field: VId, narrow: VId) -> bool {
+        let label = self.ev.label(field);
+        let is_optional = self.ev.arc_type(field) == ArcType::Optional;
+
+        match self.ev.field(narrow, label) {
+            _ if !label.is_regular() => true,
+            None => is_optional,
+            Some(other) if is_optional => {
+                // Only the kinds are compared, because optional fields may nest without end.
+                let [own, other] = [field, other].map(|v| {
+                    self.ev.finalize(v);
+                    self.ev.kind(Val::of(v))
+                });
+                other.within(own)
+            }
+            Some(other) => {
+                self.ev.arc_type(other) != ArcType::Optional && self.covers(field, other)
+            }
         }
     }
 }

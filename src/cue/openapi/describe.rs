@@ -96,9 +96,9 @@ impl Writer<'_> {
         let default = self.ev.view().plain_default(value);
         if default != value || value.data == Data::List(true) {
             let default = self.json(Val::of(v))?;
-            draft.top.keywords.extend(
-                (default != Json::List(Vec::new())).then_some(("default", Content::Plain(default))),
-            );
+            if default != Json::List(Vec::new()) {
+                draft.demand("default", Content::Plain(default));
+            }
         }
         Ok(draft.finish())
     }
@@ -143,7 +143,8 @@ impl Writer<'_> {
     }
 
     fn plain(&mut self, v: VId, draft: &mut Draft) -> Result<(), ErrId> {
-        const ENDLESS: &str = "cycle in reference at {}: cyclic structures not allowed when reference expansion is requested";
+        const ENDLESS: &str = "cycle in reference at {}: cyclic structures not allowed \
+            when reference expansion is requested";
         let value = self.ev.base(v);
         let literals = self.ev.node(v).literal_exprs();
         let is_cycle = value
@@ -185,10 +186,13 @@ impl Writer<'_> {
             draft.demand("required", Content::Plain(Json::List(required)));
         }
 
-        let takes_all = |pattern: &&Pattern| matches!(pattern.pattern.data, Data::Kind(kind) if kind.meets(Kind::STRING));
+        let takes_all = |pattern: &&Pattern| match pattern.pattern.data {
+            Data::Kind(kind) => kind.meets(Kind::STRING),
+            _ => false,
+        };
         let others = match self.ev.patterns(v).iter().find(takes_all) {
             Some(pattern) => Some(self.below("*", pattern.constraint)?),
-            None => (self.ev.has_ellipsis(v) && !draft.top.has("properties")).then(Schema::default),
+            None => self.ev.has_ellipsis(v).then(Schema::default),
         };
         if let Some(others) =
             others.filter(|others| self.request.expand || !others.keywords.is_empty())

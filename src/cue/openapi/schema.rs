@@ -1,5 +1,7 @@
 //! A schema object, and the order in which its keywords are written.
 
+use std::collections::BTreeMap;
+
 use crate::data::Data as Json;
 
 /// These keywords come first, in this order. The others follow as they were added.
@@ -29,6 +31,8 @@ pub(super) struct Schema {
     pub(super) keywords: Vec<(&'static str, Content)>,
     /// True for a field on which alternatives disagree. Its schema then allows anything.
     is_disputed: bool,
+    /// True for a field that is the same in all alternatives that have it.
+    is_agreed: bool,
 }
 
 /// The value of a keyword.
@@ -61,7 +65,7 @@ impl Schema {
     pub(super) fn of(keyword: &'static str, content: Content) -> Self {
         Self {
             keywords: vec![(keyword, content)],
-            is_disputed: false,
+            ..Schema::default()
         }
     }
 
@@ -104,6 +108,20 @@ impl Schema {
     /// Moves the types and fields of all alternatives up, so that these keep only their demands.
     /// Kubernetes calls the result a structural schema.
     pub(super) fn lift_structure(&mut self) {
+        // Alternatives of different types have no structure in common.
+        if !self.has("type") {
+            for alternative in self
+                .keywords
+                .iter_mut()
+                .flat_map(|(_, content)| content.schemas())
+            {
+                alternative
+                    .keywords
+                    .retain(|(keyword, _)| *keyword != "type");
+            }
+            return;
+        }
+
         let (mut logic, own) = std::mem::take(&mut self.keywords)
             .into_iter()
             .partition::<Vec<_>, _>(|(keyword, _)| is_logic(keyword));
@@ -115,6 +133,13 @@ impl Schema {
         {
             crate::syntax::deeper(|| schema.lift_structure());
         }
+
+        mark_agreed(
+            logic
+                .iter_mut()
+                .flat_map(|(_, content)| content.schemas())
+                .collect(),
+        );
 
         // Fields come in the order of the combinations, in which the last choice changes first.
         for (keyword, content) in &mut logic {
@@ -140,6 +165,7 @@ impl Schema {
         for alternative in logic.iter_mut().flat_map(|(_, content)| content.schemas()) {
             self.take_fields(alternative);
         }
+
         let end = self
             .keywords
             .iter()
@@ -178,15 +204,27 @@ impl Schema {
                 }
                 _ => *keyword != "type",
             });
+
+        if let [("allOf", Content::Many(parts))] = &mut alternative.keywords[..]
+            && let [own, excluded] = &mut parts[..]
+            && own.keywords.is_empty()
+        {
+            *alternative = std::mem::take(excluded);
+        }
     }
 
     fn take_structure(&mut self, field: &mut Schema) {
+        if field.is_agreed && (self.keywords.is_empty() || self.keywords == field.keywords) {
+            self.keywords = std::mem::take(&mut field.keywords);
+            return;
+        }
+
         let is_own = |(keyword, content): &mut (&str, Content)| {
             matches!(content, Content::Plain(_)) && *keyword != "required"
         };
         let stated = Schema {
             keywords: field.keywords.extract_if(.., is_own).collect(),
-            is_disputed: false,
+            ..Schema::default()
         };
         if self.keywords.is_empty() {
             self.keywords.clone_from(&stated.keywords);
@@ -201,6 +239,15 @@ impl Schema {
             self.keywords.clear();
         }
         self.sort();
+    }
+
+    fn has_choice(&mut self) -> bool {
+        self.has("oneOf")
+            || self
+                .keywords
+                .iter_mut()
+                .flat_map(|(_, content)| content.schemas())
+                .any(|inner| crate::syntax::deeper(|| inner.has_choice()))
     }
 
     pub(super) fn into_json(self) -> Json {
@@ -228,6 +275,30 @@ impl Schema {
     }
 }
 
+/// Marks the fields that can be moved out of their alternatives as they are.
+fn mark_agreed(mut alternatives: Vec<&mut Schema>) {
+    let mut by_name: BTreeMap<&str, Vec<&mut Schema>> = BTreeMap::new();
+    while let Some(alternative) = alternatives.pop() {
+        for (keyword, content) in &mut alternative.keywords {
+            if let Content::Fields(fields) = content {
+                for (name, field) in fields {
+                    by_name.entry(name).or_default().push(field);
+                }
+            } else if is_logic(keyword) {
+                alternatives.extend(content.schemas());
+            }
+        }
+    }
+
+    for mut fields in by_name.into_values() {
+        if fields.iter().all(|field| *field == fields[0]) && !fields[0].has_choice() {
+            fields.into_iter().for_each(|field| field.is_agreed = true);
+        } else {
+            crate::syntax::deeper(|| mark_agreed(fields));
+        }
+    }
+}
+
 fn is_logic(keyword: &str) -> bool {
     matches!(keyword, "allOf" | "anyOf" | "oneOf" | "not")
 }
@@ -239,6 +310,8 @@ pub(super) struct Draft {
     pub(super) top: Schema,
     /// The demands. Several of them are written as `allOf`.
     demands: Vec<Schema>,
+    /// True if `null` is the first alternative. `nullable` then precedes the demands.
+    pub(super) is_null_first: bool,
 }
 
 impl Draft {
@@ -271,7 +344,12 @@ impl Draft {
             [only] if !(only.has("$ref") && has_more) => self.demands.remove(0),
             _ => Schema::of("allOf", Content::Many(self.demands)),
         };
-        schema.keywords.extend(self.top.keywords);
+        let at = if self.is_null_first && !schema.has("allOf") {
+            0
+        } else {
+            schema.keywords.len()
+        };
+        schema.keywords.splice(at..at, self.top.keywords);
         schema.sort();
         schema
     }

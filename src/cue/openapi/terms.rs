@@ -10,8 +10,8 @@ use crate::eval::model::vertex::{Conjunct, EnvId, VId};
 pub(super) enum Term {
     /// A named value, which gets a schema of its own.
     Reference(VId),
-    /// One of several values.
-    Choice(Vec<VId>),
+    /// One of several values, each with whether it is a default.
+    Choice(Vec<(VId, bool)>),
     /// A value that is described as it is evaluated.
     Plain(VId),
 }
@@ -27,7 +27,8 @@ impl Writer<'_> {
         }
 
         let has_reference = terms.iter().any(|term| matches!(term, Term::Reference(_)));
-        if has_reference || has_struct && !matches!(terms[..], [] | [Term::Plain(_)]) {
+        let is_list = matches!(self.ev.base(value).data, Data::List(_));
+        if has_reference || has_struct && !is_list && !matches!(terms[..], [] | [Term::Plain(_)]) {
             return terms;
         }
         vec![self.evaluated_term(value)]
@@ -37,13 +38,13 @@ impl Writer<'_> {
         let Data::Disj(d) = self.ev.base(v).data else {
             return Term::Plain(v);
         };
-        let values = self.ev.disjunction(d).values.clone();
-        Term::Choice(
-            values
-                .into_iter()
-                .map(|value| self.finished(v, Conjunct::of_value(self.ev.view().unwrap(value))))
-                .collect(),
-        )
+        let choice = self.ev.disjunction(d).clone();
+        let mut alternatives = Vec::new();
+        for (index, value) in choice.values.into_iter().enumerate() {
+            let alone = self.finished(v, Conjunct::of_value(self.ev.view().unwrap(value)));
+            alternatives.push((alone, index < choice.defaults));
+        }
+        Term::Choice(alternatives)
     }
 
     /// Evaluates a part of a vertex alone, under the same path.
@@ -77,7 +78,7 @@ impl Writer<'_> {
                 let alternatives = self.ev.program.disjunct_list(run).to_vec().into_iter();
                 terms.push(Term::Choice(
                     alternatives
-                        .map(|(x, _)| self.finished(at, Conjunct::new(x, env)))
+                        .map(|(x, is_marked)| (self.finished(at, Conjunct::new(x, env)), is_marked))
                         .collect(),
                 ));
             }
