@@ -151,6 +151,7 @@ fn an_error_quotes_no_piece_of_a_secret() {
         r#"size: strings.Split(s.value, "-")[0]"#,
         r#"note: json.Unmarshal(strings.Split(s.value, ",")[2])"#,
         r#"tags: (strings.Split(s.value, "-")[0]): 1"#,
+        r#"tags: *{(strings.Split(s.value, "-")[0]): 1} | {a: 2}"#,
         r#"note: {a: "b"}[strings.Split(s.value, "-")[0]]"#,
     ] {
         declare(

@@ -7,6 +7,7 @@ use super::{Scope, Secrecy, Specification};
 use crate::SpecErrors;
 use crate::view::View;
 use pravo_cue::eval::label::Label;
+use pravo_state::Diagnostic;
 
 /// The text that replaces a secret.
 const MASK: &str = "(sensitive)";
@@ -26,7 +27,8 @@ impl Specification {
         if parts.iter().all(|part| part.is_own_source()) {
             return errors;
         }
-        let keys = Vec::from_iter(parts.into_iter().flat_map(|part| part.keys));
+        let mut keys: Vec<String> = parts.into_iter().flat_map(|part| part.keys).collect();
+        keys.extend(labels_below(&errors.0, top.len()));
         self.view.mask_values(errors, &keys)
     }
 
@@ -45,7 +47,8 @@ impl Specification {
         if without.as_ref() == Err(&errors) {
             return Ok(());
         }
-        Err(self.view.mask_values(errors, &[]))
+        let keys = labels_below(&errors.0, 0);
+        Err(self.view.mask_values(errors, &keys))
     }
 }
 
@@ -82,6 +85,22 @@ impl View {
         }
         errors
     }
+}
+
+/// Returns the labels in the paths of errors, from a depth on. Those of a failed alternative are in
+/// no value.
+fn labels_below(errors: &[Diagnostic], depth: usize) -> Vec<String> {
+    let mut labels = Vec::new();
+    for error in errors {
+        let below = error.path().iter().skip(depth);
+        labels.extend(
+            below
+                .filter(|label| label.parse::<usize>().is_err())
+                .cloned(),
+        );
+        labels.extend(labels_below(error.causes(), depth));
+    }
+    labels
 }
 
 /// Masks the strings, bytes and long numbers in a message that are not plain.
