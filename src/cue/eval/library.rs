@@ -9,8 +9,8 @@ use crate::eval::model::value::{FuncId, Val};
 
 pub use crate::eval::model::value::Matcher;
 
-/// Suspends the running task, which starts again once the value that it needs is known. A library
-/// function only passes it on with `?`.
+/// Ends a call that needs a value which is still being worked out. A library function only passes
+/// it on with `?`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Yield;
 

@@ -1,5 +1,5 @@
-//! The core of the evaluator. It answers questions about a vertex, and does only the work that could
-//! change the answer. `docs/internals/evaluator.md` has its ten rules, each with its file.
+//! The core of the evaluator. It answers questions about a vertex, and does only the work that
+//! could change the answer. `docs/internals/evaluator.md` has its ten rules, each with its file.
 //!
 //! Read `take`, `steps` and `finish` first.
 
@@ -17,6 +17,7 @@ mod finish;
 pub mod limit;
 mod lookup;
 mod meet;
+mod missing;
 mod operand;
 mod operator;
 mod order;

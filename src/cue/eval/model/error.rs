@@ -1,4 +1,5 @@
-//! Errors and their messages. A message keeps its arguments, and becomes text only when it is shown.
+//! Errors and their messages. A message keeps its arguments, and becomes text only when it is
+//! shown.
 
 use super::kind::{Code, Kind};
 use super::label::Label;

@@ -1,5 +1,5 @@
-//! Where a conjunct stands: its frame, its marks and its place. Each is a list that points outwards,
-//! and never changes.
+//! Where a conjunct stands: its frame, its marks and its place. Each is a list that points
+//! outwards, and never changes.
 
 use super::key::Key;
 use super::label::Label;

@@ -5,6 +5,7 @@ use smallvec::SmallVec;
 use crate::eval::Evaluator;
 use crate::eval::library::{Call, Func, R};
 use crate::eval::model::error::{Arg, ErrId, args};
+use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::{Expr, Run, XId};
 use crate::eval::model::value::{Data, FuncId, Val, Validator};
@@ -200,7 +201,12 @@ impl Evaluator {
             self.arguments(id, &written, 0, env)?
         };
         self.reg.env = env;
-        match self.invoke(id, x, args, false) {
+        let result = if func.non_concrete {
+            self.invoke_once(id, x, args)
+        } else {
+            self.invoke(id, x, args, false)
+        };
+        match result {
             Err(error) if !func.raw => {
                 Err(self.wrap(error, "error in call to {}", args![&*qualified(func)]))
             }
@@ -320,6 +326,20 @@ impl Evaluator {
             "cannot use {} as {} in argument {} to {}",
             args![value, &*shown, index + 1, id],
         ))
+    }
+
+    /// Runs a function that takes a schema, unless that schema has led back to the same call.
+    fn invoke_once(&mut self, id: FuncId, call: XId, args: Vec<Val>) -> Result<Val, ErrId> {
+        let key = args.iter().fold(Key::NONE.with(call.0), |key, arg| {
+            key.with(self.value_key(*arg))
+        });
+        if !self.stack.calls.insert(key) {
+            return Err(self.structural_cycle(self.reg.vertex));
+        }
+
+        let result = self.invoke(id, call, args, false);
+        self.stack.calls.remove(&key);
+        result
     }
 
     /// Runs a function on evaluated arguments.

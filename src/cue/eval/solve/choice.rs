@@ -123,7 +123,8 @@ impl Evaluator {
         }
         if let Some(obstacle) = self.obstacle_to_trials(v, wait) {
             wait.add(obstacle);
-            // A reader from outside is put back until the trials have said whether the value is valid.
+            // A reader from outside is put back until the trials have said whether the value is
+            // valid.
             let own = self.own_value(v, wait);
             self.vertices[v].base = if own.is_atom() && obstacle.inner > 0 {
                 Val::CYCLE
@@ -167,7 +168,15 @@ impl Evaluator {
     /// Returns true if a vertex is computed in a cycle with another that has choices. A default
     /// could break the cycle, but the result would depend on which of them is asked first.
     fn has_rival_default(&self, v: VId, wait: Wait) -> bool {
+        let is_bound = |step: &Step| {
+            matches!(
+                self.program
+                    .expr(self.program.conjunct_expr(&step.conjunct)),
+                Expr::Bound(..)
+            )
+        };
         let is_in_cycle = |step: &Step| match step.state {
+            _ if is_bound(step) => false,
             State::Running(_) => step.job == Job::Compute,
             State::PutBack(_, error) => {
                 step.job == Job::Compute && self.errors.code(error) == Code::Cycle
@@ -327,11 +336,14 @@ impl Evaluator {
         if let [(only, _)] = survivors {
             return *only;
         }
-        survivors.sort_by_key(|(_, is_default)| !is_default);
-        let defaults = survivors
-            .iter()
-            .filter(|(_, is_default)| *is_default)
-            .count();
+        // The defaults change places with the first values. An `enum` of OpenAPI shows this order.
+        let mut defaults = 0;
+        for index in 0..survivors.len() {
+            if survivors[index].1 {
+                survivors.swap(defaults, index);
+                defaults += 1;
+            }
+        }
         let values = survivors.iter().map(|(value, _)| *value).collect();
         self.meter()
             .charge(size_of::<Disjunction>() + size_of_val(survivors));
@@ -375,7 +387,7 @@ impl Evaluator {
             }
         }
 
-        if !base.err().is_some_and(|error| self.is_unknown(error)) {
+        if base.err().is_none() {
             for field in self.vertices.take_fields(v) {
                 if is_private && self.vertices[field].stage == Stage::Untouched {
                     self.vertices.remove_tree(field);

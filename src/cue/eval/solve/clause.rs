@@ -1,12 +1,13 @@
 //! Runs comprehensions and computed labels. A comprehension yields all its rounds or none.
 
 use crate::eval::Evaluator;
-use crate::eval::model::error::{ErrId, MsgId, args};
+use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::{Frame, Turn};
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::{ArcType, Code, Kind};
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{CId, Clause, Comprehension, DId, Decl, XId};
+use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, EnvId, Item, VId};
 use crate::eval::store::stack::Read;
 
@@ -178,12 +179,36 @@ impl Evaluator {
 
     pub(super) fn has_absent_reference(&self, top: VId) -> bool {
         let mut left = vec![top];
-        let mut messages: Vec<MsgId> = Vec::new();
         while let Some(v) = left.pop() {
+            if self.is_absence(self.vertices.error(v)) {
+                return true;
+            }
+
             let vertex = &self.vertices[self.vertices.alternative(v)];
-            messages.extend(&self.errors[self.vertices.error(v)].messages);
             left.extend(&vertex.arcs);
+            if let Data::Disj(d) = vertex.base.data {
+                let values = &self.values[d].values;
+                if values
+                    .iter()
+                    .filter_map(|value| value.err())
+                    .any(|error| self.is_absence(error))
+                {
+                    return true;
+                }
+                left.extend(
+                    values
+                        .iter()
+                        .filter_map(|value| value.vertex())
+                        .filter(|trial| self.vertices[*trial].owner == v),
+                );
+            }
         }
+        false
+    }
+
+    /// Returns true if an error comes from a reference with `?` that finds no field.
+    pub(super) fn is_absence(&self, error: ErrId) -> bool {
+        let mut messages = self.errors[error].messages.clone();
         while let Some(message) = messages.pop() {
             if self.errors[message].template == super::lookup::ABSENT {
                 return true;
@@ -200,15 +225,7 @@ impl Evaluator {
         else {
             return Ok(());
         };
-        let value = self.evaluate(key, conjunct.env)?;
-        if !self.view().is_concrete(value) {
-            return Err(self.errf_at(
-                Code::Incomplete,
-                self.reg.src,
-                "key value of dynamic field must be concrete, found {}",
-                args![value],
-            ));
-        }
+        let value = self.concrete_key(key, conjunct.env)?;
         let label = self.label_of(value, key)?;
         if label.is_int() {
             return Err(self.errf("integer fields not supported", args![]));
@@ -232,6 +249,32 @@ impl Evaluator {
             },
         );
         Ok(())
+    }
+
+    fn concrete_key(&mut self, key: XId, env: EnvId) -> Result<Val, ErrId> {
+        let value = match self.evaluate(key, env) {
+            // As in `cue`, this is no mistake in a struct that nobody exports.
+            Ok(value) if value.vertex().is_some() => {
+                let template = "key value of dynamic field must be a string, found {}";
+                return Err(self.errf_at(
+                    Code::Incomplete,
+                    self.reg.src,
+                    template,
+                    args![self.kind(value)],
+                ));
+            }
+            Ok(value) if self.view().is_concrete(value) => return Ok(value),
+            Err(error)
+                if self.errors.code(error) == Code::Incomplete && !self.is_unknown(error) =>
+            {
+                Val::error(error)
+            }
+            other => other?,
+        };
+
+        let template = "key value of dynamic field must be concrete, found {}";
+        let error = self.errf_at(Code::Incomplete, self.reg.src, template, args![value]);
+        Err(self.combine(value.err().unwrap_or_default(), error))
     }
 
     /// Returns a frame like `env`, in which the alias of a label has a value.

@@ -81,19 +81,33 @@ impl Evaluator {
         conjunct
     }
 
-    /// Returns true if any label in a reference is that of a definition.
-    pub(super) fn names_definition(&self, mut x: XId) -> bool {
+    /// Returns true if the last label of a reference is that of a definition.
+    pub(super) fn ends_in_definition(&self, mut x: XId) -> bool {
         loop {
             match self.program.expr(x) {
-                Expr::Field { label, .. } | Expr::Selector { sel: label, .. }
-                    if label.is_definition() =>
-                {
-                    return true;
+                Expr::Field { label, .. } | Expr::Selector { sel: label, .. } => {
+                    return label.is_definition();
                 }
-                Expr::Selector { x: from, .. } | Expr::Index { x: from, .. } => x = from,
+                Expr::Let { label, .. } => x = self.program.let_value(label),
                 _ => return false,
             }
         }
+    }
+
+    /// Returns true if any label in a reference is that of a definition.
+    pub(super) fn names_definition(&self, mut x: XId) -> bool {
+        while !self.ends_in_definition(x) {
+            let (Expr::Selector { x: from, .. } | Expr::Index { x: from, .. }) =
+                self.program.expr(x)
+            else {
+                return false;
+            };
+            if matches!(self.program.expr(from), Expr::Let { .. }) {
+                return false;
+            }
+            x = from;
+        }
+        true
     }
 
     /// Adds a seal for a copy of `target` in `v`. Inside `close`, a seal has no depth.
@@ -178,7 +192,8 @@ impl Evaluator {
             Demand::Seal(_, around) => around,
         };
 
-        // The innermost embedding is checked within itself. All else in any host around it is allowed.
+        // The innermost embedding is checked within itself. All else in any host around it is
+        // allowed.
         let mut innermost = None;
         self.frames.marks(around).any(|outer| match outer.mark {
             Mark::Open(_) | Mark::TopLevel(_) => !own().any(|marks| marks.mark == outer.mark),

@@ -7,7 +7,7 @@ use crate::eval::Evaluator;
 use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::Turn;
 use crate::eval::model::key::Key;
-use crate::eval::model::kind::Code;
+use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::{Expr, Op, XId};
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{
@@ -75,7 +75,7 @@ impl Evaluator {
     }
 
     /// Returns true if a vertex or one of its ancestors has this key.
-    fn is_within(&self, v: VId, key: Key) -> bool {
+    pub(super) fn is_within(&self, v: VId, key: Key) -> bool {
         self.vertices
             .upwards(v)
             .any(|above| self.vertices[above].key == key)
@@ -98,6 +98,16 @@ impl Evaluator {
             self.head(target);
         }
         let source = &self.vertices[self.vertices.shared(target)];
+        // A wrong scalar is reported once, and not again for each copy.
+        let error = source.base.err().unwrap_or_default();
+        if source.is_finished()
+            && !source.kind.meets(Kind::COMPOSITE)
+            && self.errors.is_fatal(error)
+            && self.errors.code(error) != Code::Structural
+        {
+            return Err(error);
+        }
+
         let is_atom = source.is_finished()
             && source.base.is_atom()
             && source.arcs.is_empty()
@@ -138,14 +148,37 @@ impl Evaluator {
                 .with(self.frames[original.info.marks].key);
             if !self.is_echo(&original, visit) && self.vertices.work_mut(v).seen.insert(key) {
                 let info = self.copied_info(info, visit.expr, &original);
-                self.take(v, Conjunct { info, ..original });
+                let item = self.copied_item(target, original)?;
+                self.take(
+                    v,
+                    Conjunct {
+                        item,
+                        info,
+                        ..original
+                    },
+                );
             }
         }
         Ok(())
     }
 
-    /// Returns true if a target with this conjunct is better read than copied. A calculation need not
-    /// be repeated, and a decided value must not bring its defaults into an alternative.
+    /// A finished lone reference to a part of a definition, such as `p: #D.part`, hands on that
+    /// part without a seal. `cue` accepts further fields there, and programs rely on that.
+    fn copied_item(&mut self, target: VId, original: Conjunct) -> Result<Item, ErrId> {
+        let x = self.program.conjunct_expr(&original);
+        let vertex = &self.vertices[target];
+        if vertex.is_shared()
+            && vertex.is_finished()
+            && self.names_definition(x)
+            && !self.ends_in_definition(x)
+        {
+            return Ok(Item::Val(Val::of(self.resolve(x, original.env)?)));
+        }
+        Ok(original.item)
+    }
+
+    /// Returns true if a target with this conjunct is better read than copied. A calculation need
+    /// not be repeated, and a decided value must not bring its defaults into an alternative.
     fn gives_atom(&self, conjunct: &Conjunct, reference: Conjunct) -> bool {
         match self.program.expr(self.program.conjunct_expr(conjunct)) {
             Expr::Binary(op, ..) => op != Op::And,
@@ -154,7 +187,8 @@ impl Evaluator {
         }
     }
 
-    /// Returns true for a conjunct that an alternative of an embedded field has given to that field.
+    /// Returns true for a conjunct that an alternative of an embedded field has given to that
+    /// field.
     fn is_echo(&self, original: &Conjunct, visit: RefNode) -> bool {
         self.vertices[visit.copy].owner.is_some()
             && self.frames[original.env].vertex == visit.copy
@@ -213,7 +247,8 @@ impl Evaluator {
         if !self.frames.trail(trail).all(|earlier| stays(&earlier)) {
             let mut kept: SmallVec<[RefNode; 8]> =
                 self.frames.trail(trail).filter(stays).copied().collect();
-            // The position of the first reference still decides the order in which fields are printed.
+            // The position of the first reference still decides the order in which fields are
+            // printed.
             let first = self
                 .frames
                 .trail(trail)
@@ -275,7 +310,8 @@ impl Evaluator {
                 && last.is_some_and(|last| self.is_fed(last.copy, target))
     }
 
-    /// Returns true if a vertex has a value that came neither from the target nor from a repetition.
+    /// Returns true if a vertex has a value that came neither from the target nor from a
+    /// repetition.
     fn is_fed(&self, v: VId, target: Key) -> bool {
         let is_fresh = |literal: &Literal| {
             let mut trail = self.frames.trail(literal.info.trail);
@@ -360,11 +396,17 @@ impl Evaluator {
         }
 
         self.vertices[v].base.data = Data::Vertex(self.vertices.shared(target));
-        if self.vertices[target].is_finished() {
-            self.conclude(v, Wait::NONE)
-        } else {
-            wait
+        if !self.vertices[target].is_finished() {
+            return wait;
         }
+
+        // A part of an operand has no path at which its error would be reported.
+        let error = self.vertices.error(target);
+        if self.errors.is_fatal(error) && !self.errors[error].child_error && !self.has_path(target)
+        {
+            self.vertices[v].base = Val::error(error);
+        }
+        self.conclude(v, Wait::NONE)
     }
 
     fn finish_target(&mut self, v: VId, target: VId) -> Wait {

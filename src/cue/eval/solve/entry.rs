@@ -48,7 +48,8 @@ impl Evaluator {
         })
     }
 
-    /// Asks a question about `top`, and asks it again for as long as that teaches an order of steps.
+    /// Asks a question about `top`, and asks it again for as long as that teaches an order of
+    /// steps.
     fn enter<T>(&mut self, top: VId, mut ask: impl FnMut(&mut Self) -> T) -> T {
         if self.stack.is_entered || self.stack.depth() > 0 {
             return ask(self);
@@ -132,6 +133,7 @@ impl Evaluator {
         let v = self.new_root(conjuncts);
         self.vertices[v].parent = self.vertices[other].parent;
         self.vertices[v].label = self.label(other);
+        self.vertices[v].depth = self.vertices[other].depth;
         v
     }
 

@@ -35,6 +35,13 @@ impl Evaluator {
         path
     }
 
+    /// Returns false for an operand, and for anything in an operand.
+    pub(super) fn has_path(&self, v: VId) -> bool {
+        self.vertices
+            .upwards(v)
+            .all(|above| self.vertices[above].role != Role::Operand)
+    }
+
     /// Returns the path for a new message. An operand has that of the field which needs it.
     fn current_path(&self) -> Vec<Label> {
         let askers = self
@@ -155,11 +162,13 @@ impl Evaluator {
         }
     }
 
-    /// Adds the position of a conjunct, and those of the references that brought it.
+    /// Adds the position of a conjunct, and those of the references that brought it to the error's
+    /// path.
     pub(super) fn point_at_conjunct(&mut self, error: ErrId, conjunct: Conjunct) {
         let references = self
             .frames
             .trail(conjunct.info.trail)
+            .filter(|visit| self.is_within(self.errors[error].node, self.vertices[visit.copy].key))
             .map(|visit| self.program.pos(visit.expr));
         let positions = std::iter::once(self.view().conjunct_pos(&conjunct)).chain(references);
         self.point_at(error, positions.collect());

@@ -131,7 +131,8 @@ impl Evaluator {
         wait
     }
 
-    /// Returns the value that the conjuncts have given so far, without fields, choices and validators.
+    /// Returns the value that the conjuncts have given so far, without fields, choices and
+    /// validators.
     pub(super) fn own_value(&mut self, v: VId, wait: Wait) -> Val {
         let error = self.own_error(v, wait);
         if error.is_some() {

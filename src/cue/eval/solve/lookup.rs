@@ -147,6 +147,10 @@ impl Evaluator {
             Some(index @ 0..=label::MAX_INDEX) => return Ok(Label::index_of(index as usize)),
             Some(..0) if is_written => ("invalid index {} (index must be non-negative)", args![x]),
             Some(..0) => ("index {} out of range [{}]", args![x, value]),
+            None => (
+                "invalid index {}: {}: greater than max int64",
+                args![x, value],
+            ),
             _ => (
                 "int label out of range ({} not >=0 and <= {})",
                 args![value, Arg::Int(label::MAX_INDEX)],
@@ -200,16 +204,20 @@ impl Evaluator {
                 Code::Eval,
                 pos,
                 "invalid operand {} (found {}, want list or struct)",
-                args![written, kind],
+                args![Arg::Source(written), kind],
             ),
         })
     }
 
-    /// Fails if a part of a struct that could not be evaluated names a field, or may write anything.
-    /// A question from outside fails for any error of the struct, which nobody else would report.
+    /// Fails if a part of a struct that could not be evaluated names a field, or may write
+    /// anything. A struct that is known to be wrong has no fields to read, and a question from
+    /// outside fails for any error.
     fn check_decided(&mut self, v: VId, label: Label) -> Result<(), ErrId> {
-        if self.stack.depth() == 0 && !self.stack.is_entered {
-            self.vertices.error(v).into_result()?;
+        let error = self.vertices.error(v);
+        let is_wrong =
+            self.errors.is_fatal(error) && self.vertices[v].is_finished() && self.has_path(v);
+        if is_wrong || self.stack.depth() == 0 && !self.stack.is_entered {
+            error.into_result()?;
         }
 
         self.settle(v, Question::Field(label));

@@ -98,7 +98,7 @@ impl Evaluator {
     }
 
     #[cold]
-    fn conflict(&mut self, v: VId, sides: [Conjunct; 2], kinds: Option<[Kind; 2]>) {
+    fn conflict(&mut self, v: VId, mut sides: [Conjunct; 2], kinds: Option<[Kind; 2]>) {
         let [a, b] = sides.map(|side| match side.item {
             Item::Val(value) => Arg::Val(value),
             _ => Arg::Expr(self.program.conjunct_expr(&side)),
@@ -112,6 +112,8 @@ impl Evaluator {
         };
 
         let error = self.at_vertex(v, |ev| ev.errf_at(Code::Eval, Pos::NONE, template, args));
+        // The first position should be close to the field, and not in a shared definition.
+        sides.sort_by_key(|side| self.frames.trail(side.info.trail).count());
         for side in sides {
             self.point_at_conjunct(error, side);
         }

@@ -3,7 +3,6 @@
 use crate::eval::Evaluator;
 use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::Turn;
-use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::notes::{Part, Undecided};
 use crate::eval::model::program::{Expr, Op, XId};
@@ -91,7 +90,8 @@ impl Evaluator {
         match value.data {
             _ if value.is_atom() => return Ok(value),
             Data::Struct | Data::List(_) => return Ok(Val::of(vertex)),
-            // Its waiting clauses are noted where they could write, and may not matter to the reader.
+            // Its waiting clauses are noted where they could write, and may not matter to the
+            // reader.
             Data::Err(error) if self.is_partial(vertex, error) => return Ok(Val::of(vertex)),
             _ => self.reg.wait.add(wait),
         }
@@ -214,68 +214,6 @@ impl Evaluator {
         }
 
         self.promise(wait, Read::Labels(v), |ev| ev.digest(Read::Labels(v)))
-    }
-
-    /// Evaluates `x == _|_`.
-    pub(super) fn is_bottom(&mut self, x: XId, env: EnvId) -> Result<bool, ErrId> {
-        let (answer, wait) = self.waiting(|ev| ev.is_bottom_now(x, env));
-        self.reg.wait.add(wait);
-        let answer = answer?;
-        self.promise(wait, Read::Test(x, env), |_| Key::NONE.with(answer))?;
-        if answer {
-            self.note_unsettled(self.reg.vertex);
-        }
-        Ok(answer)
-    }
-
-    pub(super) fn is_bottom_now(&mut self, x: XId, env: EnvId) -> Result<bool, ErrId> {
-        match self.has_value(x, env) {
-            Err(error) if self.is_unknown(error) || self.is_over() => Err(error),
-            answer => Ok(answer != Ok(true)),
-        }
-    }
-
-    fn has_value(&mut self, x: XId, env: EnvId) -> Result<bool, ErrId> {
-        if let Expr::Selector { x: from, .. } = self.program.expr(x)
-            && !self.program.is_reference(from)
-        {
-            self.nested(|ev| ev.has_value(from, env))?;
-        }
-        let tested = self.resolve(x, env)?;
-        let Picked {
-            vertex,
-            value,
-            wait,
-        } = self.pick(tested)?;
-        if value.is_atom() && self.vertices[vertex].role == Role::Field {
-            return Ok(true);
-        }
-        self.reg.wait.add(wait);
-
-        // A struct with a path is there whatever it holds, because an error in it fails anyway.
-        let has_path = self
-            .vertices
-            .upwards(vertex)
-            .all(|above| self.vertices[above].role != Role::Operand);
-        let wait = if has_path {
-            self.settle(vertex, Question::Labels)
-        } else {
-            self.finish(vertex)
-        };
-        self.reg.wait.add(wait);
-        if has_path && !self.vertices[vertex].has_choices {
-            self.head(vertex);
-        }
-        if let Some(unknown) = self.unknown_values().unknown_test(vertex) {
-            return Err(unknown);
-        }
-
-        match self.vertices.error(vertex) {
-            ErrId::NONE => Ok(self.view().is_concrete(value)
-                || matches!(value.data, Data::Disj(_) | Data::Kind(Kind::TOP))),
-            error if self.is_partial(vertex, error) => Ok(true),
-            error => Err(error),
-        }
     }
 
     /// Records that the running step has used a value that more conjuncts could change.

@@ -23,7 +23,8 @@ use crate::eval::model::vertex::{CloseInfo, VId};
 struct Rank {
     /// The number of levels between the struct and the clause that announces the label.
     announced: Reverse<usize>,
-    /// How late the declaration comes in its struct, then how late that does in its parent, and so on.
+    /// How late the declaration comes in its struct, then how late that does in its parent, and so
+    /// on.
     delays: Vec<Delay>,
     /// The way through the text, from the outside in.
     way: Vec<u32>,
@@ -31,9 +32,10 @@ struct Rank {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 struct Delay {
+    /// True for a step that reads its own struct.
+    is_reversed: bool,
     /// The number of choices that have to be made first.
     alternatives: u32,
-    is_reversed: bool,
     /// The number of steps that have to run one after another.
     steps: u32,
     /// True for a pattern that has to wait for the first declaration of its field.
@@ -185,7 +187,8 @@ impl Evaluator {
         let mut has_read_own = false;
         for place in turns.into_iter().rev() {
             match place.turn {
-                // Only the first such read in a struct counts, and that of a clause changes nothing.
+                // Only the first such read in a struct counts, and that of a clause changes
+                // nothing.
                 Turn::OwnRead
                     if std::mem::replace(&mut has_read_own, true)
                         || matches!(self.program.expr(place.at), Expr::Struct(_)) => {}

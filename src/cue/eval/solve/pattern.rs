@@ -1,4 +1,5 @@
-//! Pattern constraints and the tails of lists. A field fetches what matches it when it is asked for.
+//! Pattern constraints and the tails of lists. A field fetches what matches it when it is asked
+//! for.
 
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
@@ -116,7 +117,9 @@ impl Evaluator {
     fn apply_pattern(&mut self, field: VId, pattern: Pattern) {
         let label = self.label(field);
         self.count_looks(field, limit::FAR_LOOKS);
-        match self.at_vertex(field, |ev| ev.matches_label(pattern.pattern, label)) {
+        match self.at_vertex(self.vertices[field].parent, |ev| {
+            ev.matches_label(pattern.pattern, label)
+        }) {
             Ok(false) => {}
             Ok(true) => {
                 let mut conjunct = self.vertices[pattern.constraint].conjuncts[0];

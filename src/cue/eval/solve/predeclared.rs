@@ -240,8 +240,8 @@ impl Evaluator {
 
     fn take_closed(&mut self, v: VId, mut argument: Conjunct, id: FuncId) -> Result<(), ErrId> {
         let x = self.program.conjunct_expr(&argument);
-        if !matches!(self.program.expr(x), Expr::Struct(literal) if !self.program.struct_lit(literal).embeds)
-        {
+        let is_plain = |literal| !self.program.struct_lit(literal).embeds;
+        if !matches!(self.program.expr(x), Expr::Struct(literal) if is_plain(literal)) {
             match self.evaluate(x, argument.env) {
                 Ok(Val {
                     data: Data::Kind(Kind::TOP),

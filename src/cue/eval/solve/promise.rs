@@ -8,13 +8,13 @@ use rustc_hash::FxHashMap;
 use crate::eval::Evaluator;
 use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::key::Key;
-use crate::eval::model::kind::{ArcType, Code};
-use crate::eval::model::program::{Decl, Expr, XId};
+use crate::eval::model::kind::Code;
+use crate::eval::model::program::XId;
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{Conjunct, Item, VId};
-use crate::eval::model::work::Wait;
+use crate::eval::model::vertex::{Conjunct, EnvId, VId};
+use crate::eval::model::work::{Job, Wait};
 use crate::eval::solve::steps::Question;
-use crate::eval::store::stack::{Activity, Promise, Read, Registers};
+use crate::eval::store::stack::{Activity, Promise, Read, Registers, Running};
 
 impl Evaluator {
     /// Notes that the running step relies on an answer, although it would have to wait for it.
@@ -83,40 +83,52 @@ impl Evaluator {
     #[inline]
     pub(super) fn check_promises(&mut self, v: VId, writer: XId, promises: Vec<Promise>) {
         for promise in promises {
-            if !self.is_kept(v, promise) {
-                let is_other_clause = promise.clause_depth > self.stack.depth() + 1;
-                self.learn(
-                    if is_other_clause {
-                        promise.clause
-                    } else {
-                        promise.step
-                    },
-                    writer,
-                );
+            let is_other_clause = promise.clause_depth > self.stack.depth() + 1;
+            let reader = if is_other_clause {
+                promise.clause
+            } else {
+                promise.step
+            };
+
+            // The writer may have failed only because the other clause has acted on a wrong answer.
+            let is_suspect = is_other_clause && self.errors.is_fatal(self.so_far(v).error);
+            if !self.is_kept(v, writer, promise) || is_suspect {
+                self.learn(reader, writer, v);
             }
         }
     }
 
     pub(super) fn check_sweep(&mut self, v: VId, promises: Vec<Promise>) {
         for promise in promises {
-            if !self.is_kept(v, promise) {
-                self.stack.has_learnt |= self.stack.without_sweep.insert(self.vertices[v].key);
+            if !self.is_kept(v, XId::NONE, promise) {
+                let path = self.path_key(v);
+                self.stack.has_learnt |= self.stack.without_sweep.insert(path);
             }
         }
     }
 
-    /// Checks a promise, or hands it to the next step that could break it. A wrong answer fails `v`.
-    fn is_kept(&mut self, v: VId, promise: Promise) -> bool {
+    /// Checks a promise, or hands it to the next step that could break it. A wrong answer fails
+    /// `v`.
+    fn is_kept(&mut self, v: VId, writer: XId, promise: Promise) -> bool {
         self.spend(v, 1);
         let outer = std::mem::replace(&mut self.reg, Registers::at(promise.reader));
         let (answer, wait) = self.ask_again(promise.read);
+        let is_broken = answer.is_ok_and(|answer| answer != promise.answer)
+            && !self.is_filled_in(v, writer, promise);
         self.reg = outer;
 
         match answer {
             _ if wait.is_undecided || self.is_over() => true,
-            Ok(answer) if answer != promise.answer => {
+            _ if is_broken => {
                 let error = self.at_vertex(v, |ev| ev.broken_promise(promise));
                 self.fail(v, error);
+                // Nobody may read a field that rests on the wrong answer.
+                self.note_outcome(
+                    v,
+                    Job::Reference,
+                    Conjunct::new(promise.step, EnvId::NONE),
+                    error,
+                );
                 false
             }
             _ if wait.is_some() => {
@@ -133,7 +145,7 @@ impl Evaluator {
 
     fn ask_again(&mut self, read: Read) -> (Result<Key, ErrId>, Wait) {
         let (v, wait) = match read {
-            Read::Test(x, env) => {
+            Read::Test(x, env) | Read::Open(x, env) => {
                 let (answer, wait) = self.waiting(|ev| ev.is_bottom_now(x, env));
                 return (answer.map(|answer| Key::NONE.with(answer)), wait);
             }
@@ -169,135 +181,81 @@ impl Evaluator {
                 }
             }
             Read::Data(v) => self.data_key(v, &mut FxHashMap::default()),
-            Read::Test(..) | Read::Absent(_) => Key::NONE,
+            Read::Test(..) | Read::Open(..) | Read::Absent(_) => Key::NONE,
         }
     }
 
-    /// Refuses two clauses of which each fires only if the other does not. Either alone would be
-    /// consistent, so the order of evaluation would decide. `field` is what the running clause tests.
-    pub(super) fn check_rivals(&mut self, field: VId, x: XId) -> Result<(), ErrId> {
-        let Some(running) = self
-            .stack
-            .running
-            .last()
-            .filter(|running| running.activity == Activity::Clause)
-        else {
-            return Ok(());
-        };
-        let body = running.step;
-        let is_member = |conjunct: &&Conjunct| matches!(conjunct.item, Item::Decl(d) if matches!(self.program.decl(d), Decl::Field { arc: ArcType::Member, .. }));
-        let is_rival = |promise: &&Promise| {
-            let Read::Test(tested, _) = promise.read else {
-                return false;
-            };
-            let comes_from_it = |conjunct: &Conjunct| {
-                self.frames
-                    .turns(conjunct.info.place)
-                    .any(|place| place.at == promise.clause)
-            };
-            let mut declarations = self.conjuncts(field).iter().filter(is_member).peekable();
-            promise.clause != body
-                && promise.answer == Key::NONE.with(true)
-                && declarations.peek().is_some()
-                && declarations.all(comes_from_it)
-                && self.declares(body, tested)
-        };
-        let Some(rival) = running
-            .promises
-            .iter()
-            .find(is_rival)
-            .map(|promise| promise.clause)
-        else {
-            return Ok(());
-        };
-
-        // Between two optional fields the first clause has always won, and programs rely on that.
-        if self
-            .conjuncts(field)
-            .iter()
-            .any(|conjunct| !is_member(&conjunct))
-        {
-            self.learn(rival, body);
+    /// Notes that the reader must not run while the writer runs at the path of `v`.
+    pub(super) fn learn(&mut self, reader: XId, writer: XId, v: VId) {
+        if reader != writer && reader.is_some() && writer.is_some() {
+            let writer = self.path_key(v).with(writer.0);
+            self.stack.has_learnt |= self
+                .stack
+                .held_back
+                .entry(reader)
+                .or_default()
+                .insert(writer);
         }
-        Err(self.errf_at(
-            Code::Cycle,
-            self.program.pos(x),
-            "cyclic reference to field {}",
-            args![self.label(field)],
-        ))
     }
 
-    /// Returns true if a body spells out a field with the last label of a reference.
-    fn declares(&self, body: XId, reference: XId) -> bool {
-        let (Expr::Field { label: wanted, .. } | Expr::Selector { sel: wanted, .. }) =
-            self.program.expr(reference)
-        else {
-            return false;
-        };
-        let Expr::Struct(literal) = self.program.expr(body) else {
-            return false;
-        };
-        self.program
-            .struct_decls(literal)
-            .iter()
-            .any(|d| match self.program.decl(*d) {
-                Decl::Field { label, value, .. } => {
-                    label == wanted || crate::syntax::deeper(|| self.declares(value, reference))
-                }
-                _ => false,
-            })
-    }
-
-    fn learn(&mut self, reader: XId, writer: XId) {
-        if reader == writer || !reader.is_some() || !writer.is_some() {
-            return;
-        }
-        let writers = self.stack.held_back.entry(reader).or_default();
-        if !writers.contains(&writer) {
-            writers.push(writer);
-            self.stack.has_learnt = true;
-        }
+    /// Returns a key for a vertex that stays the same when the evaluation starts again.
+    pub(super) fn path_key(&self, v: VId) -> Key {
+        self.vertices
+            .upwards(v)
+            .fold(Key::NONE, |key, above| key.with(self.label(above).bits()))
     }
 
     /// Returns the running step that a step must wait for, if an earlier attempt has shown one.
     #[inline]
-    pub(super) fn holding_back(&self, step: XId) -> Option<Wait> {
+    pub(super) fn holding_back(&mut self, step: XId) -> Option<Wait> {
         let writers = self.stack.held_back.get(&step)?;
-        let index = self
-            .stack
-            .running
-            .iter()
-            .position(|running| writers.contains(&running.step))?;
-        Some(self.stack.wait_for(index as u32 + 1))
+        let is_writer = |running: &Running| {
+            writers.contains(&self.path_key(running.vertex).with(running.step.0))
+        };
+        let index = self.stack.running.iter().position(is_writer);
+
+        self.spend(self.reg.vertex, self.stack.depth().into());
+        Some(self.stack.wait_for(index? as u32 + 1))
     }
 
+    /// In a definition or a hidden field the error is not fatal, because a copy may well be valid.
     fn broken_promise(&mut self, promise: Promise) -> ErrId {
         const CHANGED: &str =
             "circular dependency in evaluation of conditionals: {} changed after evaluation";
+
         let pos = self.program.pos(promise.step);
+        let is_data = self
+            .path(self.reg.vertex)
+            .iter()
+            .all(|label| label.is_regular());
+        let code = if is_data { Code::Eval } else { Code::Cycle };
+
         match promise.read {
-            Read::Labels(v) => {
-                let template = "adding field {} not allowed as field set was already referenced";
-                let fields = self.data_fields(v);
-                let known =
-                    (0..fields.len()).find(|count| Key::NONE.with(*count as u64) == promise.answer);
-                let added = fields[known.unwrap_or_default()..].iter();
-                let errors: Vec<ErrId> = added
-                    .map(|field| {
-                        self.at_vertex(v, |ev| {
-                            ev.errf_at(Code::Eval, pos, template, args![ev.label(*field)])
-                        })
-                    })
-                    .collect();
-                self.combine_many(&errors)
+            Read::Labels(v) => self.at_vertex(v, |ev| ev.late_fields(v, promise, code)),
+            Read::Test(x, _) | Read::Open(x, _) => {
+                self.errf_at(Code::Cycle, self.program.pos(x), CHANGED, args![x])
             }
-            Read::Test(x, _) => self.errf_at(Code::Cycle, self.program.pos(x), CHANGED, args![x]),
             Read::Absent(_) => self.errf_at(Code::Cycle, pos, CHANGED, args![promise.step]),
             Read::Value(v) | Read::Data(v) => {
                 let path = self.path_texts(&self.path(v)).join(".");
-                self.errf_at(Code::Eval, pos, CHANGED, args![&*path])
+                self.errf_at(code, pos, CHANGED, args![&*path])
             }
         }
+    }
+
+    /// Returns an error for each field that a struct has got after its labels were read.
+    fn late_fields(&mut self, v: VId, promise: Promise, code: Code) -> ErrId {
+        const LATE: &str = "adding field {} not allowed as field set was already referenced";
+
+        let pos = self.program.pos(promise.step);
+        let fields = self.data_fields(v);
+        let known = (0..fields.len()).find(|count| Key::NONE.with(*count as u64) == promise.answer);
+
+        let mut errors = Vec::new();
+        for field in &fields[known.unwrap_or_default()..] {
+            errors.push(self.errf_at(code, pos, LATE, args![self.label(*field)]));
+        }
+        self.combine_many(&errors)
     }
 
     /// Runs `ask`, and returns the steps that it has blamed. The running step does not blame them.

@@ -11,7 +11,6 @@ use crate::eval::model::notes::{Part, WritesId};
 use crate::eval::model::vertex::{Conjunct, Role, Stage, VId};
 use crate::eval::model::work::{Job, State, Step, Wait};
 use crate::eval::solve::limit;
-use crate::eval::solve::shape::Writes;
 use crate::eval::store::stack::{Activity, Registers};
 
 /// A vertex with more steps than this gets an index.
@@ -55,7 +54,8 @@ impl Evaluator {
         });
     }
 
-    /// Runs the steps at and above a vertex that touch a question. Returns those that can't run now.
+    /// Runs the steps at and above a vertex that touch a question. Returns those that can't run
+    /// now.
     #[inline]
     pub(super) fn settle(&mut self, v: VId, question: Question) -> Wait {
         if self.vertices[v].stage >= Stage::Settled {

@@ -20,7 +20,7 @@ impl Evaluator {
             && self.has_fast_paths
             && so_far.sweep_at == 0
             && so_far.running == 0
-            && !self.stack.without_sweep.contains(&self.vertices[v].key)
+            && !self.stack.without_sweep.contains(&self.path_key(v))
     }
 
     pub(super) fn sweep(&mut self, v: VId) {

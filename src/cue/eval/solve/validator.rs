@@ -14,14 +14,24 @@ use crate::eval::store::stack::Registers;
 impl Evaluator {
     /// Checks a concrete value, and makes it an error if a check fails.
     pub(super) fn run_validators(&mut self, v: VId) -> Wait {
-        let value = self.value(v);
+        // An atom that is out of bounds is still checked, so that all its errors are reported at
+        // once.
+        let refusal = self.vertices[v]
+            .base
+            .err()
+            .filter(|error| self.errors.is_fatal(*error) && !self.so_far(v).error.is_some());
+        let value = if refusal.is_some() {
+            self.so_far(v).atom
+        } else {
+            self.value(v)
+        };
         if !value.is_atom() && value.vertex().is_none() {
             return Wait::NONE;
         }
 
         let outer = std::mem::replace(&mut self.reg, Registers::at(v));
         self.so_far_mut(v).is_checking = true;
-        let mut errors = Vec::new();
+        let mut errors: Vec<ErrId> = refusal.into_iter().collect();
         for (check, info) in self.vertices.work(v).checks.clone() {
             self.reg.trail = info.trail;
             let result = match check.data {

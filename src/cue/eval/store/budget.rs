@@ -5,7 +5,7 @@ use crate::eval::model::error::ErrId;
 /// The limits on the work of an evaluator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// The maximum number of steps. A step takes about 100 ns. Running a task or trying an
+    /// The maximum number of steps. A step takes about 100 ns. Following a reference or trying an
     /// alternative costs several.
     pub steps: u64,
     /// The maximum number of bytes of values, strings and working state.

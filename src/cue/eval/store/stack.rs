@@ -65,6 +65,8 @@ pub(crate) enum Read {
     Data(VId),
     /// Whether an expression is an error.
     Test(XId, EnvId),
+    /// The same test of a field that is there, but is not concrete.
+    Open(XId, EnvId),
     /// Whether a reference with `?` in the body of a `try` finds no field.
     Absent(VId),
 }
@@ -97,10 +99,12 @@ pub(crate) struct Running {
 pub(crate) struct Stack {
     pub(crate) running: Vec<Running>,
     runs: u32,
+    /// The running calls that take a schema, with their arguments.
+    pub(crate) calls: FxHashSet<Key>,
     /// The reads that have a promise, each with the run that will check it.
     pub(crate) promised: FxHashSet<(Read, TId)>,
-    /// For a step, the steps during which it must not run. Broken promises have shown that.
-    pub(crate) held_back: FxHashMap<XId, Vec<XId>>,
+    /// For a step, the steps during which it must not run, each with its path.
+    pub(crate) held_back: FxHashMap<XId, FxHashSet<Key>>,
     /// The vertices at which a sweep has broken a promise.
     pub(crate) without_sweep: FxHashSet<Key>,
     /// True if either of these has grown since the evaluation last started.

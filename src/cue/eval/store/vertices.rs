@@ -73,7 +73,8 @@ impl Vertices {
         out.extend(self.work(v).trials.iter().filter(|trial| trial.is_some()));
     }
 
-    /// Takes a vertex back to before its evaluation. Its old fields stay for those that point there.
+    /// Takes a vertex back to before its evaluation. Its old fields stay for those that point
+    /// there.
     pub(crate) fn reset(&mut self, v: VId) {
         self.free_work(v);
         self[v] = self[v].unevaluated();

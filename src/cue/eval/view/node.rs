@@ -169,14 +169,16 @@ impl<'e> Node<'e> {
 }
 
 impl View<'_> {
-    /// For a field with a computed label, returns the body of the loop that spells out the way to it.
+    /// For a field with a computed label, returns the body of the loop that spells out the way to
+    /// it.
     pub(crate) fn loop_above(&self, conjunct: &Conjunct) -> Option<SId> {
         let mut turns = self.ev.frames.turns(conjunct.info.place);
         turns.next().filter(|own| own.turn == Turn::Computed)?;
         let round = turns
             .find(|place| !matches!(place.turn, Turn::Field | Turn::OwnRead))
             .filter(|place| matches!(place.turn, Turn::Round(_)))?;
-        let is_alone = matches!(conjunct.item, Item::Decl(d) if self.ev.program.struct_decls(self.ev.program.decl_struct(d)).len() == 1);
+        let siblings = |d| self.ev.program.struct_decls(self.ev.program.decl_struct(d));
+        let is_alone = matches!(conjunct.item, Item::Decl(d) if siblings(d).len() == 1);
         match self.ev.program.expr(round.at) {
             Expr::Struct(body) if is_alone => Some(body),
             _ => None,

@@ -300,6 +300,11 @@ impl View<'_> {
     }
 
     pub(crate) fn is_literal_bottom(&self, x: XId) -> bool {
-        matches!(self.ev.program.expr(x), Expr::Val(Val { data: Data::Err(e), .. }) if self.ev.errors.code(e) == Code::Literal)
+        let Expr::Val(value) = self.ev.program.expr(x) else {
+            return false;
+        };
+        value
+            .err()
+            .is_some_and(|error| self.ev.errors.code(error) == Code::Literal)
     }
 }

@@ -103,7 +103,8 @@ impl Printer<'_> {
         Some(self.path_from(name, whole, target))
     }
 
-    /// Returns the vertex that a name and its fixed selectors mean, unless the output declares the name.
+    /// Returns the vertex that a name and its fixed selectors mean, unless the output declares the
+    /// name.
     fn outside_target(&mut self, x: XId, scope: Scope) -> Option<VId> {
         let frame = |up| match self.outer(scope, up) {
             outer @ Scope::Frame(env) if self.block_of(outer).is_none() => {

@@ -1,5 +1,6 @@
 //! Tests of the evaluator: sources in, values in compact form out.
 
+mod clauses;
 mod compare;
 mod counters;
 mod depth;

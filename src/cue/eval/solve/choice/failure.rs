@@ -4,7 +4,7 @@ use rustc_hash::FxHashSet;
 
 use super::trials::{Dropped, Search};
 use crate::eval::Evaluator;
-use crate::eval::model::error::{Arg, Bottom, ErrId, args};
+use crate::eval::model::error::{Arg, Bottom, ErrId, MsgId, args};
 use crate::eval::model::kind::Code;
 use crate::eval::model::notes::WaitId;
 use crate::eval::model::value::{Data, Val};
@@ -87,56 +87,83 @@ impl Evaluator {
     }
 
     fn empty_disjunction(&mut self, v: VId, errors: &[ErrId]) -> ErrId {
-        let code = errors
+        let codes: Vec<Code> = errors
             .iter()
             .map(|error| self.errors.code(*error))
-            .max()
-            .unwrap_or(Code::Eval);
-        let has_user_error = errors
-            .iter()
-            .any(|error| self.errors.code(*error) == Code::User);
+            .collect();
+        let mildest = codes.iter().copied().max().unwrap_or(Code::Eval);
+        let has_user_error = codes.contains(&Code::User);
 
-        let mut messages = Vec::new();
-        let mut seen = FxHashSet::default();
-        for error in errors.iter().map(|error| &self.errors[*error]) {
-            let is_hidden = has_user_error && error.code != Code::User
-                || code.is_incomplete() && !error.code.is_incomplete() && errors.len() > 2;
-            for id in error.messages.iter().filter(|_| !is_hidden) {
-                let message = &self.errors[*id];
-                let mut places = [&message.more[..], &[message.pos]].concat();
-                places.sort();
-                let values: Vec<Data> = message
-                    .args
-                    .iter()
-                    .filter_map(|arg| {
-                        if let Arg::Val(value) = arg {
-                            Some(value.data)
-                        } else {
-                            None
-                        }
-                    })
-                    .collect();
-                if seen.insert((message.template, places, values, &message.path)) {
-                    messages.push(*id);
-                }
+        let is_hidden = |code: Code| {
+            has_user_error && code != Code::User
+                || mildest.is_incomplete() && !code.is_incomplete() && errors.len() > 2
+        };
+        let (hidden, shown): (Vec<ErrId>, Vec<ErrId>) = errors
+            .iter()
+            .partition(|error| is_hidden(self.errors.code(**error)));
+        let mut messages = self.distinct_messages(&shown);
+        self.spend(v, messages.len() as u64);
+
+        if has_user_error {
+            for message in &mut messages {
+                *message = self.with_positions_of(*message, &hidden);
             }
         }
 
-        self.spend(v, messages.len() as u64);
         match messages.len() {
             0 => messages.push(self.message_at(Pos::NONE, "empty disjunction", args![])),
             1 => {}
-            count => messages.insert(
-                0,
-                self.message_at(Pos::NONE, "{} errors in empty disjunction:", args![count]),
-            ),
+            count => {
+                let summary =
+                    self.message_at(Pos::NONE, "{} errors in empty disjunction:", args![count]);
+                messages.insert(0, summary);
+            }
         }
-        let code = if has_user_error && !code.is_incomplete() {
+
+        let code = if has_user_error && !mildest.is_incomplete() {
             Code::User
         } else {
-            code
+            mildest
         };
         self.errors
             .add(Bottom::new(code, messages, v), WaitId::NONE)
+    }
+
+    /// Returns the messages of some errors, without those that would print the same.
+    fn distinct_messages(&self, errors: &[ErrId]) -> Vec<MsgId> {
+        let mut seen = FxHashSet::default();
+        let is_new = |id: &MsgId| {
+            let message = &self.errors[*id];
+            let mut places = [&message.more[..], &[message.pos]].concat();
+            places.sort();
+
+            let values: Vec<Data> = message
+                .args
+                .iter()
+                .filter_map(|arg| match arg {
+                    Arg::Val(value) => Some(value.data),
+                    _ => None,
+                })
+                .collect();
+            seen.insert((message.template, places, values, &message.path))
+        };
+
+        let all = errors
+            .iter()
+            .flat_map(|error| &self.errors[*error].messages);
+        all.copied().filter(is_new).collect()
+    }
+
+    /// The text of an `error` call replaces the other errors, but only those know the wrong value.
+    fn with_positions_of(&mut self, message: MsgId, others: &[ErrId]) -> MsgId {
+        let mut message = self.errors[message].clone();
+        if let Some(first) = others
+            .first()
+            .and_then(|error| self.errors[*error].messages.first())
+        {
+            message.more.extend(&self.errors[*first].more);
+            message.more.push(self.errors[*first].pos);
+        }
+        self.errors.add_message(message)
     }
 }

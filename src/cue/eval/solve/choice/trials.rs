@@ -1,5 +1,5 @@
-//! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its owner
-//! and the picks so far. Nothing is undone.
+//! Tries the alternatives of one choice after another. A trial is made of the conjuncts of its
+//! owner and the picks so far. Nothing is undone.
 
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
@@ -234,6 +234,7 @@ impl Evaluator {
             std::iter::once(own).chain(fields.filter_map(|field| self.vertices[*field].base.err()));
         let drops = |error: &ErrId| {
             self.errors.code(*error) == Code::Incomplete
+                && !self.is_absence(*error)
                 && !(self.is_unknown(*error) && self.view().waits_for_input(*error))
         };
         let error = errors.find(drops).unwrap_or_default();
@@ -243,7 +244,8 @@ impl Evaluator {
         error
     }
 
-    /// Returns a key that two unfinished trials share if all further picks give both the same value.
+    /// Returns a key that two unfinished trials share if all further picks give both the same
+    /// value.
     fn state_key(&mut self, trial: VId) -> Key {
         let atom = self.so_far(trial).atom;
         let value = if atom.is_unset() {

@@ -7,13 +7,13 @@ use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::validate::Config;
 use pravo_cue::eval::value::{Data, Val};
 
-/// Returns the sorted list or its error, and how many vertices there are then.
-fn sorted(list: &str, by: &str) -> (String, usize) {
+/// Returns the sorted list or its error, and how many vertices were evaluated.
+fn sorted(list: &str, by: &str) -> (String, u64) {
     let text = format!("import \"list\"\na: list.Sort({list}, {by})\n");
     let (mut e, p) = load_with(Arc::new(StandardLibrary), &[&text]);
     let root = e.root(p);
     e.finalize(root);
-    let count = e.counters().vertices;
+    let count = e.counters().begun;
     let config = Config {
         concrete: true,
         ..Config::default()

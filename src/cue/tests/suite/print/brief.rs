@@ -63,7 +63,7 @@ app.name: conflicting values 5 and string (mismatched types int and string):
 app.size: conflicting values \"x\" and 2 (mismatched types string and int)
 app.size: conflicting values \"x\" and int (mismatched types string and int):
     ./own.cue:3:29
-    ./own.cue:2:73
+    ./own.cue:2:29
     ./own.cue:3:6
 one.length: conflicting values \"a\" and null (mismatched types string and null)
 one.length: conflicting values \"a\" and number (mismatched types string and number):
