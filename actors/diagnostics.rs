@@ -3,7 +3,7 @@
 use crate::codes;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
-use pravo_state::{Address, Diagnostic, Severity, Spelling};
+use pravo_model::{Address, Diagnostic, Severity, Spelling};
 
 /// Adds the node's address to a diagnostic, and the attribute if there is one.
 pub(crate) fn about(

@@ -19,12 +19,12 @@ use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
 use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
+use pravo_model::command::When;
+use pravo_model::{Address, AttributePath, Data, Name};
 use pravo_plan::propagation::{DirtyReason, Outcome};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::terraform::Command;
 use pravo_spec::{Position, SpecErrors};
-use pravo_state::command::When;
-use pravo_state::{Address, AttributePath, Data, Name};
 use state::{EvalState, NodeDecision, PlanInput, PublishedValue};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -74,7 +74,7 @@ pub(crate) struct PublishValue {
     pub(crate) address: Address,
     pub(crate) object: Arc<Data>,
     /// The time of the object's last change, from the record that the apply wrote.
-    pub(crate) applied_at: Option<pravo_state::Time>,
+    pub(crate) applied_at: Option<pravo_model::Time>,
 }
 
 /// Evaluates the configuration of a node, using the values published so far.

@@ -26,6 +26,8 @@ pub(crate) use types::{Typed, Types};
 use crate::run::RunError;
 use ephemerals::Ephemerals;
 use open::Open;
+use pravo_model::diagnostic::{few, with_version};
+use pravo_model::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_plan::decide::destroy::Objection;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue, known_types, reach};
@@ -34,8 +36,6 @@ use pravo_spec::{
     AttributeReads, Conventions, Declarations, NodeDecl, NodeView, OpenContainer, OutputDecl,
     ProviderDecl, Specified, Undeclared,
 };
-use pravo_state::diagnostic::{few, with_version};
-use pravo_state::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,7 +59,7 @@ pub(crate) struct ResourceGraph {
     /// The provider instances, by key.
     pub(crate) instances: BTreeMap<String, Instance>,
     pub(crate) outputs: Vec<OutputDecl>,
-    pub(crate) rules: pravo_state::policy::Rules,
+    pub(crate) rules: pravo_model::policy::Rules,
 
     /// The parts of the specification whose resources are known only after an apply.
     pub(crate) open: Open,

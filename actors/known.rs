@@ -1,8 +1,8 @@
 //! A run's view of the records: those that it loaded, plus its own writes.
 
 use crate::graph::ResourceGraph;
+use pravo_model::{Address, Record};
 use pravo_plan::uses::{Uses, users_of};
-use pravo_state::{Address, Record};
 use pravo_store::{Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

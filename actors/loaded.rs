@@ -4,7 +4,7 @@ use crate::options::Options;
 use crate::run::RunError;
 use crate::trunk::is_ranked;
 use crate::writes::Writes;
-use pravo_state::{Holder, Lock, Newest, Outputs, Spelling};
+use pravo_model::{Holder, Lock, Newest, Outputs, Spelling};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 

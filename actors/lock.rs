@@ -14,7 +14,7 @@ use actix::{
     Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, AtomicResponse, Context, Handler,
     Message, MessageResult, Recipient, ResponseActFuture, WrapFuture, fut,
 };
-use pravo_state::{Address, ClockAndRng, Diagnostic, Spelling};
+use pravo_model::{Address, ClockAndRng, Diagnostic, Spelling};
 use pravo_store::{CONFIRM_WITHIN, HeldLock, Locker, RENEW_EVERY};
 use std::collections::HashMap;
 use std::rc::Rc;

@@ -26,7 +26,7 @@ use actix::{Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Recipie
 use apply::ApplyWork;
 use context::NodeContext;
 use messages::{ActorId, ApplyStep, DependencyChanged, NodeReport, PlanNode, PlanRecord};
-use pravo_state::Address;
+use pravo_model::Address;
 use std::rc::Rc;
 
 /// The log target of the messages along edges, and of the nodes that they start.

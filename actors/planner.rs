@@ -30,8 +30,8 @@ use actix::{
     Actor, ActorFutureExt, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture,
 };
 use context::RunContext;
+use pravo_model::{Address, Event};
 use pravo_plan::Plan;
-use pravo_state::{Address, Event};
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::sync::mpsc;

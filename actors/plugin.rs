@@ -11,12 +11,12 @@ pub use early::EarlyPlugins;
 pub(crate) use masked::Masking;
 pub use mock::{Mocking, Validator};
 
+use pravo_model::schema::Unasked;
+use pravo_model::{Attributes, Commands, Data, Diagnostic, Mode, ProviderSchema};
 use pravo_provider::{
     Applied, ApplyRequest, CallError, Client, ImportKey, Imported, LaunchOptions, Located,
     MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
-use pravo_state::schema::Unasked;
-use pravo_state::{Attributes, Commands, Data, Diagnostic, Mode, ProviderSchema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;

@@ -4,7 +4,7 @@ use crate::cancellation::Cancellation;
 use crate::diagnostics::about;
 use crate::evaluator::client::EvaluatorClient;
 use crossbeam_channel::Sender;
-use pravo_state::{Address, Diagnostic, Event, Operation, Spelling};
+use pravo_model::{Address, Diagnostic, Event, Operation, Spelling};
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::rc::Rc;

@@ -1,7 +1,7 @@
 //! The errors and results of a run.
 
 use crate::codes;
-use pravo_state::{
+use pravo_model::{
     Address, Commands, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId,
 };
 use std::collections::{BTreeMap, HashSet};
@@ -82,7 +82,7 @@ impl RunError {
                 let mut diagnostic = Diagnostic::error(format!("{what} rejected: {reason}"));
                 if let pravo_store::LockError::Held { lock, .. } = refusal {
                     diagnostic.address = Some(lock.addr.clone());
-                    if what != "edit" && lock.kind == pravo_state::LockKind::Lock {
+                    if what != "edit" && lock.kind == pravo_model::LockKind::Lock {
                         diagnostic.add_help("wait for that command, or pass -lock-timeout=5m");
                     }
                 }

@@ -13,9 +13,9 @@ pub(crate) use inputs::{NodeSecrets, recorded_paths};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use pravo_model::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
-use pravo_state::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use repeated::MIN_INFIX_BYTES;
 use starts::{LONG, Starts};
 use std::collections::BTreeSet;

@@ -4,7 +4,7 @@
 //! [`EndGuard`], and the planner decides what that means (see the table in [`crate`]).
 
 use actix::{Actor, Addr, Context, Handler, Message, Recipient};
-use pravo_state::Address;
+use pravo_model::Address;
 
 /// The mailbox capacity of an actor that all nodes ask. It is larger than the usual number of nodes
 /// at work, so that none has to wait.

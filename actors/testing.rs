@@ -13,8 +13,8 @@ use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
 use mortal::{Life, Mortal};
+use pravo_model::{ClockAndRng, Event, Holder, Host, Time};
 use pravo_plan::{Plan, Refresh};
-use pravo_state::{ClockAndRng, Event, Holder, Host, Time};
 use pravo_store::{Locker, MemoryStore, Processes, State, block_on, moves};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -87,7 +87,7 @@ pub(crate) struct World {
     /// The version of the plugin.
     pub(crate) version: &'static str,
     pub(crate) writes: Writes,
-    pub(crate) replace: Vec<pravo_state::Address>,
+    pub(crate) replace: Vec<pravo_model::Address>,
     /// The prefix of the keys that the state refuses to write.
     pub(crate) refuses: Option<String>,
     /// The root, where a recovery file goes.
@@ -277,7 +277,7 @@ impl World {
         locks.iter().map(|lock| lock.addr.to_string()).collect()
     }
 
-    pub(crate) fn transactions(&self) -> Vec<pravo_state::Transaction> {
+    pub(crate) fn transactions(&self) -> Vec<pravo_model::Transaction> {
         block_on(self.read().transactions(100))
             .unwrap()
             .unwrap()

@@ -22,9 +22,9 @@ use actix::{
     Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
 };
-use pravo_state::policy::Approval;
-use pravo_state::transaction::Scope;
-use pravo_state::{
+use pravo_model::policy::Approval;
+use pravo_model::transaction::Scope;
+use pravo_model::{
     Address, ClockAndRng, Diagnostic, Record, Revision, Spelling, Status, Time, Touched,
     Transaction as Log, TransactionId, TransactionKind,
 };

@@ -5,9 +5,9 @@
 
 use crate::codes;
 use crate::run::{ErrorKind, RunError};
-use pravo_state::newest::{Finished, Sequence};
-use pravo_state::transaction::short_hash;
-use pravo_state::{Diagnostic, Holder, Newest, Time};
+use pravo_model::newest::{Finished, Sequence};
+use pravo_model::transaction::short_hash;
+use pravo_model::{Diagnostic, Holder, Newest, Time};
 use pravo_store::RunningApply;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};

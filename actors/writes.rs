@@ -1,8 +1,8 @@
 //! Controls what a plan may write to the state, and tracks the moves and imports that it makes only
 //! in memory.
 
-use pravo_state::record::Moves;
-use pravo_state::{Address, Record};
+use pravo_model::record::Moves;
+use pravo_model::{Address, Record};
 use pravo_store::{Ending, LockError, Locker, Purpose, Records, Versioned};
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;

@@ -1,7 +1,7 @@
 //! Converts diagnostics and attribute paths to and from the wire format.
 
 use crate::tfplugin6 as wire;
-use pravo_state::{AttributePath, Diagnostic, PathStep, Severity};
+use pravo_model::{AttributePath, Diagnostic, PathStep, Severity};
 use wire::attribute_path::step::Selector;
 
 /// Reads the diagnostics of an answer. One without a summary is shown by its detail; one of no

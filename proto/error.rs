@@ -1,6 +1,6 @@
 //! The error for an invalid value, with its path.
 
-use pravo_state::{AttributePath, PathStep};
+use pravo_model::{AttributePath, PathStep};
 use std::fmt;
 
 /// The deepest nesting of a value that is read or written. Real values stay below 50.

@@ -3,7 +3,7 @@
 
 use crate::error::check_depth;
 use crate::{ValueError, normal, number, types};
-use pravo_state::{Data, Entries, PathStep, Type};
+use pravo_model::{Data, Entries, PathStep, Type};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 

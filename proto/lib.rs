@@ -5,7 +5,7 @@
 //! - [`tfplugin6`], [`tfplugin5`], [`plugin`] and [`health`] are generated from the `.proto` files,
 //!   which `tests/generated.rs` checks. Messages that are the same in both versions share a Rust
 //!   type.
-//! - [`value`] converts a [`pravo_state::Data`] to a `DynamicValue`, using [`msgpack`].
+//! - [`value`] converts a [`pravo_model::Data`] to a `DynamicValue`, using [`msgpack`].
 //! - [`json`] is the JSON form of a value, which records use.
 //! - [`types`], [`schema`] and [`diagnostic`] convert type constraints, schemas and diagnostics.
 

@@ -1,6 +1,6 @@
 //! The canonical form of values: strings in Unicode NFC, and sets sorted without duplicates.
 
-use pravo_state::{Data, Name, Type};
+use pravo_model::{Data, Name, Type};
 use std::borrow::Cow;
 use std::cmp::Ordering;
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};

@@ -2,7 +2,7 @@
 
 use crate::ValueError;
 use num_bigint::BigUint;
-use pravo_state::Number;
+use pravo_model::Number;
 use std::cmp::Ordering;
 
 /// The precision of numbers in plugins, in bits.

@@ -6,7 +6,7 @@ mod read;
 mod v5;
 mod write;
 
-use pravo_state::{ProviderSchema, Schema};
+use pravo_model::{ProviderSchema, Schema};
 use std::sync::Arc;
 
 /// A plugin's response to the schema request, without its diagnostics.

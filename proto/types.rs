@@ -2,7 +2,7 @@
 //! `["list","number"]`, `["object",{"a":"bool"}]`.
 
 use crate::ValueError;
-use pravo_state::{Data, Name, Type};
+use pravo_model::{Data, Name, Type};
 use serde_json::{Map, Value};
 
 /// Converts a type to JSON. Attribute names are sorted, and optional ones are listed in a third

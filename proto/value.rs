@@ -2,7 +2,7 @@
 
 use crate::tfplugin6::{DynamicValue, RawState};
 use crate::{ValueError, json, msgpack};
-use pravo_state::{Data, Type};
+use pravo_model::{Data, Type};
 use std::borrow::Cow;
 
 /// Encodes a value as msgpack, which every plugin reads.

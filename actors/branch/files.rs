@@ -1,7 +1,7 @@
 //! The files of a branch that a provider may read by their paths.
 
+use pravo_model::Data;
 use pravo_provider::lock::{LOCK_FILE, TERRAFORM_LOCK_FILE};
-use pravo_state::Data;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 

@@ -1,6 +1,6 @@
 //! Finds in the log the work of a branch that no record names: its deletes, outputs and policies.
 
-use pravo_state::{Action, Address, Transaction};
+use pravo_model::{Action, Address, Transaction};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// All that a commit of the branch was the last to write.

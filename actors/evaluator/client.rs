@@ -5,8 +5,8 @@ use crate::graph::current::CurrentGraph;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, recorded_paths};
 use actix::{Addr, Handler, Message};
+use pravo_model::{Address, AttributePath, Label, Record};
 use pravo_spec::Position;
-use pravo_state::{Address, AttributePath, Label, Record};
 
 /// The address of the evaluator, with helpers for requests that take several messages.
 #[derive(Clone)]
@@ -127,7 +127,7 @@ impl EvaluatorClient {
                 secrets.mark(&given.provider, &typed.block, &object, &mut paths);
             }
         }
-        paths.extend(pravo_state::sensitive(&typed.block, &object));
+        paths.extend(pravo_model::sensitive(&typed.block, &object));
         paths.sort();
         paths.dedup();
         record.extras.sensitive = paths.iter().map(ToString::to_string).collect();

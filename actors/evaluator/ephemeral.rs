@@ -3,8 +3,8 @@
 use super::Evaluator;
 use super::state::Next;
 use actix::{Handler, Message};
+use pravo_model::Data;
 use pravo_spec::SpecErrors;
-use pravo_state::Data;
 
 /// Returns the next step for getting an ephemeral value, given its index.
 #[derive(Message)]

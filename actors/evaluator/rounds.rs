@@ -5,8 +5,8 @@ use super::state::{Claims, Discovered, NewAnswer, Opinion};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use actix::{AtomicResponse, Handler, Message};
+use pravo_model::Diagnostic;
 use pravo_spec::SpecErrors;
-use pravo_state::Diagnostic;
 use std::sync::Arc;
 
 /// Finds the nodes again, with the values of those that are marked here as planned.

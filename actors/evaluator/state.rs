@@ -23,12 +23,12 @@ use crate::graph::is_foreign;
 use crate::known::Known;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
+use pravo_model::{Address, AttributePath, Data, Lock, Record, Revision, Term, Time};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
-use pravo_state::{Address, AttributePath, Data, Lock, Record, Revision, Term, Time};
 
 pub(crate) use configured::Configured;
 pub(crate) use describe::{Description, Match};

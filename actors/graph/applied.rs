@@ -1,6 +1,6 @@
 //! Sees through the moves and imports that plans have written, and no apply has confirmed.
 
-use pravo_state::Record;
+use pravo_model::Record;
 use pravo_store::{Records, Versioned};
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 
 use super::{Installed, Typed};
 use crate::run::RunError;
+use pravo_model::{Address, Function, Spelling};
 use pravo_spec::{Declarations, Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
-use pravo_state::{Address, Function, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

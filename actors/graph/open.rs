@@ -5,10 +5,10 @@ pub(crate) mod imports;
 
 use super::Types;
 use crate::secrets::Secrets;
+use pravo_model::{Address, Record, Spelling};
 use pravo_plan::DecidingValue;
 use pravo_plan::order::Graph;
 use pravo_spec::{FormerName, OpenContainer, OutputDecl, SpecErrors, Specified, Undecided};
-use pravo_state::{Address, Record, Spelling};
 use pravo_store::Records;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,11 +4,11 @@
 use crate::graph::ResourceGraph;
 use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
+use pravo_model::policy::{Approved, Demand, Rule};
+use pravo_model::text::one_line;
+use pravo_model::{Address, Data, Diagnostic, Mode, Spelling};
 use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
 use pravo_spec::RuleResult;
-use pravo_state::policy::{Approved, Demand, Rule};
-use pravo_state::text::one_line;
-use pravo_state::{Address, Data, Diagnostic, Mode, Spelling};
 use pravo_store::Records;
 use serde_json::Value;
 use std::collections::HashMap;

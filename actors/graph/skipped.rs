@@ -15,8 +15,8 @@ mod trace;
 pub(crate) use trace::{Arguments, Course, Doubt, Start, Trace};
 
 use super::open::Deciders;
-use pravo_state::policy::Rule;
-use pravo_state::{Address, Diagnostic};
+use pravo_model::policy::Rule;
+use pravo_model::{Address, Diagnostic};
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 

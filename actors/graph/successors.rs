@@ -1,7 +1,7 @@
 //! Finds the node that takes over a former address.
 
 use super::Declared;
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::HashMap;
 
 /// The index of the node whose `$from` names an address.

@@ -1,7 +1,7 @@
 //! The schemas of the installed providers, prepared once for all nodes of a type.
 
 use crate::secrets::Secrets;
-use pravo_state::{Block, Data, Mode, ProviderSchema, Record, Schema, Type, json};
+use pravo_model::{Block, Data, Mode, ProviderSchema, Record, Schema, Type, json};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};

@@ -4,11 +4,11 @@
 use super::skipped::{Course, Skipped, Trace};
 use super::successors::Successors;
 use super::{Declared, ResourceGraph};
+use pravo_model::transaction::short_hash;
+use pravo_model::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_plan::order::Graph;
 use pravo_spec::Undeclared;
 use pravo_spec::terraform::Fate;
-use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_store::Records;
 use std::collections::HashSet;
 use std::sync::Arc;

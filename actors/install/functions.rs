@@ -2,8 +2,8 @@
 
 use super::{Found, Installer};
 use crossbeam_channel::{Sender, bounded};
+use pravo_model::Data;
 use pravo_provider::{CallError, Client, LaunchOptions, Located};
-use pravo_state::Data;
 use std::thread::JoinHandle;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 

@@ -5,12 +5,12 @@ use crate::diagnostics::about;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
+use pravo_model::{
+    Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity, Spelling,
+};
 use pravo_plan::decide::value_at;
 use pravo_provider::{CallError, Client};
 use pravo_spec::{Declarations, Ephemeral, Language, Position, ResourceType};
-use pravo_state::{
-    Address, AttributePath, Data, Diagnostic, Label, Mode, ProviderSchema, Severity, Spelling,
-};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The owner of a configuration.

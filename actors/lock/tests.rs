@@ -8,7 +8,7 @@ use crate::testing::World;
 use crate::testing::estate::address;
 use crate::testing::mortal::Life;
 use actix::{Actor, Addr, Context, Handler, System};
-use pravo_state::Address;
+use pravo_model::Address;
 use pravo_store::{Locker, Purpose};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;

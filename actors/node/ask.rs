@@ -4,6 +4,7 @@ use crate::graph::{Typed, Wanted};
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
 use crate::provider::calls::{Import, ReadDataSource, Upgrade, Validate};
+use pravo_model::{Attributes, Data, Diagnostic, Mode, Record, json};
 use pravo_plan::decide::{decide, forcing_paths};
 use pravo_plan::ignored::{keep_ignored, put_back};
 use pravo_plan::normal::canonical;
@@ -11,7 +12,6 @@ use pravo_plan::propose::proposed_new;
 use pravo_plan::{Action, Path};
 use pravo_provider::contract::check_plan;
 use pravo_provider::{Identity, ImportKey, PlanRequest, Planned, ReadRequest};
-use pravo_state::{Attributes, Data, Diagnostic, Mode, Record, json};
 
 /// An object with its provider's private data and identity.
 #[derive(Clone, Debug, Default)]

@@ -8,7 +8,7 @@ use crate::local_exec::LocalExec;
 use crate::progress::Progress;
 use crate::provider::Providers;
 use crate::writes::Unwritten;
-use pravo_state::ClockAndRng;
+use pravo_model::ClockAndRng;
 use pravo_store::Locker;
 use std::rc::Rc;
 use std::sync::Arc;

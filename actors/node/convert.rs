@@ -7,10 +7,10 @@ use super::ask::{Object, ResourceClient, identity_of};
 use crate::graph::is_foreign;
 use crate::plugin::Problem;
 use crate::provider::ProviderHandle;
+use pravo_model::{Diagnostic, Mode, Record, Severity, Spelling};
 use pravo_plan::normal::canonical;
 use pravo_provider::MoveRequest;
 use pravo_spec::NodeDecl;
-use pravo_state::{Diagnostic, Mode, Record, Severity, Spelling};
 
 /// Returns true if a resource keeps its type and goes to a provider of the same name in another
 /// namespace. That one can read the record as it is.

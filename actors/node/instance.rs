@@ -9,9 +9,9 @@ use crate::evaluator::state::ProviderNow;
 use crate::graph::ResourceGraph;
 use crate::node::context::NodeContext;
 use crate::run::{ErrorKind, RunError};
+use pravo_model::{Address, Deposed, Diagnostic, ProviderConfig, Record, Spelling};
 use pravo_plan::propose::empty_value;
 use pravo_plan::reach::has_other_provider_config;
-use pravo_state::{Address, Deposed, Diagnostic, ProviderConfig, Record, Spelling};
 use std::sync::Arc;
 
 /// An instance, or `Err(None)` if there is none, or what is wrong with its configuration.
@@ -65,7 +65,7 @@ pub(crate) async fn instance_of_deposed(
     record: &Record,
     old: &Deposed,
 ) -> Chosen {
-    if old.provider_config.is_some() || pravo_state::mock::is_mock(&old.provider_key) {
+    if old.provider_config.is_some() || pravo_model::mock::is_mock(&old.provider_key) {
         return instance_of(context, &record.of_deposed(old)).await;
     }
     if old.provider_key.is_empty() || old.provider_key == record.origin.provider_key {

@@ -3,7 +3,7 @@
 use super::plan::{NodeInput, PlanWork};
 use super::{apply, visit};
 use actix::Message;
-use pravo_state::Address;
+use pravo_model::Address;
 
 /// Identifies one actor of a node. A node that is planned twice gets two.
 pub(crate) type ActorId = u64;

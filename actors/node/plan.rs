@@ -28,12 +28,12 @@ use crate::graph::{Typed, Wanted};
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
+use pravo_model::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Spelling};
 use pravo_plan::drift::Found;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
 use pravo_spec::foreign_references;
-use pravo_state::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Spelling};
 use pravo_store::Versioned;
 use read::Prior;
 use std::sync::Arc;
@@ -89,7 +89,7 @@ struct Refreshed {
     /// The record as the read leaves it.
     kept: Option<Arc<Versioned<Record>>>,
     /// The entry for the log, while `kept` is still to be written.
-    unwritten: Option<pravo_state::Action>,
+    unwritten: Option<pravo_model::Action>,
     warnings: Vec<String>,
     /// The reason why that record could not be written.
     unrecorded: Option<String>,
@@ -393,7 +393,7 @@ async fn warn_of_terraform_references(context: &NodeContext, address: &Address, 
             .unwrap_or_default();
         if let Some(position) = context.evaluator.position_of(address, path).await {
             warning.detail = format!("  {position}");
-            warning.add_label(pravo_state::Label::new(position, None));
+            warning.add_label(pravo_model::Label::new(position, None));
         }
     }
     context.progress.warn(address, warnings);

@@ -3,10 +3,10 @@
 use super::ask::{Object, kept_identity};
 use crate::evaluator::state::ProviderNow;
 use crate::graph::{Declared, ResourceGraph};
+use pravo_model::record::{Attributes, Mode};
+use pravo_model::transaction::Commit;
+use pravo_model::{AttributePath, Name, Opaque, Record, Time, TransactionId, json, sensitive};
 use pravo_plan::Triggers;
-use pravo_state::record::{Attributes, Mode};
-use pravo_state::transaction::Commit;
-use pravo_state::{AttributePath, Name, Opaque, Record, Time, TransactionId, json, sensitive};
 use std::collections::BTreeSet;
 
 /// Says how a write affects the generation of a record.

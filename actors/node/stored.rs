@@ -4,9 +4,9 @@
 
 use super::ask::kept;
 use crate::secrets::Secrets;
+use pravo_model::{AttributePath, Attributes, Block, Data, Record, json};
 use pravo_plan::decide::value_at;
 use pravo_plan::{Path, Reason};
-use pravo_state::{AttributePath, Attributes, Block, Data, Record, json};
 
 /// Attributes in which a provider stored another value than the configured one.
 #[derive(Default)]

@@ -13,9 +13,9 @@ use crate::evaluator::{CheckAnswer, DiffNode, PublishPlanned};
 use crate::graph::ephemerals::Reader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
+use pravo_model::Data;
 use pravo_plan::Action;
 use pravo_plan::propagation::Outcome;
-use pravo_state::Data;
 use std::sync::Arc;
 
 /// Plans a declared node. `reached` is true if something that it reads has changed.

@@ -42,15 +42,15 @@ use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
 use doubt::Neighbours;
 use job::{Job, take_jobs};
+use pravo_model::transaction::Renewal;
+use pravo_model::{
+    Address, Diagnostic, Event, OutputChanges, Outputs, Revision, Status, TransactionId,
+    TransactionKind,
+};
 use pravo_plan::order::Order;
 use pravo_plan::saved::Part;
 use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
-use pravo_state::transaction::Renewal;
-use pravo_state::{
-    Address, Diagnostic, Event, OutputChanges, Outputs, Revision, Status, TransactionId,
-    TransactionKind,
-};
 use pravo_store::{Intent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;

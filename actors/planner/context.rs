@@ -13,7 +13,7 @@ use crate::supervision::{EndGuard, Ended, Who};
 use crate::transaction::Transaction;
 use crate::trunk::{Rank, Trunk};
 use actix::{Addr, Recipient};
-use pravo_state::{Address, TransactionId, TransactionKind};
+use pravo_model::{Address, TransactionId, TransactionKind};
 use pravo_store::Locker;
 use std::cell::RefCell;
 use std::path::PathBuf;

@@ -13,10 +13,10 @@
 use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::run::{ErrorKind, RunError};
+use pravo_model::syntax::Problem;
+use pravo_model::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
 use pravo_plan::decide::destroy::{Cause, DestroyDecision, Objection, Request, decide};
 use pravo_plan::decide::same;
-use pravo_state::syntax::Problem;
-use pravo_state::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -90,7 +90,7 @@ impl Gate {
             .map(|index| graph.recorded_lifecycle(Some(*index), record))
             .collect();
         if graph.conventions.is_cleanup() {
-            written = vec![pravo_state::RecordedLifecycle::default()];
+            written = vec![pravo_model::RecordedLifecycle::default()];
         } else if written.is_empty() {
             written.extend(graph.lifecycle_of_block(record));
         }
@@ -110,7 +110,7 @@ impl Gate {
             new_dependent: self.new_dependents.get(&record.addr),
             is_imported_by_test: graph.conventions.test.is_some()
                 && same::is_imported(record)
-                && !pravo_state::mock::is_mock(&record.origin.provider_key),
+                && !pravo_model::mock::is_mock(&record.origin.provider_key),
         })
     }
 

@@ -33,13 +33,13 @@ use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
 use actix::Addr;
+use pravo_model::{Address, Revision};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::saved::Selection;
 use pravo_plan::{
     Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
     Seen, reach,
 };
-use pravo_state::{Address, Revision};
 use pravo_store::LockError;
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,9 +3,9 @@
 use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
+use pravo_model::transaction::Renewal;
+use pravo_model::{Address, Event, Lock, LockKind, Mode, Outputs, Record, Spelling, hash};
 use pravo_plan::{Change, Plan, Reason};
-use pravo_state::transaction::Renewal;
-use pravo_state::{Address, Event, Lock, LockKind, Mode, Outputs, Record, Spelling, hash};
 use pravo_store::{LockError, RunningApply};
 use std::collections::BTreeMap;
 use std::fmt::Write;

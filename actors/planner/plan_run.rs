@@ -51,10 +51,10 @@ use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
 use actix::{Actor, Addr};
-use pravo_plan::{Plan, Reason, Refresh};
-use pravo_state::{
+use pravo_model::{
     Address, Data, Diagnostic, Event, Lock, Mode, Newest, Status, TransactionId, TransactionKind,
 };
+use pravo_plan::{Plan, Reason, Refresh};
 use pravo_store::RunningApply;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap};

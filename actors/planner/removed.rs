@@ -10,10 +10,10 @@ use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
+use pravo_model::{Lock, Mode, Record, Time, TransactionId};
 use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::reach::{Look, read_cause};
 use pravo_plan::{Action, PlannedState, Reason, Refresh};
-use pravo_state::{Lock, Mode, Record, Time, TransactionId};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

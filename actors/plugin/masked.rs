@@ -5,11 +5,11 @@ use crate::evaluator::{Evaluator, KnownSecrets};
 use crate::graph::Installed;
 use crate::secrets::Secrets;
 use actix::Addr;
+use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use pravo_provider::{
     Applied, ApplyRequest, CallError, ImportKey, Imported, MoveRequest, Opened, PlanRequest,
     Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
 };
-use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;

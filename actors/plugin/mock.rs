@@ -10,12 +10,12 @@ pub use validator::Validator;
 
 use super::{Answer, Plugin, Plugins, Processes, unstarted};
 use crate::graph::Installed;
+use pravo_model::mock::{Mocks, Values};
+use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use pravo_provider::{
     Applied, ApplyRequest, CallError, ImportKey, Imported, Opened, PlanRequest, Planned, Read,
     ReadData, ReadRequest, Upgraded,
 };
-use pravo_state::mock::{Mocks, Values};
-use pravo_state::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;

@@ -20,8 +20,8 @@ use actix::{
     ResponseActFuture, ResponseFuture, WrapFuture,
 };
 use crossbeam_channel::Sender;
+use pravo_model::{Data, Diagnostic, Event};
 use pravo_provider::CallError;
-use pravo_state::{Data, Diagnostic, Event};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::oneshot;
 
@@ -38,7 +38,7 @@ pub(super) struct Instance {
     pub(super) key: String,
     pub(super) config: Arc<Data>,
     /// The place of its declaration.
-    pub(super) position: Option<pravo_state::Position>,
+    pub(super) position: Option<pravo_model::Position>,
 }
 
 /// The address of a provider whose process may not run yet.
@@ -279,7 +279,7 @@ impl Provider {
         let work = async move {
             let plugin = match (unconfigured, &instance) {
                 (Some(plugin), _) => plugin,
-                (None, Some(it)) if pravo_state::mock::is_mock(&it.key) => {
+                (None, Some(it)) if pravo_model::mock::is_mock(&it.key) => {
                     plugins.mock(&source, &it.key)?
                 }
                 (None, _) => plugins.launch(&source).await?,

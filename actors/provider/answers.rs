@@ -4,7 +4,7 @@
 //! error. `src/plan/known_types.rs` lists the types for which that is safe.
 
 use crate::plugin::Problem;
-use pravo_state::{Data, Diagnostic, TransactionId};
+use pravo_model::{Data, Diagnostic, TransactionId};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::OnceCell;

@@ -1,11 +1,11 @@
 //! The calls of a plugin, as requests that a provider actor receives.
 
 use crate::plugin::{Answer, Plugin};
+use pravo_model::{Attributes, Data, Diagnostic, Mode};
 use pravo_provider::{
     Applied, ApplyRequest, ImportKey, Imported, MoveRequest, Opened, PlanRequest, Planned, Read,
     ReadData, ReadRequest, Renewed, Upgraded,
 };
-use pravo_state::{Attributes, Data, Diagnostic, Mode};
 
 /// The arguments of one call.
 pub(crate) trait Request: Send + Sync + 'static {

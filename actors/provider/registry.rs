@@ -10,8 +10,8 @@ use crate::plugin::{Plugins, Problem};
 use crate::supervision::{EndGuard, Ended, Who, post};
 use actix::{Actor, Recipient};
 use crossbeam_channel::Sender;
+use pravo_model::{Data, Event};
 use pravo_provider::CallError;
-use pravo_state::{Data, Event};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -81,7 +81,7 @@ impl Providers {
         let is_ephemeral = |at: &usize| matches!(ephemerals.list[*at].what, What::Ephemeral(..));
         let read = ephemerals.of(Reader::Instance(&now.key));
         // An actor that has served functions has a real plugin.
-        let one = if pravo_state::mock::is_mock(&now.key) {
+        let one = if pravo_model::mock::is_mock(&now.key) {
             self.start(&mut running, source)
         } else {
             self.unconfigured(&mut running, source)

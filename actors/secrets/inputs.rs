@@ -2,9 +2,9 @@
 
 use super::repeated::{MIN_INFIX_BYTES, Search, end_at_set};
 use super::{each_secret, scalars};
+use pravo_model::{AttributePath, Block, Data, PathStep, Record, sensitive};
 use pravo_plan::decide::value_at;
 use pravo_spec::SensitiveInputs;
-use pravo_state::{AttributePath, Block, Data, PathStep, Record, sensitive};
 use std::collections::BTreeSet;
 
 /// The sensitive and the plain values that a node was given.

@@ -2,7 +2,7 @@
 //! sensitive. A provider often returns what it was given under another name.
 
 use super::encodings;
-use pravo_state::{AttributePath, Block, Data, PathStep, Type, sensitive};
+use pravo_model::{AttributePath, Block, Data, PathStep, Type, sensitive};
 use std::collections::BTreeSet;
 
 /// The length in bytes from which a secret is also found inside a longer string. A shorter one

@@ -2,14 +2,14 @@
 
 use super::Secrets;
 use crate::testing::estate::attribute;
-use pravo_state::{AttributeKind, Block, Data, Nesting};
+use pravo_model::{AttributeKind, Block, Data, Nesting};
 
 fn known() -> Secrets {
-    let secret = |name: &str| pravo_state::Attribute {
+    let secret = |name: &str| pravo_model::Attribute {
         sensitive: true,
         ..attribute(name, "o")
     };
-    let inner = pravo_state::Attribute {
+    let inner = pravo_model::Attribute {
         kind: AttributeKind::Nested(Nesting::List, vec![secret("token")]),
         ..attribute("users", "o")
     };

@@ -4,12 +4,12 @@
 use super::estate::attribute;
 use super::mortal::Life;
 use crate::plugin::{Answer, Plugin, Plugins};
+use pravo_model::{
+    AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
+};
 use pravo_provider::{
     Applied, ApplyRequest, CallError, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest,
     Upgraded,
-};
-use pravo_state::{
-    AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
 };
 use pravo_store::MemoryStore;
 use serde_json::Value;
@@ -127,7 +127,7 @@ pub(crate) const DOCUMENT: &str = "aws_iam_policy_document";
 
 /// Returns the schema of the plugin.
 pub(crate) fn schema() -> ProviderSchema {
-    let block = |attributes: Vec<pravo_state::Attribute>| Schema {
+    let block = |attributes: Vec<pravo_model::Attribute>| Schema {
         version: 0,
         block: Block {
             attributes,
@@ -140,7 +140,7 @@ pub(crate) fn schema() -> ProviderSchema {
         attribute("id", "c"),
         attribute("input", "o"),
         attribute("name", "r"),
-        pravo_state::Attribute {
+        pravo_model::Attribute {
             sensitive: true,
             ..attribute("secret", "o")
         },

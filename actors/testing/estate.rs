@@ -2,13 +2,13 @@
 //! of other nodes.
 
 use super::SOURCE;
+use pravo_model::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
     Age, Answer, AttributeReads, Declarations, Language, Lifecycle, LoadOptions, NodeDecl,
     NodeExtras, OpenContainer, OutputDecl, OutputValue, PlainEvaluation, ProviderDecl, Recorded,
     ResourceType, SpecErrors, Specified,
 };
-use pravo_state::{Address, AttributeKind, Block, Data, Mode, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -413,8 +413,8 @@ impl Language for Sketch {
 }
 
 /// A text attribute; `flags` holds `r`, `o`, `c` for required, optional, computed.
-pub(crate) fn attribute(name: &str, flags: &str) -> pravo_state::Attribute {
-    pravo_state::Attribute {
+pub(crate) fn attribute(name: &str, flags: &str) -> pravo_model::Attribute {
+    pravo_model::Attribute {
         name: name.into(),
         kind: AttributeKind::Value(Type::String),
         required: flags.contains('r'),

@@ -6,7 +6,7 @@ use crate::provider::{MAX_GROWTH, NODES_PER_CHECK};
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
-use pravo_state::{Event, Status};
+use pravo_model::{Event, Status};
 
 #[test]
 fn a_failed_create_blocks_its_readers_and_nothing_else() {
@@ -296,7 +296,7 @@ fn an_interrupt_lets_what_runs_finish_and_starts_nothing_more() {
                 matches!(
                     event,
                     Event::Started {
-                        operation: pravo_state::Operation::Create,
+                        operation: pravo_model::Operation::Create,
                         ..
                     }
                 )
@@ -474,7 +474,7 @@ fn a_provider_that_stores_another_value_than_the_configured_one_is_told_of() {
         _ => None,
     });
     let reported = reported.unwrap();
-    assert_eq!(reported.severity, pravo_state::Severity::Warning);
+    assert_eq!(reported.severity, pravo_model::Severity::Warning);
     assert!(
         reported
             .summary

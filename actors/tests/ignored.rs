@@ -3,8 +3,8 @@
 use super::actions;
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
+use pravo_model::{AttributePath, Data};
 use pravo_spec::{Ignored, Lifecycle};
-use pravo_state::{AttributePath, Data};
 
 fn ignoring(ignored: Ignored) -> Lifecycle {
     Lifecycle {

@@ -4,7 +4,7 @@ use super::actions;
 use crate::run::ErrorKind;
 use crate::testing::World;
 use crate::testing::estate::{Piece, Sketch, Sketched, address, of, text};
-use pravo_state::{Data, TransactionKind};
+use pravo_model::{Data, TransactionKind};
 
 /// A world with a thing that nobody manages.
 fn world() -> World {
@@ -38,7 +38,7 @@ fn a_plan_records_an_object_that_exists_and_an_apply_takes_it_over() {
     assert_eq!(world.cloud.calls().len(), 4, "look up, import, read, plan");
     assert_eq!(actions(&plan), ["read ids", "no-op a"]);
     let heading = plan.changes[1]
-        .heading(false, pravo_state::Syntax::Cue)
+        .heading(false, pravo_model::Syntax::Cue)
         .unwrap();
     assert_eq!(heading, r#"was imported as "x""#);
     assert_eq!((plan.summary.imported, plan.has_changes()), (1, false));
@@ -49,13 +49,13 @@ fn a_plan_records_an_object_that_exists_and_an_apply_takes_it_over() {
     assert!(
         log.changes
             .iter()
-            .any(|c| c.action == pravo_state::Action::Import)
+            .any(|c| c.action == pravo_model::Action::Import)
     );
 
     let plan = world.plan(&sketch(text("x"), "2")).unwrap();
     assert_eq!(plan.summary.imported, 0);
     let heading = plan.changes[1]
-        .heading(false, pravo_state::Syntax::Cue)
+        .heading(false, pravo_model::Syntax::Cue)
         .unwrap();
     assert_eq!(heading, r#"will be updated in place (imported as "x")"#);
     let applied = world.apply(&sketch(text("x"), "2")).unwrap();

@@ -3,8 +3,8 @@
 use super::{actions, chain};
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
+use pravo_model::{Data, Status};
 use pravo_plan::{Mode, ReadKind, Reason};
-use pravo_state::{Data, Status};
 
 #[test]
 fn a_new_estate_is_planned_in_its_order_and_then_there_is_nothing_to_do() {
@@ -328,7 +328,7 @@ fn drift_is_marked_planned_and_ended_by_the_apply() {
     let plan = world.plan(&sketch).unwrap();
     assert_eq!(actions(&plan), ["create a"]);
     assert_eq!(
-        plan.changes[0].heading(false, pravo_state::Syntax::Cue),
+        plan.changes[0].heading(false, pravo_model::Syntax::Cue),
         Some("will be created (the object is gone)".into())
     );
     assert!(world.records()[&address("a")].gone);

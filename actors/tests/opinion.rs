@@ -3,7 +3,7 @@
 use super::{actions, texts};
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, of, text};
-use pravo_state::Event;
+use pravo_model::Event;
 use tempfile::TempDir;
 
 const DISAGREES: &str = "the second opinion disagrees";

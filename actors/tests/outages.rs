@@ -3,8 +3,8 @@
 use super::chain;
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, text};
+use pravo_model::Data;
 use pravo_plan::Refresh;
-use pravo_state::Data;
 use pravo_store::Fault;
 
 /// An own reservation, which a plan replaces with a lock while it writes the record.

@@ -3,9 +3,9 @@
 use super::{actions, chain};
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, address, text};
+use pravo_model::Data;
 use pravo_plan::drift::Report;
 use pravo_plan::{Action, Reason, Refresh};
-use pravo_state::Data;
 
 /// Returns the reads and lookups since the last call, sorted.
 fn reads(world: &World) -> Vec<String> {

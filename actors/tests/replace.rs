@@ -5,7 +5,7 @@ use super::actions;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
-use pravo_state::Action;
+use pravo_model::Action;
 use proptest::prelude::*;
 
 /// A net, a host on it, and an image that the host uses from `force` 2 on.

@@ -29,7 +29,7 @@ fn a_resource_is_replaced_when_a_value_changes_that_it_names() {
         "{reasons:?}"
     );
     assert_eq!(
-        plan.changes[1].heading(false, pravo_state::Syntax::Cue),
+        plan.changes[1].heading(false, pravo_model::Syntax::Cue),
         Some("will be replaced, as $lifecycle says".into())
     );
     let applied = world.apply(&sketch("2")).unwrap();

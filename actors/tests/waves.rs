@@ -3,8 +3,8 @@
 use super::actions;
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, of, text};
+use pravo_model::{Data, Event};
 use pravo_plan::Plan;
-use pravo_state::{Data, Event};
 
 /// Makes a plan, and counts the actors that nodes got for it.
 fn plan(world: &World, sketch: &Sketch) -> (Plan, u64) {

@@ -10,7 +10,7 @@ use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
 };
-use pravo_state::{Action, Address, Lock, Record, Spelling, Touched};
+use pravo_model::{Action, Address, Lock, Record, Spelling, Touched};
 use pravo_store::{Ending, Error, LockError, Locker, Purpose, State, Version, Versioned};
 use std::sync::Arc;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::Transaction;
 use actix::{ActorFutureExt, AsyncContext, Context, Handler, Message, WrapFuture};
-use pravo_state::Address;
+use pravo_model::Address;
 use pravo_store::{OpenTransaction, RENEW_EVERY};
 use std::collections::BTreeSet;
 use std::time::Duration;

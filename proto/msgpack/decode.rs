@@ -2,7 +2,7 @@
 
 use crate::error::check_depth;
 use crate::{ValueError, normal, number, types};
-use pravo_state::{Data, Entries, Number, PathStep, Type};
+use pravo_model::{Data, Entries, Number, PathStep, Type};
 use rmp::Marker;
 use std::collections::BTreeMap;
 

@@ -3,7 +3,7 @@
 use crate::error::check_depth;
 use crate::number::{Form, form};
 use crate::{ValueError, normal, types};
-use pravo_state::{Data, Entries, Number, PathStep, Type};
+use pravo_model::{Data, Entries, Number, PathStep, Type};
 use std::collections::BTreeMap;
 
 /// Encodes a value. Strings are normalised to NFC, sets are sorted and deduplicated, and missing

@@ -1,7 +1,7 @@
 //! Known bytes, and values there and back.
 
 use crate::{json, msgpack, normal, types};
-use pravo_state::{Data, Number, Type};
+use pravo_model::{Data, Number, Type};
 use proptest::prelude::*;
 
 fn hex(bytes: &[u8]) -> String {

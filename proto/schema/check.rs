@@ -1,6 +1,6 @@
 //! Validates schemas with the same checks that Terraform makes before it uses a plugin.
 
-use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Schema};
+use pravo_model::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Schema};
 use std::collections::HashSet;
 
 /// Checks a schema; the error names the attribute or block.

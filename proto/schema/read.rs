@@ -3,7 +3,7 @@
 use super::{Capabilities, Offer, SchemaError, check};
 use crate::tfplugin6 as wire;
 use crate::types;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Function, NestedBlock, Nesting, Parameter, ProviderSchema,
     Schema, Type,
 };

@@ -1,7 +1,7 @@
 //! Schemas there and back, and those that are refused.
 
 use super::*;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Function, NestedBlock, Nesting, Parameter, Type,
 };
 

@@ -3,7 +3,7 @@
 use super::Offer;
 use crate::tfplugin6 as wire;
 use crate::types;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Function, NestedBlock, Nesting, Parameter, Schema,
 };
 use std::collections::{BTreeMap, HashMap};

@@ -18,7 +18,7 @@ use crate::scope::{Scope, Shared};
 use crate::{File, Job, Translation};
 use pravo_hcl::{Block, Expr, Kind};
 
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 
 /// The file of the root that holds secrets.

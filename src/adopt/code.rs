@@ -1,6 +1,6 @@
 //! Pieces of CUE text, and what is known about their values.
 
-use pravo_state::{Block, Type};
+use pravo_model::{Block, Type};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

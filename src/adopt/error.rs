@@ -1,6 +1,6 @@
 //! The error for a file of Terraform that can't be read.
 
-use pravo_state::{Diagnostic, Label, Position};
+use pravo_model::{Diagnostic, Label, Position};
 
 /// A file that can't be read, or that is not valid.
 #[derive(Debug)]

@@ -16,7 +16,7 @@ pub(crate) use convert::{element_of, field_of};
 use crate::code::{Code, UNARY, member, quote};
 use crate::scope::Scope;
 use pravo_hcl::{Comments, Entry, Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 
 impl Scope<'_> {

@@ -4,7 +4,7 @@ use crate::ReadError;
 use crate::calls::Called;
 use crate::code::identifier;
 use pravo_hcl::{Attribute, Block, Body, Expr, Item};
-use pravo_state::meta::Dialect;
+use pravo_model::meta::Dialect;
 use pravo_terraform::{Rules, configuration_files, is_override};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;

@@ -23,9 +23,9 @@ pub use inputs::Inputs;
 pub use moved::{follow_moves, has_block, has_import, is_forgotten};
 pub use providers::full_source;
 
+use pravo_model::Block;
+use pravo_model::terraform::InstanceName;
 use pravo_spec::generate::Category;
-use pravo_state::Block;
-use pravo_state::terraform::InstanceName;
 use serde::Serialize;
 use std::fmt;
 use std::rc::Rc;
@@ -34,7 +34,7 @@ use std::rc::Rc;
 pub type Schemas<'a> = dyn Fn(&str, Category, &str) -> Option<Rc<Block>> + 'a;
 
 /// The instances of a state file, by their names after the `moved` blocks.
-pub type Instances = std::collections::BTreeMap<InstanceName, pravo_state::Record>;
+pub type Instances = std::collections::BTreeMap<InstanceName, pravo_model::Record>;
 
 /// Everything that a translation is made from.
 pub struct Job<'a> {

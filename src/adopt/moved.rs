@@ -7,8 +7,8 @@
 use crate::blocks::lifecycle_argument;
 use crate::folder::{Folder, rules};
 use pravo_hcl::{Block, Expr, Kind};
-use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, Mode, Step};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, Mode, Step};
 use pravo_terraform::Moves;
 
 /// The most `moved` blocks that are followed for one instance.

@@ -1,14 +1,14 @@
 //! Finds the providers of a root: their sources, their versions and their instances.
 
-pub use pravo_state::terraform::full_source;
+pub use pravo_model::terraform::full_source;
 
 use crate::Job;
 use crate::code::{identifier, import};
 use crate::folder::{Folder, parse_file};
 use crate::moved::steps;
 use pravo_hcl::{Block, Expr, Kind};
+use pravo_model::Step;
 use pravo_spec::generate::{import_path, package_name};
-use pravo_state::Step;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The type that pravo has no provider for. Its values are copied from the state.

@@ -4,7 +4,7 @@ use crate::code::{self, Code, comment, identifier, is_plain, quote};
 use crate::folder::Folder;
 use crate::{Job, Remark};
 use pravo_hcl::{Comments, Expr};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 

@@ -25,8 +25,8 @@ use opendal_core::options::{DeleteOptions, ListOptions, WriteOptions};
 use opendal_core::{ErrorKind, HttpTransporter, Metadata, OperationContext, Operator};
 use opendal_service_azblob::Azblob;
 use opendal_service_gcs::Gcs;
-use pravo_state::BucketLocation;
-use pravo_state::meta::is_prefix;
+use pravo_model::BucketLocation;
+use pravo_model::meta::is_prefix;
 use std::error::Error;
 use transport::Transport;
 

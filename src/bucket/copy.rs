@@ -8,7 +8,7 @@
 //! the link to Terraform's file, so it passes the secret on, as the start of its own nonce.
 
 use crate::service::{Found, Tag};
-use pravo_state::Meta;
+use pravo_model::Meta;
 use pravo_store::cache::{Key, write_file};
 use pravo_store::{Listed, Object, PLANS, RECORDS, Version};
 use std::collections::{BTreeMap, HashSet};

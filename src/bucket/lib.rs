@@ -26,7 +26,7 @@ use copy::{Entries, LocalCopy};
 use freed::FreedLocks;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pack::Usage;
-use pravo_state::{BucketLocation, ClockAndRng, Time};
+use pravo_model::{BucketLocation, ClockAndRng, Time};
 use pravo_store::{Answer, Durability, Error, Listed, META, Object, ObjectStore, Version, Written};
 use requests::Requests;
 use service::Tag;

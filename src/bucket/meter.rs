@@ -2,7 +2,7 @@
 
 use crate::lock;
 use aws_sdk_s3::primitives::{DateTime, DateTimeFormat};
-use pravo_state::Time;
+use pravo_model::Time;
 use std::sync::{Arc, Mutex};
 
 /// The requests to a bucket, and the bytes of their bodies.

@@ -17,7 +17,7 @@ use aws_sdk_s3::error::{BuildError, ProvideErrorMetadata};
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use client::connect;
 use failure::status;
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use std::sync::Mutex;
 
 /// The name of the metadata that holds the nonce of a write.

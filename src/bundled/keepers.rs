@@ -1,7 +1,7 @@
 //! The rule for maps whose change asks for a replacement: `keepers` of random, `triggers` of null.
 
 use crate::kit::{Change, Field, Modifier, Presence};
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 
 /// An optional map of texts by that rule.
 pub(crate) fn keepers_field(name: &'static str) -> Field {

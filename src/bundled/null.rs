@@ -3,7 +3,7 @@
 use crate::keepers::keepers_field;
 use crate::kit::{DataSource, Faults, Field, Object, Plugin, Presence, Resource, Shape};
 use crate::secure;
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// The release that this plugin behaves like.
 pub(crate) const VERSION: &str = "3.3.1";

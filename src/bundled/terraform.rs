@@ -2,7 +2,7 @@
 
 use crate::kit::{Draft, Fault, Faults, Field, Object, Plugin, Presence, Resource, Shape};
 use crate::secure;
-use pravo_state::{Data, Type, json};
+use pravo_model::{Data, Type, json};
 use serde_json::Value;
 
 /// The built-in provider has no releases of its own.

@@ -2,9 +2,9 @@
 
 use crate::error::Error;
 use pravo_actors::codes;
+use pravo_model::{Address, Commands, Outputs, TransactionId};
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
-use pravo_state::{Address, Commands, Outputs, TransactionId};
 use serde_json::Value;
 use std::collections::BTreeMap;
 

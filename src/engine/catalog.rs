@@ -9,9 +9,9 @@ mod terraform;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
+use pravo_model::{Attribute, AttributeKind, Block, Syntax, Type};
 use pravo_spec::generate::{StoredTypes, generated_sources, schema_path};
 use pravo_spec::modules::Source;
-use pravo_state::{Attribute, AttributeKind, Block, Syntax, Type};
 use serde::Serialize;
 
 pub use pravo_spec::generate::Category;

@@ -12,14 +12,14 @@ pub use change::Change;
 pub use formats::TextOptions;
 pub use review::{Approver, Review};
 
+use pravo_model::event::{Outline, OutlinedChange};
+use pravo_model::policy::Demand;
+use pravo_model::transaction::Commit;
+use pravo_model::{Diagnostic, Spelling};
 use pravo_plan::document::{self, PlanSummary, PolicyChanges};
 use pravo_plan::reason::sentences;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Plan, Reason, Summary};
-use pravo_state::event::{Outline, OutlinedChange};
-use pravo_state::policy::Demand;
-use pravo_state::transaction::Commit;
-use pravo_state::{Diagnostic, Spelling};
 use serde::Serialize;
 use std::collections::HashSet;
 

@@ -6,9 +6,9 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{Goal, Options, Writes};
+use pravo_model::{Address, Event};
 use pravo_plan::Action;
 use pravo_plan::reason::{Wording, sentences};
-use pravo_state::{Address, Event};
 
 /// The options of [`Project::drift`]. Start from the default and set the fields that you need.
 #[derive(Clone, Debug, Default)]

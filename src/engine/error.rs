@@ -3,8 +3,8 @@
 use crate::applied::Applied;
 use pravo_actors::{ErrorKind, RunError};
 use pravo_install::InstallError;
+use pravo_model::{Diagnostic, Spelling};
 use pravo_spec::SpecErrors;
-use pravo_state::{Diagnostic, Spelling};
 use pravo_store::LockError;
 
 /// The reason why an operation failed. Each variant has at least one diagnostic, and none of them

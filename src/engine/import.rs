@@ -11,11 +11,11 @@ use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
 use crate::state::StateFile;
 use pravo_actors::Options;
+use pravo_model::{Address, Spelling, Step, TransactionId};
 use pravo_plan::Action;
 use pravo_plan::reason::Wording;
 use pravo_render::plan::PlanKind;
 use pravo_spec::{CachedConfig, Specification, Specified};
-use pravo_state::{Address, Spelling, Step, TransactionId};
 use std::path::{Path, PathBuf};
 
 /// The options of [`Project::import`]. Start from the default and set the fields that you need.

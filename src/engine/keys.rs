@@ -5,17 +5,17 @@ use crate::error::Error;
 use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use crate::schemas::Schemas;
-use pravo_seal::protect::{self, Outcome};
-use pravo_seal::{Access, Identity};
-use pravo_state::{
+use pravo_model::{
     Record, Spelling, StateLocation, Status, Transaction, TransactionId, TransactionKind,
 };
+use pravo_seal::protect::{self, Outcome};
+use pravo_seal::{Access, Identity};
 use pravo_store::State;
 use std::path::PathBuf;
 
+pub use pravo_model::policy::Role;
 pub use pravo_seal::protect::{Admissions, Work};
 pub use pravo_seal::{Member, Overview, READERS_FILE};
-pub use pravo_state::policy::Role;
 
 impl Project {
     /// Returns the handle for your identity, and for sealing the state.
@@ -229,7 +229,7 @@ fn with_secrets(context: &Context, state: &State) -> Result<Vec<String>, Error> 
             |path| pravo_plan::decide::value_at(&object, path).is_some_and(|value| value.is_null());
         Some(
             record.extras.sensitive.is_empty()
-                && pravo_state::sensitive(block, &object).iter().all(is_null),
+                && pravo_model::sensitive(block, &object).iter().all(is_null),
         )
     };
     let records = context

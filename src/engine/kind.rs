@@ -12,13 +12,13 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use folder::Folder;
+use pravo_model::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
 use pravo_seal::Sealed;
 use pravo_spec::{
     CachedConfig, Declarations, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch,
 };
-use pravo_state::{Address, Diagnostic, Record, StateLocation, Syntax};
 use pravo_store::State;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -52,21 +52,21 @@ pub use kind::folder::workspace::Workspaces;
 pub use kind::folder::{RequiredProviders, terraform_functions, terraform_value_text};
 pub use plan::{PlanOptions, Planned, Purpose, SaveOptions};
 pub use pravo_actors::LogMask;
+pub use pravo_model::event::{Outline, OutlinedChange, SavedPart};
+pub use pravo_model::meta::Dialect;
+pub use pravo_model::policy::Demand;
+pub use pravo_model::time::parse_span as parse_duration;
+#[doc(hidden)]
+pub use pravo_model::time::seconds_in_go;
+pub use pravo_model::transaction::Commit;
+pub use pravo_model::{
+    Address, Diagnostic, Event, Groups, Help, Label, Mode, Operation, Position, Severity, Step,
+    Time, TransactionId,
+};
 pub use pravo_plan::document::{PlanSummary, PolicyChanges};
 pub use pravo_plan::saved::Selection;
 pub use pravo_plan::{Action, Refresh};
 pub use pravo_render::markdown::Markdown;
-pub use pravo_state::event::{Outline, OutlinedChange, SavedPart};
-pub use pravo_state::meta::Dialect;
-pub use pravo_state::policy::Demand;
-pub use pravo_state::time::parse_span as parse_duration;
-#[doc(hidden)]
-pub use pravo_state::time::seconds_in_go;
-pub use pravo_state::transaction::Commit;
-pub use pravo_state::{
-    Address, Diagnostic, Event, Groups, Help, Label, Mode, Operation, Position, Severity, Step,
-    Time, TransactionId,
-};
 pub use pravo_terraform::{Assignment, parse_address as parse_terraform_address};
 pub use project::{Listener, Project, ProjectOptions};
 pub use providers::serve_bundled_provider;

@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::Liveness;
+use pravo_model::diagnostic::shell_word;
 use pravo_plan::saved::Saved;
-use pravo_state::Liveness;
-use pravo_state::diagnostic::shell_word;
 use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
 use std::fs::{self, File};

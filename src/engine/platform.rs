@@ -7,7 +7,7 @@
 
 pub(crate) mod git;
 
-use pravo_state::{ClockAndRng, Time};
+use pravo_model::{ClockAndRng, Time};
 use std::collections::BTreeMap;
 use std::env::VarError;
 use std::ffi::{OsStr, OsString};

@@ -28,7 +28,7 @@ use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::search::{self, Candidate, relative};
 use link::Link;
-use pravo_state::Event;
+use pravo_model::Event;
 use pravo_terraform::Assignment;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! The schemas that `pravo init` wrote beside the generated packages.
 
 use crate::context::Context;
+use pravo_model::{Mode, Schema};
 use pravo_spec::Ephemeral;
 use pravo_spec::generate::{StoredTypes, schema_path};
-use pravo_state::{Mode, Schema};
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::path::{Path, PathBuf};

@@ -24,7 +24,7 @@ pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
 pub use lock::{Lock, ReleasedLock};
 pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
-pub use pravo_state::transaction::Authorship;
+pub use pravo_model::transaction::Authorship;
 pub use resources::{Attribute, RecordedResource, Resource};
 pub use verify::{Problem, Verification};
 
@@ -36,9 +36,9 @@ use crate::kind::{Access, Opened};
 use crate::project::Project;
 use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
+use pravo_model::json::canonical;
+use pravo_model::{Address, Outputs, Spelling, Time, TransactionId};
 use pravo_seal::{Overview, Sealed};
-use pravo_state::json::canonical;
-use pravo_state::{Address, Outputs, Spelling, Time, TransactionId};
 use pravo_store::{Listed, Locker, Records};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -160,7 +160,7 @@ impl State {
 
     /// Returns the spelling of addresses in the language of the root.
     #[doc(hidden)]
-    pub fn spelling(&self) -> pravo_state::Spelling {
+    pub fn spelling(&self) -> pravo_model::Spelling {
         self.context.spelling()
     }
 

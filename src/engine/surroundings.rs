@@ -8,13 +8,13 @@ use crate::kind::{Access, Opened};
 use crate::project::Project;
 use crate::schemas::Schemas;
 use pravo_actors::marked_paths;
+use pravo_model::diagnostic::few;
+use pravo_model::{Address, AttributePath, Record, json, sensitive};
 use pravo_plan::Plan;
 use pravo_plan::saved::Saved;
 use pravo_render::terraform_json::{DeclaredProvider, Root, Surroundings, Unchanged, Written};
 use pravo_spec::generate::Category;
 use pravo_spec::{Language, NodeDecl, ProviderDecl, Specification};
-use pravo_state::diagnostic::few;
-use pravo_state::{Address, AttributePath, Record, json, sensitive};
 use pravo_store::State;
 use std::collections::{HashMap, HashSet};
 

@@ -13,7 +13,7 @@ mod script;
 mod states;
 mod terraform;
 
-pub use pravo_state::results::{
+pub use pravo_model::results::{
     Cleanup, Coverage, FileResult, Point, PointKind, Report, RunResult, Status,
 };
 

@@ -10,9 +10,9 @@ pub(crate) use export::{Export, Restored, export};
 pub(crate) use places::{Declared, LeftOut, places};
 pub(crate) use whole::Whole;
 
-use pravo_state::hash::sha256_hex;
-use pravo_state::terraform::{InstanceName, Stamp, module_calls, source};
-use pravo_state::{
+use pravo_model::hash::sha256_hex;
+use pravo_model::terraform::{InstanceName, Stamp, module_calls, source};
+use pravo_model::{
     Address, AttributePath, Attributes, Deposed, Mode, Opaque, Origin, Output, Outputs, PathStep,
     Record, RecordExtras, Step, TransactionId,
 };
@@ -144,7 +144,7 @@ impl Tfstate {
             let output = Output::new(published.value.clone(), published.sensitive);
             let output =
                 output.map_err(|problem| format!("has the output {name}, but {problem}"))?;
-            let kind = pravo_state::json::type_from_json(&published.kind).ok();
+            let kind = pravo_model::json::type_from_json(&published.kind).ok();
             state.outputs.0.insert(name, output.with_type(kind));
         }
         Ok(state)
@@ -256,7 +256,7 @@ impl Resource {
                 attributes: attributes(old)?,
                 private: old.private.clone(),
                 schema_version: old.schema_version,
-                provider_key: pravo_state::Name::default(),
+                provider_key: pravo_model::Name::default(),
                 dependencies: Vec::new(),
                 txn: TransactionId::unknown(),
             })

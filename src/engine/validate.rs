@@ -6,9 +6,9 @@ use crate::kind::Variables;
 use crate::project::Project;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use crate::schemas::Schemas;
+use pravo_model::policy::Rule;
+use pravo_model::{Address, Data, Diagnostic, Event, Severity};
 use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
-use pravo_state::policy::Rule;
-use pravo_state::{Address, Data, Diagnostic, Event, Severity};
 use std::time::Instant;
 
 pub use pravo_spec::Counts as Declared;

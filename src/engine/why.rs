@@ -7,9 +7,9 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
 use pravo_actors::{Session, Writes};
+use pravo_model::Address;
 use pravo_plan::reason::sentences;
 use pravo_plan::{Action, Plan};
-use pravo_state::Address;
 use std::collections::HashMap;
 
 /// The reasons for what a plan does with one resource or data source.

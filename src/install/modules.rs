@@ -18,7 +18,7 @@ mod version;
 pub use bucket::{Buckets, Receiver};
 
 use crate::{Event, Installer};
-use pravo_state::Commands;
+use pravo_model::Commands;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};

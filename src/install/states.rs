@@ -12,7 +12,7 @@ pub use workspace::{Status, Workspace};
 use crate::Options;
 use crate::tokens::Tokens;
 use crate::web::{Call, Fault, Reply, Web, is_here, shown};
-use pravo_state::terraform::LockInfo;
+use pravo_model::terraform::LockInfo;
 use std::fmt;
 use url::Url;
 

@@ -2,10 +2,10 @@
 
 use crate::reason::imported_as;
 use crate::{Path, Reason};
-use pravo_state::command::PlannedCommand;
-use pravo_state::schema::Block;
-use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Data, Mode, Name, Rare, Syntax, Term, TransactionId, Usual};
+use pravo_model::command::PlannedCommand;
+use pravo_model::schema::Block;
+use pravo_model::transaction::Authorship;
+use pravo_model::{Address, Data, Mode, Name, Rare, Syntax, Term, TransactionId, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -1,8 +1,8 @@
 //! The counts of a plan, and the summary lines at its end.
 
 use crate::{Action, Change, Order};
-use pravo_state::Syntax;
-use pravo_state::time::brief_span;
+use pravo_model::Syntax;
+use pravo_model::time::brief_span;
 use serde::{Deserialize, Serialize};
 use std::borrow::Borrow;
 use std::time::Duration;

@@ -9,7 +9,7 @@ pub use limit::excess;
 
 use crate::decide::same;
 use crate::{Action, Change, OutputChange, Plan};
-use pravo_state::{Address, Data, Mode};
+use pravo_model::{Address, Data, Mode};
 use std::collections::HashMap;
 
 /// The part of a plan that its preview has not shown.

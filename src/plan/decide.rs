@@ -5,8 +5,8 @@ pub mod same;
 
 use crate::propose::inside;
 use crate::{Action, Path, PathStep};
-use pravo_state::Data;
-use pravo_state::schema::{Attribute, AttributeKind, Block};
+use pravo_model::Data;
+use pravo_model::schema::{Attribute, AttributeKind, Block};
 
 /// Filters the provider's `requires_replace` paths down to those that force a replacement: their
 /// values differ, may differ, or are write-only. Without a prior object there are none.

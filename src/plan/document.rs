@@ -7,8 +7,8 @@ mod entry;
 
 use crate::{Change, LeftAlone, OutputChange, PathStep, Plan, PlanMode, PlanProvider, Summary};
 use entry::Entry;
-use pravo_state::transaction::Commit;
-use pravo_state::{Address, Data};
+use pravo_model::transaction::Commit;
+use pravo_model::{Address, Data};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -262,7 +262,7 @@ pub fn object(change: &Change, object: &Data, secrets: Secrets) -> Value {
         return value(object);
     }
 
-    let by_schema = pravo_state::sensitive(&change.schema, object);
+    let by_schema = pravo_model::sensitive(&change.schema, object);
     let marked = change
         .extras
         .sensitive

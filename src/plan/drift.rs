@@ -2,8 +2,8 @@
 
 use crate::saved::closure;
 use crate::{Action, Change, Plan, Reason};
-use pravo_state::schema::Schema;
-use pravo_state::{
+use pravo_model::schema::Schema;
+use pravo_model::{
     Address, Attributes, Data, Opaque, ProviderConfig, Record, Time, TransactionId, json,
 };
 

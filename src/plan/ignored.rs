@@ -4,8 +4,8 @@ use crate::decide::value_at;
 use crate::normal::{canonical, change, many};
 use crate::propose::inside;
 use crate::{Path, PathStep};
-use pravo_state::Data;
-use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock};
+use pravo_model::Data;
+use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock};
 
 /// Returns the configuration with the ignored attributes copied from the prior object, so that the
 /// provider sees no difference in them. Without a prior object it is unchanged.
@@ -124,7 +124,7 @@ fn put(into: &mut Data, from: &Data, path: &[PathStep]) {
 
             // The copied part may have another type than the one that it replaces.
             if let Some(other) = other_kind.filter(|it| *it != kind && before != *inner) {
-                **kind = match pravo_state::json::infer_type(inner) {
+                **kind = match pravo_model::json::infer_type(inner) {
                     Ok(mixed) if **inner != *from => mixed,
                     _ => (**other).clone(),
                 };

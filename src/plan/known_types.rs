@@ -4,8 +4,8 @@
 //! reads the disk. The protocol does not tell such types apart, so every type that is not listed
 //! here is read for each node, in every plan. Add a row only after reading the source of its type.
 
-use pravo_state::Mode;
-use pravo_state::terraform::public_name;
+use pravo_model::Mode;
+use pravo_model::terraform::public_name;
 
 /// The facts on which the answer of a data source depends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

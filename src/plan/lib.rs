@@ -37,8 +37,8 @@ pub use plan::{
     DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Seen,
     UsedEphemeral,
 };
-pub use pravo_state::Mode;
-pub use pravo_state::{AttributePath as Path, PathStep};
+pub use pravo_model::Mode;
+pub use pravo_model::{AttributePath as Path, PathStep};
 pub use reach::{Age, Refresh};
 pub use reason::{ChangedOutput, Reason};
 pub use triggers::Triggers;

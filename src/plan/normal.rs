@@ -1,7 +1,7 @@
 //! Normalises objects, so that equivalent ones compare as equal.
 
-use pravo_state::schema::{Attribute, AttributeKind, Block, Nesting, Type};
-use pravo_state::{Data, Entries};
+use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, Type};
+use pravo_model::{Data, Entries};
 
 /// Sorts every set and removes its duplicates.
 pub fn canonical(block: &Block, data: Data) -> Data {

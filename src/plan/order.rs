@@ -19,7 +19,7 @@ pub use successors::{Making, ObjectChange, Successor, successors};
 
 use edges::Edges;
 use hashbrown::HashTable;
-use pravo_state::{Address, Groups};
+use pravo_model::{Address, Groups};
 use rustc_hash::FxBuildHasher;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};

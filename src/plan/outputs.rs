@@ -1,6 +1,6 @@
 //! Plans the changes to outputs.
 
-use pravo_state::{Address, Data, Output, Type};
+use pravo_model::{Address, Data, Output, Type};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -7,9 +7,9 @@ pub use seen::Seen;
 
 use crate::reason::Wording;
 use crate::{Change, OutputChange, OutputFacts, Reason, Summary};
-use pravo_state::policy::{Demand, Policies, PolicyChange, Rule};
-use pravo_state::transaction::Commit;
-use pravo_state::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
+use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
+use pravo_model::transaction::Commit;
+use pravo_model::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

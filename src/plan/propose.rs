@@ -8,8 +8,8 @@
 
 mod sets;
 
-use pravo_state::schema::{Attribute, AttributeKind, Block, Members, Nesting};
-use pravo_state::{Data, Entries};
+use pravo_model::schema::{Attribute, AttributeKind, Block, Members, Nesting};
+use pravo_model::{Data, Entries};
 use sets::PriorSet;
 
 /// Returns the configuration with the computed values of the prior object.

@@ -16,9 +16,9 @@ pub use refresh::{Refresh, UnknownRefresh};
 
 use crate::known_types::{self, Answer};
 use crate::{Path, Reason, Triggers};
-use pravo_state::record::Mode;
-use pravo_state::time::brief_span;
-use pravo_state::{Address, Lock, ProviderConfig, Record, RecordedLifecycle, Time};
+use pravo_model::record::Mode;
+use pravo_model::time::brief_span;
+use pravo_model::{Address, Lock, ProviderConfig, Record, RecordedLifecycle, Time};
 use std::time::Duration;
 
 /// Returns the reasons why a node must be planned. There are none if its record is up to date.

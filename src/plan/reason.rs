@@ -1,7 +1,7 @@
 //! The reasons why a node is in a plan, and their messages.
 
 use crate::Path;
-use pravo_state::{Address, RecordedLifecycle, Spelling, Syntax, Term};
+use pravo_model::{Address, RecordedLifecycle, Spelling, Syntax, Term};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

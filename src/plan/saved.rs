@@ -10,8 +10,8 @@ pub use part::{Part, Selection, Unselectable, closure, reversed};
 pub use running::RunningPart;
 
 use crate::{Change, Plan};
-use pravo_state::meta::Dialect;
-use pravo_state::{
+use pravo_model::meta::Dialect;
+use pravo_model::{
     Address, Block, Data, Published, Record, Revision, Spelling, Time, TransactionId,
 };
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,7 @@ pub struct Inputs {
     pub remote: BTreeMap<String, Published>,
     /// The names that were read there. Earlier releases did not note them, and kept all outputs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub remote_names: BTreeMap<String, pravo_state::OutputNames>,
+    pub remote_names: BTreeMap<String, pravo_model::OutputNames>,
     /// The SHA-256 of each file of the specification; empty in plans of earlier releases.
     #[serde(default)]
     pub files: BTreeMap<String, String>,

@@ -1,7 +1,7 @@
 //! Schemas and values for the tests of this crate.
 
-use pravo_state::Data;
-use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
+use pravo_model::Data;
+use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Type};
 
 /// An attribute; `flags` holds `r`, `o`, `c`, `w` for required, optional, computed, write-only.
 pub(crate) fn attribute(name: &str, flags: &str, kind: AttributeKind) -> Attribute {

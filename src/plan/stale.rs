@@ -1,8 +1,8 @@
 //! Checks if a plan is stale by comparing the revisions of records.
 
 use crate::{Action, Change, Plan};
-use pravo_state::record::{Fit, Revision};
-use pravo_state::{Address, Mode, Record, Spelling};
+use pravo_model::record::{Fit, Revision};
+use pravo_model::{Address, Mode, Record, Spelling};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A record that is not as the plan expects.

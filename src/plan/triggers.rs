@@ -6,7 +6,7 @@
 //!
 //! In Terraform's language nothing is recorded, and only a change in the same plan counts.
 
-use pravo_state::{Data, Record, Time, hash, json};
+use pravo_model::{Data, Record, Time, hash, json};
 use std::collections::BTreeMap;
 
 /// The prefix of the names of literal triggers.

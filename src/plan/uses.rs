@@ -4,7 +4,7 @@
 //! which records a delete puts in doubt. A data source has no object, so a use goes on through it.
 
 use crate::order::Graph;
-use pravo_state::{Address, Groups, Mode, Record, Step};
+use pravo_model::{Address, Groups, Mode, Record, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The uses among some nodes and records, through all that lie in between and through groups.

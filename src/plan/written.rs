@@ -5,8 +5,8 @@ mod draft;
 pub use draft::{Draft, distance};
 
 use crate::normal::{change, many};
-use pravo_state::schema::{Attribute, AttributeKind, Block, NestedBlock};
-use pravo_state::{AttributePath, Data, PathStep, sensitive};
+use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock};
+use pravo_model::{AttributePath, Data, PathStep, sensitive};
 
 /// Decides if a configuration sets an attribute, given the names on its path and its value.
 type Filter<'a> = &'a dyn Fn(&str, &Attribute, &Data) -> bool;

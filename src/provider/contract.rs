@@ -14,7 +14,7 @@ pub use applied::{CheckedResult, check_applied};
 pub use plan::check_plan;
 pub use values::{check_result, clear_write_only, unknowns, write_only};
 
-use pravo_state::AttributePath;
+use pravo_model::AttributePath;
 use std::fmt;
 
 /// A rule that a plugin broke.
@@ -37,7 +37,7 @@ impl fmt::Display for Violation {
 }
 
 /// The block of a schema, and its implied type.
-pub type Typed<'a> = (&'a pravo_state::Block, &'a pravo_state::Type);
+pub type Typed<'a> = (&'a pravo_model::Block, &'a pravo_model::Type);
 
 /// Collects violations.
 #[derive(Default)]

@@ -1,9 +1,9 @@
 //! The errors of plugin calls.
 
 use crate::launch::Ended;
+use pravo_model::{Diagnostic, Severity};
 use pravo_proto::ValueError;
 use pravo_proto::schema::SchemaError;
-use pravo_state::{Diagnostic, Severity};
 use std::fmt;
 
 /// The reason why a plugin call gave no usable response.

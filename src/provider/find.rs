@@ -16,7 +16,7 @@ pub use version::{Constraint, Version};
 use crate::lock::{Lock, LockFile, Locked};
 use crate::package::{self, INSTALLED, Package, platform};
 use config::{Config, Method, PluginSource};
-use pravo_state::{Commands, ProviderSchema};
+use pravo_model::{Commands, ProviderSchema};
 use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};

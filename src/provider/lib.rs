@@ -6,7 +6,7 @@
 //! - [`contract`] checks a plugin's responses against the protocol's rules.
 //! - [`object`] fills in the values of absent blocks.
 //!
-//! No wire type leaves this crate: values are [`pravo_state::Data`]. It reads no environment
+//! No wire type leaves this crate: values are [`pravo_model::Data`]. It reads no environment
 //! variables and prints nothing.
 
 pub mod client;

@@ -1,6 +1,6 @@
 //! Fills in the values of absent blocks and attributes.
 
-use pravo_state::{Block, Data, Entries, NestedBlock, Nesting};
+use pravo_model::{Block, Data, Entries, NestedBlock, Nesting};
 
 /// Returns the value of an absent block: null attributes, and empty lists of blocks.
 pub fn empty(block: &Block) -> Data {

@@ -10,7 +10,7 @@ use crate::{Source, Version};
 use aws_lc_rs::digest;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use pravo_state::Commands;
+use pravo_model::Commands;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read};

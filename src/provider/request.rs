@@ -1,6 +1,6 @@
 //! The requests and responses of plugin calls.
 
-use pravo_state::{AttributePath, Data, Diagnostic, Entries, json};
+use pravo_model::{AttributePath, Data, Diagnostic, Entries, json};
 use std::fmt;
 use std::time::SystemTime;
 

@@ -8,8 +8,8 @@ use crate::paint::Paint;
 use annotate_snippets::renderer::{AnsiColor, Style};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use blank::{Blanked, holds_only_values};
-use pravo_state::diagnostic::tokens::span_length;
-use pravo_state::{Diagnostic, Label, Position, Severity};
+use pravo_model::diagnostic::tokens::span_length;
+use pravo_model::{Diagnostic, Label, Position, Severity};
 use std::ops::Range;
 
 /// The maximum number of labels that are shown for one mistake.

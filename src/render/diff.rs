@@ -8,7 +8,7 @@ mod hidden;
 use super::lines::{self, Lists};
 use super::text;
 use hidden::Hidden;
-use pravo_state::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
+use pravo_model::{AttributeKind, AttributePath, Block, Data, Nesting, PathStep, Type};
 use std::collections::BTreeSet;
 
 /// Attributes that tell which object a change is about, so they are shown even if unchanged.
@@ -63,11 +63,11 @@ pub(crate) enum Shape<'a> {
     /// The attributes and blocks of a type.
     Block(&'a Block),
     /// An attribute of a type or of a nested object.
-    Attribute(&'a pravo_state::Attribute),
+    Attribute(&'a pravo_model::Attribute),
     /// Nested attributes: one element of them.
-    Nested(&'a [pravo_state::Attribute]),
+    Nested(&'a [pravo_model::Attribute]),
     /// A nested block, as often as it occurs.
-    Blocks(&'a pravo_state::NestedBlock),
+    Blocks(&'a pravo_model::NestedBlock),
     /// A value of a type.
     Typed(&'a Type),
 }

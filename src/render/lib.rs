@@ -19,4 +19,4 @@ pub mod terraform_text;
 pub mod text;
 mod written;
 
-pub use pravo_state::{CallEvent, Spelling, Syntax};
+pub use pravo_model::{CallEvent, Spelling, Syntax};

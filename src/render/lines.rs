@@ -7,7 +7,7 @@ pub(crate) use strings::{changed_string, json_value};
 
 use super::diff::{Differ, Glyph, Pair, Slot, is_map, plain};
 use super::text;
-use pravo_state::{Data, PathStep};
+use pravo_model::{Data, PathStep};
 
 /// The maximum number of lines of an unchanged part before it is counted instead of shown.
 pub(crate) const MAX_UNCHANGED_LINES: usize = 8;

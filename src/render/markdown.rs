@@ -10,10 +10,10 @@ pub use estate::{Estate, RootPlan};
 use crate::plan::{self, Style};
 use crate::text::counted;
 use pravo_graph::{Graph, Node};
+use pravo_model::text::{one_line, printable};
+use pravo_model::{Address, Spelling};
 use pravo_plan::document::policy_changes;
 use pravo_plan::{Change, Plan};
-use pravo_state::text::{one_line, printable};
-use pravo_state::{Address, Spelling};
 use std::collections::BTreeMap;
 
 /// The smallest limit that fits the counts and the note on what is left out.

@@ -1,6 +1,6 @@
 //! Colours for a terminal. Nothing is said by colour alone.
 
-use pravo_state::text::printable;
+use pravo_model::text::printable;
 
 /// The ends of the escape sequences that [`Paint`] writes.
 const STYLES: [&str; 8] = [

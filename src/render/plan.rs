@@ -18,13 +18,13 @@ use super::paint::Paint;
 use super::signs::Signs;
 use super::text;
 use cue::Cue;
+use pravo_model::Syntax;
+use pravo_model::command::{PlannedCommand, When};
+use pravo_model::policy::PolicyChange;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::reason::Wording;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, ReadKind};
-use pravo_state::Syntax;
-use pravo_state::command::{PlannedCommand, When};
-use pravo_state::policy::PolicyChange;
 use terraform::Terraform;
 
 /// Returns the text of a plan.
@@ -220,7 +220,7 @@ fn push_command(out: &mut String, command: &PlannedCommand, comment: &str) {
         When::Create => "after the create",
         When::Destroy => "before the destroy",
     };
-    let lines = Vec::from_iter(command.text.lines().map(pravo_state::text::one_line));
+    let lines = Vec::from_iter(command.text.lines().map(pravo_model::text::one_line));
     let text = lines.join(&format!("\n{comment}   "));
     out.push_str(&format!("{comment} runs {moment}: {text}\n"));
 }

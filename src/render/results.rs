@@ -3,8 +3,8 @@
 use crate::diagnostic::{ReadSource, for_terminal, quoted_lines};
 use crate::paint::Paint;
 use crate::text::counted;
-use pravo_state::results::{Cleanup, Coverage, FileResult, PointKind, Report, RunResult, Status};
-use pravo_state::{Diagnostic, Severity};
+use pravo_model::results::{Cleanup, Coverage, FileResult, PointKind, Report, RunResult, Status};
+use pravo_model::{Diagnostic, Severity};
 use quick_xml::escape::escape;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

@@ -18,11 +18,11 @@ pub use configuration::{DeclaredProvider, Root, Written};
 pub(crate) use changes::reason as action_reason;
 
 use changes::ResourceChange;
+use pravo_model::terraform::Names;
+use pravo_model::terraform::checks::Check;
+use pravo_model::terraform::configuration::Configuration;
+use pravo_model::{AttributePath, Data, Outputs, Record, Type};
 use pravo_plan::saved::Saved;
-use pravo_state::terraform::Names;
-use pravo_state::terraform::checks::Check;
-use pravo_state::terraform::configuration::Configuration;
-use pravo_state::{AttributePath, Data, Outputs, Record, Type};
 use resource::Resource;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -45,7 +45,7 @@ pub struct Unchanged {
 }
 
 /// Instances of modules, each as its calls with their keys.
-pub type ModuleInstances = std::collections::HashSet<Vec<(String, Option<pravo_state::Step>)>>;
+pub type ModuleInstances = std::collections::HashSet<Vec<(String, Option<pravo_model::Step>)>>;
 
 /// The facts that this format has and a plan does not hold.
 #[derive(Default)]

@@ -3,9 +3,9 @@
 
 use crate::terraform_json::action_reason;
 use crate::terraform_text::{counts_line, name_of};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{CallEvent, Event, Operation, Spelling, Step};
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::terraform::InstanceName;
-use pravo_state::{CallEvent, Event, Operation, Spelling, Step};
 use serde_json::{Map, Value, json};
 
 /// Returns the messages of a plan: the drift, the changes, the counts and the outputs.

@@ -17,8 +17,8 @@ pub use state::resource;
 
 use crate::diff::Differ;
 use crate::paint::Paint;
-use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, AttributePath, Mode};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, AttributePath, Mode};
 use std::collections::BTreeSet;
 
 /// The options for rendering.

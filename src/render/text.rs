@@ -1,16 +1,16 @@
 //! Pieces of text for people: values and labels as CUE, counts, lists and durations.
 
-use pravo_state::Data;
-use pravo_state::address::is_identifier;
+use pravo_model::Data;
+use pravo_model::address::is_identifier;
 use std::ops::RangeInclusive;
 use unicode_general_category::{GeneralCategory, get_general_category};
 
 // The crates below need these for their messages too.
+pub use pravo_model::diagnostic::{shell_word, with_version};
+pub use pravo_model::json::pretty as pretty_json;
+pub use pravo_model::text::one_line;
+pub use pravo_model::time::brief_span;
 pub use pravo_plan::some_of;
-pub use pravo_state::diagnostic::{shell_word, with_version};
-pub use pravo_state::json::pretty as pretty_json;
-pub use pravo_state::text::one_line;
-pub use pravo_state::time::brief_span;
 
 /// The letters, marks and symbols that have no shape: fillers, and selectors of variants.
 const BLANK: [RangeInclusive<char>; 9] = [
@@ -135,7 +135,7 @@ pub fn value(data: &Data) -> String {
 /// # Errors
 /// Fails if it has a number that can't be represented.
 pub fn json_value(json: &serde_json::Value) -> Result<String, String> {
-    let data = pravo_state::json::from_plain(json).map_err(|error| error.to_string())?;
+    let data = pravo_model::json::from_plain(json).map_err(|error| error.to_string())?;
     Ok(value(&data))
 }
 

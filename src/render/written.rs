@@ -1,7 +1,7 @@
 //! Attributes that are written only: a plan says that they are set, as no object holds them.
 
+use pravo_model::Data;
 use pravo_plan::{Path, PathStep};
-use pravo_state::Data;
 use std::borrow::Cow;
 
 /// Returns an object with a placeholder for each write-only value.

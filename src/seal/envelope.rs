@@ -6,8 +6,8 @@ use crate::sealed::LOG;
 use crate::{Identity, from_base64, to_base64};
 use chacha20poly1305::aead::{Aead, Generate, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
-use pravo_state::policy::Role;
-use pravo_state::{Transaction, json};
+use pravo_model::policy::Role;
+use pravo_model::{Transaction, json};
 use pravo_store::RECORDS;
 use serde::{Deserialize, Serialize};
 

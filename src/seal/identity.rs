@@ -3,7 +3,7 @@
 use crate::{Member, from_base64, random_key, to_base64};
 use age::secrecy::ExposeSecret;
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
-use pravo_state::policy::Role;
+use pravo_model::policy::Role;
 use sha2::{Digest, Sha256};
 
 /// The comments of an identity file that hold the name and the signing key. `age` reads the rest.

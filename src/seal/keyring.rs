@@ -3,8 +3,8 @@
 use crate::identity::Verifier;
 use crate::sealed::no_keyring;
 use crate::{Identity, Member, READERS_FILE, Readers, Seen, file};
-use pravo_state::policy::Role;
-use pravo_state::{hash, json};
+use pravo_model::policy::Role;
+use pravo_model::{hash, json};
 use pravo_store::{Error, State, Version, Written};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -23,9 +23,9 @@ pub struct Access {
     /// The file that keeps it, for messages.
     pub seen_file: String,
     /// The time, by which the end of the log is found.
-    pub now: pravo_state::Time,
+    pub now: pravo_model::Time,
     /// The flags for the commands that messages suggest.
-    pub commands: pravo_state::Commands,
+    pub commands: pravo_model::Commands,
 }
 
 /// The work on the state's objects that has to be finished.

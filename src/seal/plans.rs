@@ -1,8 +1,8 @@
 //! Signatures on stored plans: of the key that stored one, and of those that approve it.
 
 use crate::{Member, READERS_FILE, Sealed};
-use pravo_state::Time;
-use pravo_state::policy::{Approval, Role};
+use pravo_model::Time;
+use pravo_model::policy::{Approval, Role};
 use pravo_store::Error;
 use pravo_store::plans::{Authors, Summary};
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! The signed list of a state's policies, by which a removed or older one is noticed.
 
-use pravo_state::json;
+use pravo_model::json;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -13,8 +13,8 @@ use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use crate::sealed::{DIRECTORIES, LOG, acting_as, no_keyring};
 use crate::{Access, Member, READERS_FILE, Readers, envelope, file, random_key};
 use futures_util::{StreamExt, stream};
-use pravo_state::policy::Role;
-use pravo_state::{LockKind, Meta, Record, Transaction, json};
+use pravo_model::policy::Role;
+use pravo_model::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
     Ending, Error, LockError, Locker, META, NEWEST, OUTPUTS, POLICIES, Purpose, RECORDS, State,
     Written,

@@ -1,8 +1,8 @@
 //! The readers file: the public keys that may open a state, and their roles.
 
 use crate::identity::Verifier;
-use pravo_state::policy::Role;
-use pravo_state::transaction::Signer;
+use pravo_model::policy::Role;
+use pravo_model::transaction::Signer;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

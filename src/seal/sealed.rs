@@ -12,8 +12,8 @@ use crate::envelope::Opened;
 use crate::keyring::{KEYRING, Keys, Phase};
 use crate::policy_list::{POLICY_LIST, PolicyList};
 use crate::{Access, Member, READERS_FILE, Seen};
-use pravo_state::Transaction;
-use pravo_state::policy::Role;
+use pravo_model::Transaction;
+use pravo_model::policy::Role;
 use pravo_store::{
     Error, LogCursor, META, NEWEST, OUTPUTS, Object, PLANS, POLICIES, RECORDS, State, Version,
 };

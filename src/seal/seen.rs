@@ -1,7 +1,7 @@
 //! The versions that a machine remembers of a sealed state, so that it can refuse anything older.
 
 use crate::policy_list::PolicyList;
-use pravo_state::{Time, json};
+use pravo_model::{Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! The body of a node, extracted from the evaluator as a tree of plain values.
 
 use crate::{Position, SpecErrors};
-use pravo_state::Number;
+use pravo_model::Number;
 
 /// A value of the specification.
 #[derive(Clone, Debug, PartialEq)]

@@ -19,7 +19,7 @@ use crate::explain::{EVALUATING, as_cue_prints};
 use crate::reason::depends;
 use crate::{Position, SpecErrors};
 use path::Path;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Data, Diagnostic, Entries, Label, NestedBlock, Nesting, Type,
 };
 use rustc_hash::FxHashMap;

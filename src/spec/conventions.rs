@@ -3,7 +3,7 @@
 //! The actors never ask which language a root has in order to decide something. A rule that differs
 //! gets a field here, which is named for what it does.
 
-use pravo_state::Syntax;
+use pravo_model::Syntax;
 use serde::{Deserialize, Serialize};
 
 /// The rules by which the engine runs a root.

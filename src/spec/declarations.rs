@@ -7,9 +7,9 @@ use crate::{
     AttributeReads, Conventions, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
     ProviderDecl, ResourceType, Settings, Undeclared,
 };
-use pravo_state::policy::Rules;
-use pravo_state::terraform::ProviderName;
-use pravo_state::{Address, Spelling};
+use pravo_model::policy::Rules;
+use pravo_model::terraform::ProviderName;
+use pravo_model::{Address, Spelling};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;

@@ -17,7 +17,7 @@ use crate::view::{Path, Shape, View};
 use crate::{Position, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, Diagnostic};
+use pravo_model::{Address, Diagnostic};
 
 pub(crate) use gaps::Gap;
 pub(crate) use kind::Kind;

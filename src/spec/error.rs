@@ -1,8 +1,8 @@
 //! The errors from loading, evaluating or converting a specification.
 
 use crate::codes;
-use pravo_state::Diagnostic;
-pub use pravo_state::Position;
+use pravo_model::Diagnostic;
+pub use pravo_model::Position;
 use std::fmt;
 
 /// One or more errors from one stage. They give exit code 6, or 1 if the environment is at fault.

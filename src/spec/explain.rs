@@ -17,8 +17,8 @@ use pravo_cue::print::{
     Explained, Reason, Report, ReportStyle, brief_blocks, position_file, write_brief,
 };
 use pravo_cue::syntax::source::{Pos, Sources};
-use pravo_state::diagnostic::tokens::span_length;
-use pravo_state::{Commands, Diagnostic, Label};
+use pravo_model::diagnostic::tokens::span_length;
+use pravo_model::{Commands, Diagnostic, Label};
 
 /// The heading of the errors of an evaluation.
 pub(crate) const EVALUATING: &str = "evaluating .:";

@@ -12,7 +12,7 @@ use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::unknown::{AddressId, Cause, FieldsToCome};
 use pravo_cue::eval::vertex::VId;
-use pravo_state::Number;
+use pravo_model::Number;
 use rustc_hash::FxHashSet;
 
 /// The maximum nesting depth of a value, which bounds the recursion. Providers accept far less.

@@ -8,7 +8,7 @@ mod matching;
 use crate::body::{Body, Entry, Item, Open};
 use crate::generate::is_flat;
 use pravo_cue::eval::unknown::AddressId;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, Number, PathStep,
     Type,
 };

@@ -1,6 +1,6 @@
 //! Computes the fingerprint of a specification's files.
 
-use pravo_state::hash::sha256_hex;
+use pravo_model::hash::sha256_hex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

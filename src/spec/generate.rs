@@ -14,7 +14,7 @@ mod sheet;
 mod types;
 
 use crate::{Ephemeral, function_schema};
-use pravo_state::{Function, Mode, ProviderSchema, Schema};
+use pravo_model::{Function, Mode, ProviderSchema, Schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;

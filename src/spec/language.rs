@@ -8,7 +8,7 @@ use crate::{
     Declarations, FormerName, LoadOptions, OutputValue, Position, Reference, RemoteRead,
     SensitiveInputs, SpecErrors, Specification,
 };
-use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Schema, SecretOrigins};
+use pravo_model::{Address, AttributePath, Block, Data, Diagnostic, Schema, SecretOrigins};
 
 /// Loads and evaluates a root.
 ///

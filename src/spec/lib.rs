@@ -63,7 +63,7 @@ pub use node::{
     OpenContainer, OutputDecl, OutputValue, ProviderDecl, ResourceType, Undecided,
 };
 pub use pravo_load::{decode, misnamed, path};
-pub use pravo_state::Mode;
+pub use pravo_model::Mode;
 pub use remote::{RemoteRead, RemoteSource};
 pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};
 pub use saved::{Cache, CachedConfig};

@@ -4,7 +4,7 @@ use crate::view::{Path, Shape, View};
 use crate::{NodeDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, AttributePath, Block, Record, RecordedLifecycle};
+use pravo_model::{Address, AttributePath, Block, Record, RecordedLifecycle};
 use serde::{Deserialize, Serialize};
 
 /// The fields of `$lifecycle` that pravo acts on.

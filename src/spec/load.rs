@@ -38,7 +38,7 @@ use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
 use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
-use pravo_state::{Diagnostic, Position};
+use pravo_model::{Diagnostic, Position};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -5,8 +5,8 @@ mod reads;
 pub use reads::AttributeReads;
 
 use crate::{Age, Lifecycle, NodeView, Position};
-use pravo_state::command::ActionTrigger;
-use pravo_state::{Address, Data, Mode, Name, Rare, Usual};
+use pravo_model::command::ActionTrigger;
+use pravo_model::{Address, Data, Mode, Name, Rare, Usual};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -236,7 +236,7 @@ pub struct OutputValue {
     /// True if it is sensitive.
     pub sensitive: bool,
     /// The type to record with it. A value of CUE has none.
-    pub kind: Option<pravo_state::Type>,
+    pub kind: Option<pravo_model::Type>,
 }
 
 /// The number of declarations of each kind.

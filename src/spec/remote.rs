@@ -1,6 +1,6 @@
 //! Describes the reads of other roots in one form for both languages.
 
-use pravo_state::{OutputNames, StateLocation};
+use pravo_model::{OutputNames, StateLocation};
 use pravo_terraform::{RemoteBlock, RemoteState};
 
 /// A `#RemoteOutputs` or a `terraform_remote_state`.

@@ -4,7 +4,7 @@
 //! nodes are found again, until nothing new is waited for.
 
 use crate::{Declarations, Language, Recorded, SpecErrors};
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::HashSet;
 
 /// The number of rounds that answer only the nodes that containers wait for. Later rounds answer

@@ -19,7 +19,7 @@ use crate::{
     ProviderDecl, SecondOpinion, Settings, SpecErrors, Specified,
 };
 use pravo_load::{Disk, Seen, Snapshot};
-use pravo_state::{Address, ProviderConfig, Spelling};
+use pravo_model::{Address, ProviderConfig, Spelling};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -7,10 +7,10 @@ pub(crate) mod state;
 
 pub use part::Part;
 pub(crate) use part::{without_comments, words};
-pub use pravo_state::StateLocation;
+pub use pravo_model::StateLocation;
 
-use pravo_state::meta::Dialect;
-use pravo_state::time::saturating_seconds;
+use pravo_model::meta::Dialect;
+use pravo_model::time::saturating_seconds;
 use serde::{Deserialize, Serialize};
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.

@@ -62,8 +62,8 @@ use crate::{
     ProviderDecl, Settings,
 };
 use pravo_cue::eval::label::Label;
-use pravo_state::policy::Rules;
-use pravo_state::{Address, Data, Diagnostic, Schema};
+use pravo_model::policy::Rules;
+use pravo_model::{Address, Data, Diagnostic, Schema};
 use rustc_hash::FxHashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -152,7 +152,7 @@ pub struct LoadOptions {
     /// The run of a test that the root is loaded for.
     pub test: Option<crate::suite::Setup>,
     /// The flags for the commands that errors suggest.
-    pub commands: pravo_state::Commands,
+    pub commands: pravo_model::Commands,
 }
 
 /// Facts about a node or an ephemeral value beyond its declaration.

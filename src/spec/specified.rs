@@ -6,7 +6,7 @@
 
 use crate::saved::{Configured, InputDigest, Subject, UnreadProtection};
 use crate::{Answer, Declarations, Language, Recorded, SecondOpinion, SpecErrors};
-use pravo_state::{Address, Spelling};
+use pravo_model::{Address, Spelling};
 use std::io;
 
 /// A loaded specification, which may not have been evaluated yet.

@@ -10,8 +10,8 @@ pub use read::{Run, Test, read};
 
 use crate::view::View;
 use crate::{Declarations, Ephemeral, ResourceType};
-use pravo_state::Address;
-use pravo_state::mock::{Mocks, MocksByTarget};
+use pravo_model::Address;
+use pravo_model::mock::{Mocks, MocksByTarget};
 use std::sync::Arc;
 
 /// The field that has the tests.

@@ -26,7 +26,7 @@ use crate::{
     SensitiveInputs, SpecErrors,
 };
 use flow::{ConfigSecrets, add_scalars};
-use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
+use pravo_model::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 use pravo_terraform::{
     Configuration, Evaluation, Host, Inputs, Installation, is_configuration_file,
 };
@@ -228,7 +228,7 @@ impl Language for Folder {
         let (value, kind) = self.evaluation.output(label)?;
         Ok(OutputValue {
             value,
-            kind: pravo_state::Output::type_to_record(kind),
+            kind: pravo_model::Output::type_to_record(kind),
             sensitive: *sensitive || self.evaluation.is_output_suspected(label),
         })
     }

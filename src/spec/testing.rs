@@ -5,7 +5,7 @@ mod reader;
 use crate::body::{Body, Entry, Item, Open};
 use crate::fill::Filling;
 use pravo_archive::Archive;
-use pravo_state::{Data, Number, ProviderSchema, Type};
+use pravo_model::{Data, Number, ProviderSchema, Type};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! Applies `moved` and `removed` blocks to the records that a root no longer declares.
 
-use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, Mode, Syntax};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, Mode, Syntax};
 use pravo_terraform::{Fate, Moves};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

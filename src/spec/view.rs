@@ -24,8 +24,8 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{ReportStyle, position_file};
 use pravo_cue::syntax::source::{FileId, Pos};
-use pravo_state::address::push_step;
-use pravo_state::{Address, AttributePath, Name, PathStep, Step};
+use pravo_model::address::push_step;
+use pravo_model::{Address, AttributePath, Name, PathStep, Step};
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::cell::{RefCell, RefMut};
 

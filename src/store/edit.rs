@@ -7,7 +7,7 @@ pub(crate) mod take_over;
 
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
-use pravo_state::{
+use pravo_model::{
     Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind,
 };

@@ -1,6 +1,6 @@
 //! The errors of the store.
 
-use pravo_state::Address;
+use pravo_model::Address;
 use std::{fmt, io};
 
 /// An error in reading or writing a state. The message names the location and says what to do.

@@ -34,7 +34,7 @@ pub use shared::{Entry, SharedLock, StoppedJobs};
 pub use survey::Survey;
 
 use crate::{Processes, State, Version, Versioned, mutex};
-use pravo_state::{
+use pravo_model::{
     ClockAndRng, Holder, Liveness, Lock, LockKind, Standing, Status, TransactionId, hash,
 };
 use read::{lock_key, locked_by};
@@ -157,7 +157,7 @@ impl Locker {
     /// nor a running process.
     pub fn is_interrupted(
         &self,
-        transaction: &pravo_state::Transaction,
+        transaction: &pravo_model::Transaction,
         locks: &[Versioned<Lock>],
     ) -> bool {
         if transaction.status != Status::Running {

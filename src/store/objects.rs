@@ -1,7 +1,7 @@
 //! The interface that the directory and bucket backends implement.
 
 use crate::{Error, Records, Seal};
-use pravo_state::Name;
+use pravo_model::Name;
 use std::fmt;
 use std::pin::Pin;
 

@@ -20,7 +20,7 @@ pub use status::{PlanStatus, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
 use crate::{Error, Object, PLANS, State, Versioned, Written};
-use pravo_state::{hash, json};
+use pravo_model::{hash, json};
 use std::collections::BTreeSet;
 
 const PLAN: &str = "plan";

@@ -9,7 +9,7 @@ mod bsd;
 #[cfg(not(target_os = "linux"))]
 use bsd as system;
 
-use pravo_state::{Host, Liveness};
+use pravo_model::{Host, Liveness};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 

@@ -2,8 +2,8 @@
 //! later.
 
 use crate::{Error, ObjectStore, State, Versioned};
-use pravo_state::json::{Fields, Writer};
-use pravo_state::{Address, Record, Revision, Time, TransactionId};
+use pravo_model::json::{Fields, Writer};
+use pravo_model::{Address, Record, Revision, Time, TransactionId};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::fs::OpenOptions;

@@ -1,8 +1,8 @@
 //! The interface that the store needs from a layer that signs its objects.
 
 use crate::{Answer, ObjectStore};
-use pravo_state::transaction::Signer;
-use pravo_state::{Address, Time};
+use pravo_model::transaction::Signer;
+use pravo_model::{Address, Time};
 
 /// A layer that signs objects, and refuses those that are older than it knows them to be.
 pub trait Seal: Send + Sync {

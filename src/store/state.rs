@@ -35,7 +35,7 @@ pub use verify::{Finding, Problem, Verified};
 
 use crate::{Durability, Error, Object, ObjectStore, Version, Written};
 use meta::{find_meta, make_meta};
-use pravo_state::{ClockAndRng, Meta};
+use pravo_model::{ClockAndRng, Meta};
 use std::ops::Deref;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! A fake clock and fake machines, for the tests of this crate.
 
 use crate::Processes;
-use pravo_state::{Address, Attributes, ClockAndRng, Host, Mode, Record, Time};
+use pravo_model::{Address, Attributes, ClockAndRng, Host, Mode, Record, Time};
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};

@@ -12,8 +12,8 @@ use crate::host::Installation;
 use crate::module::provider::LocalName;
 use crate::program::Program;
 use crate::value::{Marks, Value};
-use pravo_state::terraform::ProviderName;
-use pravo_state::{AttributePath, Data, Diagnostic, Type};
+use pravo_model::terraform::ProviderName;
+use pravo_model::{AttributePath, Data, Diagnostic, Type};
 use std::sync::Arc;
 
 /// A module that is ready to be called any number of times.

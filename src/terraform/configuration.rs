@@ -30,7 +30,7 @@ use crate::moves::Moves;
 use crate::syntax::Expression;
 use crate::value::Value;
 use constants::Constants;
-use pravo_state::{Diagnostic, Position, Type};
+use pravo_model::{Diagnostic, Position, Type};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 

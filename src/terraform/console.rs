@@ -7,7 +7,7 @@ use crate::types;
 use crate::value::{Data, Value};
 use pravo_cue::builtin::quote_go;
 use pravo_hcl::Kind;
-use pravo_state::{Diagnostic, Type};
+use pravo_model::{Diagnostic, Type};
 
 impl Evaluation {
     /// Returns the value of an expression as text, without secrets. `type(x)` gives the type of
@@ -36,7 +36,7 @@ impl Evaluation {
 
 /// Formats data of a type as the console does. Returns `None` if it has a number that the language
 /// can't hold.
-pub fn data_text(data: &pravo_state::Data, kind: &Type) -> Option<String> {
+pub fn data_text(data: &pravo_model::Data, kind: &Type) -> Option<String> {
     Some(value_text(&crate::data::from_data(data, kind).ok()?, ""))
 }
 

@@ -5,7 +5,7 @@ use crate::error::{Error, Result};
 use crate::number::Number;
 use crate::types;
 use crate::value::{Data, Entries, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 
 /// Converts a value to a constraint, and keeps its marks.

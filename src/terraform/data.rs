@@ -5,7 +5,7 @@ use crate::error::{Error, Result};
 use crate::number::Number;
 use crate::types;
 use crate::value::{Data as Inner, Marks, Value};
-use pravo_state::{AttributePath, Data, PathStep, Type};
+use pravo_model::{AttributePath, Data, PathStep, Type};
 
 /// Converts a value that conforms to a type. Where that says `any`, the data carries its own.
 pub(crate) fn to_data(value: &Value, kind: &Type) -> Result<Data> {
@@ -28,7 +28,7 @@ fn encode(value: &Value, kind: Option<&Type>) -> Result<Data> {
         Inner::Bool(flag) => Data::Bool(*flag),
         Inner::String(text) => Data::String(text.to_string()),
         Inner::Number(number) => {
-            let number = pravo_state::Number::parse(&number.to_string());
+            let number = pravo_model::Number::parse(&number.to_string());
             Data::Number(
                 number.ok_or_else(|| Error::invalid("an infinite number can't be stored"))?,
             )

@@ -2,7 +2,7 @@
 //!
 //! If only one of the tools accepts a text, both dialects accept it, and it needs no rule here.
 
-use pravo_state::meta::Dialect;
+use pravo_model::meta::Dialect;
 
 /// The rules of one dialect.
 #[derive(Clone, Copy)]

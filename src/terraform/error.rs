@@ -6,7 +6,7 @@
 
 use crate::codes;
 use crate::source::Span;
-use pravo_state::{Diagnostic, Severity};
+use pravo_model::{Diagnostic, Severity};
 
 /// The maximum number of spans of one error.
 const MAX_SPANS: usize = 10;

@@ -51,7 +51,7 @@ use crate::value::{Marks, Value};
 use cells::{Cell, Cells};
 use decode::{Ephemerals, decode};
 use frame::{Frame, Owner};
-use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, Position, Type};
+use pravo_model::{Address, AttributePath, Block, Data, Diagnostic, Position, Type};
 use rustc_hash::{FxHashMap, FxHashSet};
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -161,7 +161,7 @@ impl Evaluation {
     pub fn describe_blocks(
         &self,
         redact: bool,
-    ) -> pravo_state::terraform::configuration::Configuration {
+    ) -> pravo_model::terraform::configuration::Configuration {
         crate::program::describe::describe(&self.program, redact)
     }
 
@@ -344,7 +344,7 @@ impl Evaluation {
         };
 
         let mut value = from_data(object, &kind).map_err(|error| error.about(address.as_str()))?;
-        for path in pravo_state::sensitive(schema, object) {
+        for path in pravo_model::sensitive(schema, object) {
             value = mark_at(&value, &path.0, Marks::SENSITIVE);
         }
         for (path, marks) in self.marks.get(address).into_iter().flatten() {

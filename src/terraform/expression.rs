@@ -26,7 +26,7 @@ use crate::source::{Source, Span};
 use crate::syntax::Expression;
 use crate::value::{Entries, Marks, Origin, Value};
 use pravo_hcl::{Entry, Expr, Kind};
-use pravo_state::{Time, Type};
+use pravo_model::{Time, Type};
 use references::{Key, Reference};
 use trace::Trace;
 

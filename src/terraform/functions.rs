@@ -33,7 +33,7 @@ use crate::expression::{Scope, Site};
 use crate::types;
 use crate::value::{Marks, Value};
 use call::Call;
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
@@ -79,8 +79,8 @@ pub(crate) fn may_vary(name: &str) -> bool {
 
 /// Returns the signature of each function. The table has no names for parameters, so they are
 /// numbered.
-pub fn signatures() -> std::collections::BTreeMap<String, pravo_state::schema::Function> {
-    let describe = |parameter: &Parameter, name| pravo_state::schema::Parameter {
+pub fn signatures() -> std::collections::BTreeMap<String, pravo_model::schema::Function> {
+    let describe = |parameter: &Parameter, name| pravo_model::schema::Parameter {
         name,
         kind: parameter.kind.clone(),
         allow_null: parameter.takes_null,
@@ -92,7 +92,7 @@ pub fn signatures() -> std::collections::BTreeMap<String, pravo_state::schema::F
         let numbered = function.parameters.iter().zip(1..);
         let parameters = numbered.map(|(it, number)| describe(it, format!("arg{number}")));
         let further = function.further.as_ref();
-        let signature = pravo_state::schema::Function {
+        let signature = pravo_model::schema::Function {
             parameters: parameters.collect(),
             variadic: further.map(|(it, _)| describe(it, "args".to_owned())),
             result: function.result.clone(),
@@ -104,7 +104,7 @@ pub fn signatures() -> std::collections::BTreeMap<String, pravo_state::schema::F
 
     // These two evaluate their own arguments, so they are not in the table.
     let expression = describe(&AS_IT_IS, "expression".to_owned());
-    let special = |parameters, variadic, result| pravo_state::schema::Function {
+    let special = |parameters, variadic, result| pravo_model::schema::Function {
         parameters,
         variadic,
         result,

@@ -1,7 +1,7 @@
 //! The traits through which an evaluation reaches the world.
 
 use crate::module::resource::Category;
-use pravo_state::{Commands, Data, Entries, OutputNames, ProviderSchema, Time};
+use pravo_model::{Commands, Data, Entries, OutputNames, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;

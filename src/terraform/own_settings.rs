@@ -12,8 +12,8 @@ use crate::host::Host;
 use crate::module::files;
 use crate::syntax::Body;
 use crate::value::Value;
-use pravo_state::meta::Dialect;
-use pravo_state::{Data, Diagnostic, Position, Time};
+use pravo_model::meta::Dialect;
+use pravo_model::{Data, Diagnostic, Position, Time};
 use std::collections::HashSet;
 
 /// An argument or a block of the file.

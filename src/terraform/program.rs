@@ -22,8 +22,8 @@ use crate::module::resource::{Category, Resource};
 use crate::moves::Moves;
 use content::Content;
 use graph::{Graph, Symbol};
-use pravo_state::schema::Misplaced;
-use pravo_state::{
+use pravo_model::schema::Misplaced;
+use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Diagnostic, OutputNames, PathStep,
     ProviderSchema, Type,
 };

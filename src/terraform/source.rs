@@ -2,8 +2,8 @@
 
 use crate::codes;
 use crate::error::{Error, Result};
-use pravo_state::diagnostic::tokens::span_length;
-use pravo_state::{Label, Position};
+use pravo_model::diagnostic::tokens::span_length;
+use pravo_model::{Label, Position};
 use std::fmt;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};

@@ -26,7 +26,7 @@ use crate::host::{FileKind, Host, RemoteModule};
 use crate::module::{Module, files};
 use crate::source::Source;
 use crate::{Assignment, Inputs};
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 use scope::TestScope;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -13,7 +13,7 @@ use crate::later;
 use crate::source::{Source, Span};
 use crate::value::Value;
 use pravo_hcl::{Expr, Item, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::sync::Arc;
 
 #[derive(Clone, Default)]

@@ -9,7 +9,7 @@ use crate::{
     CallError, Configuration, Evaluation, FileKind, Host, Inputs, Installation, RemoteModule,
     Requirement,
 };
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Data, Diagnostic, NestedBlock, Nesting, ProviderSchema,
     Schema, Time, Type,
 };
@@ -33,7 +33,7 @@ impl Memory {
 
     fn load(&self) -> Result<Evaluation, Vec<Diagnostic>> {
         let inputs = Inputs {
-            dialect: pravo_state::meta::Dialect::default(),
+            dialect: pravo_model::meta::Dialect::default(),
             assignments: Vec::new(),
             planned_values: None,
             workspace: "default".to_owned(),
@@ -115,7 +115,7 @@ impl Installation for Memory {
     fn remote_outputs(
         &self,
         _: crate::RemoteState,
-        _: &pravo_state::OutputNames,
+        _: &pravo_model::OutputNames,
     ) -> std::result::Result<Vec<crate::RemoteOutput>, String> {
         Err("there is no other root".to_owned())
     }

@@ -3,7 +3,7 @@
 //! [`Type::Dynamic`] is `any` in a constraint. In a value, it is the type of a null or an unknown
 //! of which nothing more is known.
 
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::{BTreeMap, HashSet};
 use std::mem::discriminant;
 

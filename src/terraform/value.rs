@@ -16,7 +16,7 @@ use crate::limits::Size;
 use crate::number::Number;
 use crate::types;
 use pravo_cue::builtin::quote_go;
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use unicode_normalization::UnicodeNormalization;

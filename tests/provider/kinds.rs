@@ -3,11 +3,11 @@
 //! resource, and the function `join`.
 
 use crate::script::Rule;
-use pravo_proto::schema::{Capabilities, Offer};
-use pravo_state::schema::{NestedBlock, Nesting};
-use pravo_state::{
+use pravo_model::schema::{NestedBlock, Nesting};
+use pravo_model::{
     Attribute, AttributeKind, Block, Data, Function, Parameter, ProviderSchema, Schema, Type,
 };
+use pravo_proto::schema::{Capabilities, Offer};
 use std::collections::BTreeMap;
 
 /// Every way in which blocks and nested attributes occur.

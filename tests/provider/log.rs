@@ -1,9 +1,9 @@
 //! What the plugin was asked: one JSON object a line in the file that `TEST_LOG` names.
 
 use crate::script::shown;
+use pravo_model::Type;
 use pravo_proto::tfplugin6::DynamicValue;
 use pravo_proto::value;
-use pravo_state::Type;
 use serde_json::{Value, json};
 use std::fs::OpenOptions;
 use std::io::Write;

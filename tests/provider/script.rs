@@ -5,7 +5,7 @@
 //! [{"call": "apply", "name": "b", "times": 1, "delay": 500, "error": "no room"}]
 //! ```
 
-use pravo_state::{Data, Number, Type};
+use pravo_model::{Data, Number, Type};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

@@ -2,11 +2,11 @@
 
 use crate::kinds;
 use crate::service::Service;
+use pravo_model::Data;
 use pravo_proto::tfplugin5::provider_server::Provider;
 use pravo_proto::tfplugin5::{self as older};
 use pravo_proto::tfplugin6::{self as wire, provider_server::Provider as Newer};
 use pravo_proto::{schema, value};
-use pravo_state::Data;
 use tonic::{Request, Response, Status};
 
 type Answer<T> = Result<Response<T>, Status>;

@@ -244,7 +244,7 @@ fn the_architecture_page_names_every_crate() {
 fn the_front_ends_reach_plans_and_states_only_through_the_library() {
     for front_end in ["cli", "mcp", "view"] {
         let manifest = text(&root().join(format!("src/{front_end}/Cargo.toml")));
-        for inner in ["pravo-plan", "pravo-spec", "pravo-state", "pravo-terraform"] {
+        for inner in ["pravo-plan", "pravo-spec", "pravo-model", "pravo-terraform"] {
             assert!(!manifest.contains(inner), "{front_end} depends on {inner}");
         }
     }

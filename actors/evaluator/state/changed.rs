@@ -11,10 +11,10 @@
 
 use super::diff::present;
 use super::{EvalState, NodeDecision, NodeEvalState, PlanInput};
+use pravo_model::{Mode, Record};
 use pravo_plan::propagation::DirtyReason;
 use pravo_plan::reach;
 use pravo_spec::saved::Configured;
-use pravo_state::{Mode, Record};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -1,11 +1,11 @@
 //! Evaluates the provisioners of an object that is created or destroyed.
 
 use super::EvalState;
+use pravo_model::Data;
+use pravo_model::command::When;
 use pravo_plan::Change;
 use pravo_spec::SpecErrors;
 use pravo_spec::terraform::{Command, Provisioned};
-use pravo_state::Data;
-use pravo_state::command::When;
 use std::sync::Arc;
 
 impl EvalState {

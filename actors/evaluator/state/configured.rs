@@ -2,9 +2,9 @@
 
 use super::{EvalState, PublishedValue};
 use crate::graph::skipped::Arguments;
+use pravo_model::schema::{Members, Nesting};
+use pravo_model::{Data, Mode, Record, hash};
 use pravo_plan::propose::proposed_new;
-use pravo_state::schema::{Members, Nesting};
-use pravo_state::{Data, Mode, Record, hash};
 
 /// The configuration of a resource in one commit.
 pub(crate) struct Configured {

@@ -1,8 +1,8 @@
 //! Checks the values that a provider chose against the constraints of the specification.
 
 use super::EvalState;
+use pravo_model::{Data, Diagnostic};
 use pravo_spec::SpecErrors;
-use pravo_state::{Data, Diagnostic};
 use std::sync::Arc;
 
 impl EvalState {

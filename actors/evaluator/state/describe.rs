@@ -2,9 +2,9 @@
 
 use super::EvalState;
 use super::diff::present;
+use pravo_model::{Data, Mode, hash};
 use pravo_plan::Reason;
 use pravo_plan::reach::{self, Present};
-use pravo_state::{Data, Mode, hash};
 use std::sync::Arc;
 
 /// The result of comparing a text with a record.

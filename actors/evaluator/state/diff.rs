@@ -4,11 +4,11 @@ use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, PublishedValue,
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
+use pravo_model::{Address, Data, Groups, Mode, ProviderConfig, Record, hash};
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, known_types, propose};
 use pravo_spec::{NodeView, SpecErrors};
-use pravo_state::{Address, Data, Groups, Mode, ProviderConfig, Record, hash};
 use std::borrow::Cow;
 use std::sync::Arc;
 

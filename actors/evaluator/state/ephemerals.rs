@@ -2,8 +2,8 @@
 
 use super::{EvalState, ProviderNow};
 use crate::graph::ephemerals::{Reader, What};
+use pravo_model::{Address, Data};
 use pravo_spec::SpecErrors;
-use pravo_state::{Address, Data};
 use std::sync::Arc;
 
 /// The status of an ephemeral value in this run.

@@ -1,8 +1,8 @@
 //! Looks at the members of a group once for all nodes that depend on it.
 
 use super::EvalState;
+use pravo_model::{Address, Mode};
 use pravo_spec::SpecErrors;
-use pravo_state::{Address, Mode};
 use std::sync::Arc;
 
 /// The summary of a group whose members are all planned and filled in. It is dropped when one of

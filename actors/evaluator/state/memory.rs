@@ -9,9 +9,9 @@ use crate::graph::Typed;
 use crate::graph::ephemerals::Reader;
 use pravo_plan::OutputValue;
 
+use pravo_model::{Address, ProviderConfig, Record, hash, json};
 use pravo_spec::OutputDecl;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
-use pravo_state::{Address, ProviderConfig, Record, hash, json};
 use sha2::{Digest, Sha256};
 
 /// A hasher that prefixes each part with its length.

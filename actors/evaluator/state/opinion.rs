@@ -3,9 +3,9 @@
 use super::EvalState;
 use crate::graph::ephemerals::Reader;
 use crate::run::RunError;
+use pravo_model::{Address, Data, hash};
 use pravo_plan::normal::{canonical, without_write_only};
 use pravo_spec::{Answer, SecondOpinion};
-use pravo_state::{Address, Data, hash};
 use rustc_hash::FxHashSet;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! Computes the outcome that a planned node sends to its dependents.
 
 use super::{EvalState, PublishedValue};
+use pravo_model::{Attribute, AttributeKind, Type};
 use pravo_plan::decide::differing;
 use pravo_plan::propagation::Outcome;
 use pravo_spec::NodeView;
-use pravo_state::{Attribute, AttributeKind, Type};
 
 impl EvalState {
     /// Publishes the values of a node, and returns the changes that its dependents may see.

@@ -3,11 +3,11 @@
 use super::EvalState;
 use crate::graph::Instance;
 use crate::graph::ephemerals::Reader;
-use pravo_plan::reach::has_other_provider_config;
-use pravo_spec::SpecErrors;
-use pravo_state::{
+use pravo_model::{
     Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
 };
+use pravo_plan::reach::has_other_provider_config;
+use pravo_spec::SpecErrors;
 use std::sync::Arc;
 
 /// A provider instance with its configuration.
@@ -25,7 +25,7 @@ impl ProviderNow {
     /// Returns the instance with a key, if that is a mock. Its configuration is its key, so it
     /// shares no actor with another.
     pub(crate) fn of_mock(key: &str) -> Option<Self> {
-        pravo_state::mock::is_mock(key).then(|| Self {
+        pravo_model::mock::is_mock(key).then(|| Self {
             key: key.to_owned(),
             config: Arc::new(Data::String(key.to_owned())),
             summary: ProviderConfig::default(),
@@ -224,7 +224,7 @@ mod tests {
 
     use super::take_out;
     use crate::secrets::strings;
-    use pravo_state::{AttributePath, Block, Data, NestedBlock, Nesting, json};
+    use pravo_model::{AttributePath, Block, Data, NestedBlock, Nesting, json};
 
     #[test]
     fn a_value_is_taken_out_where_it_has_a_place() {

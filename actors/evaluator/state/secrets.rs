@@ -3,8 +3,8 @@
 use super::EvalState;
 use crate::graph::ResourceGraph;
 use crate::secrets::{NodeSecrets, Secrets, strings};
+use pravo_model::{Address, Block, Data, Record};
 use pravo_spec::{SensitiveInputs, SpecErrors};
-use pravo_state::{Address, Block, Data, Record};
 use rustc_hash::FxHashMap;
 use std::sync::Arc;
 

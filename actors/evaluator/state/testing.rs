@@ -2,9 +2,9 @@
 
 use super::{EvalState, PublishedValue};
 use crate::secrets::Secrets;
+use pravo_model::Mode;
+use pravo_model::mock::is_mock;
 use pravo_spec::{Language, SpecErrors};
-use pravo_state::Mode;
-use pravo_state::mock::is_mock;
 
 /// A function that looks at a root after a plan or an apply. It gets the secrets to mask.
 pub(crate) type Inspection = Box<dyn FnOnce(&mut dyn Language, &Secrets) + Send>;

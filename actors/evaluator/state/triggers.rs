@@ -1,11 +1,11 @@
 //! Evaluates `replace_triggered_by`.
 
 use super::{EvalState, PublishedValue};
+use pravo_model::{Address, AttributePath, Data, Mode};
 use pravo_plan::Triggers;
 use pravo_plan::decide::value_at;
 use pravo_plan::triggers::{LastChange, Trigger, TriggerNode};
 use pravo_spec::SpecErrors;
-use pravo_state::{Address, AttributePath, Data, Mode};
 use std::sync::Arc;
 
 impl EvalState {

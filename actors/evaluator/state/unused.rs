@@ -8,11 +8,11 @@ use super::diff::present;
 use super::{EvalState, PublishedValue};
 use crate::graph::ephemerals::What;
 use crate::run::RunError;
+use pravo_model::{Address, Data, ProviderConfig};
 use pravo_plan::decide::differing;
 use pravo_plan::normal::canonical;
 use pravo_plan::{Age, Triggers, reach};
 use pravo_spec::NodeView;
-use pravo_state::{Address, Data, ProviderConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

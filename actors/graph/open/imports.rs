@@ -1,7 +1,7 @@
 //! Finds the records whose objects an import may name, without asking a provider.
 
 use crate::graph::Types;
-use pravo_state::{Address, Block, Record};
+use pravo_model::{Address, Block, Record};
 use pravo_store::Records;
 use std::collections::BTreeSet;
 

@@ -10,10 +10,10 @@ use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
 use crate::trunk::{Trunk, given_way};
+use pravo_model::transaction::short_hash;
+use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Diagnostic, Mode};
 use std::collections::BTreeMap;
 
 /// The maximum number of resources that a refusal names.

@@ -1,9 +1,9 @@
 //! Describes one record on its way through the skipped commits.
 
 use super::Gap;
+use pravo_model::{Address, Data, Name, Record, RecordedLifecycle};
 use pravo_spec::terraform::Fate;
 use pravo_spec::{NodeDecl, Undeclared};
-use pravo_state::{Address, Data, Name, Record, RecordedLifecycle};
 use std::fmt;
 use std::sync::Arc;
 

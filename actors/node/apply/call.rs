@@ -7,11 +7,11 @@ use crate::node::plan::shown_id;
 use crate::node::stored::shown_pair;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
+use pravo_model::{Attributes, Data, Diagnostic, Operation, Severity, json};
 use pravo_plan::Path;
 use pravo_plan::normal::canonical;
 use pravo_provider::contract::check_applied;
 use pravo_provider::{Applied, ApplyRequest};
-use pravo_state::{Attributes, Data, Diagnostic, Operation, Severity, json};
 
 /// The result of `ApplyResourceChange`.
 pub(super) struct ApplyResult {

@@ -17,11 +17,11 @@ use crate::node::ask::{Object, Proposal, ResourceClient, identity_of};
 use crate::node::record::Succession;
 use crate::node::stored::{Stored, shown_pair};
 use crate::transaction::Write;
+use pravo_model::command::When;
+use pravo_model::{Action as LoggedAction, Data, Diagnostic, Operation, Record};
 use pravo_plan::{Action, Order};
 use pravo_provider::ApplyRequest;
 use pravo_provider::contract::check_result;
-use pravo_state::command::When;
-use pravo_state::{Action as LoggedAction, Data, Diagnostic, Operation, Record};
 use pravo_store::Versioned;
 
 /// The values from which an object is created or updated.

@@ -10,12 +10,12 @@ use crate::node::record::Succession;
 use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::transaction::Write;
+use pravo_model::{
+    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched, syntax,
+};
 use pravo_plan::decide::same;
 use pravo_plan::drift::{Found, ReadBack, read_back};
 use pravo_provider::ApplyRequest;
-use pravo_state::{
-    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched, syntax,
-};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

@@ -8,9 +8,9 @@ use crate::graph::Declared;
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::instance::instance_of;
 use crate::transaction::Write;
+use pravo_model::command::When;
+use pravo_model::{Action as LoggedAction, Data, Operation, Record};
 use pravo_provider::ApplyRequest;
-use pravo_state::command::When;
-use pravo_state::{Action as LoggedAction, Data, Operation, Record};
 use std::sync::Arc;
 
 impl Run<'_> {

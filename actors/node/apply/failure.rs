@@ -6,8 +6,8 @@ use crate::node::ask::{Object, ResourceClient};
 use crate::node::record::Succession;
 use crate::run::RunError;
 use crate::transaction::Write;
+use pravo_model::{Action as LoggedAction, Diagnostic, Record, Touched};
 use pravo_plan::Action;
-use pravo_state::{Action as LoggedAction, Diagnostic, Record, Touched};
 
 impl Run<'_> {
     /// Handles a call whose outcome is unknown. An existing record loses its refresh time, so that
@@ -112,10 +112,10 @@ impl Run<'_> {
             return Ok(());
         };
         let mut record = stored.value.clone();
-        let attributes = pravo_state::Attributes::from_data(&object.data, &asked.typed.kind);
+        let attributes = pravo_model::Attributes::from_data(&object.data, &asked.typed.kind);
         record.attributes = attributes.map_err(|error| self.unrecordable(&error))?;
         record.schema_version = asked.typed.schema.version;
-        record.extras.private = pravo_state::Opaque::new(object.private);
+        record.extras.private = pravo_model::Opaque::new(object.private);
         record.config_hash.clear();
         record.refreshed_at = None;
         let old = stored.value;

@@ -9,9 +9,9 @@ use crate::graph::ephemerals::Reader;
 use crate::node::ask::ResourceClient;
 use crate::provider::ProviderHandle;
 use actix::{Handler, Message};
+use pravo_model::{Data, hash};
 use pravo_plan::{Reason, Triggers};
 use pravo_spec::SpecErrors;
-use pravo_state::{Data, hash};
 
 impl<'a> Run<'a> {
     /// Asks the evaluator. An error in the specification fails this step, while an evaluator that

@@ -17,11 +17,11 @@ use crate::node::plan::shown_id;
 use crate::node::record::{Succession, Writer};
 use crate::run::RunError;
 use crate::transaction::{Append, Write};
-use pravo_plan::reach::has_other_provider_config;
-use pravo_plan::{Age, ReadKind, Reason};
-use pravo_state::{
+use pravo_model::{
     Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, Touched,
 };
+use pravo_plan::reach::has_other_provider_config;
+use pravo_plan::{Age, ReadKind, Reason};
 use pravo_store::{Version, Versioned};
 use std::sync::Arc;
 

@@ -9,9 +9,9 @@ use crate::graph::{Declared, is_foreign};
 use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use crate::run::RunError;
+use pravo_model::{Attributes, Data, Mode, Name, Opaque};
 use pravo_plan::Reason;
 use pravo_plan::reach::has_other_provider_config;
-use pravo_state::{Attributes, Data, Mode, Name, Opaque};
 
 impl Run<'_> {
     pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {

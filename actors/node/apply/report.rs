@@ -1,7 +1,7 @@
 //! The report that a node sends to the planner after a step.
 
 use crate::run::RunError;
-use pravo_state::{Diagnostic, Revision};
+use pravo_model::{Diagnostic, Revision};
 
 /// The result of a step.
 #[derive(Clone, Debug)]

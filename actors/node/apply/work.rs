@@ -3,8 +3,8 @@
 use crate::lock::Lock;
 use crate::transaction::Transaction;
 use actix::Addr;
+use pravo_model::{Record, TransactionId};
 use pravo_plan::{Action, Change, Order, PlannedState};
-use pravo_state::{Record, TransactionId};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

@@ -11,9 +11,9 @@ use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::secrets::Secrets;
 use crate::transaction::Import;
+use pravo_model::{Operation, Record, Severity};
 use pravo_plan::{Reason, Triggers};
 use pravo_provider::ImportKey;
-use pravo_state::{Operation, Record, Severity};
 use pravo_store::{Version, Versioned};
 use std::sync::Arc;
 

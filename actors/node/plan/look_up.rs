@@ -8,10 +8,10 @@ use crate::node::convert::refusal;
 use crate::plugin::Problem;
 use crate::provider::Question;
 use crate::transaction::ClearLock;
+use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
 use pravo_plan::drift::Found;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, PlannedState, ReadKind, Reason};
-use pravo_state::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
 use std::sync::Arc;
 
 pub(super) async fn look_up(

@@ -4,10 +4,10 @@ use super::{Aim, PlanWork, Refreshed, ignored, shown_id};
 use crate::node::ask::{Object, Proposal, ResourceClient, kept_identity};
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
+use pravo_model::{Action as Done, Data, Operation, Record, Spelling};
 use pravo_plan::Action;
 use pravo_plan::drift::{Found, ReadBack, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
-use pravo_state::{Action as Done, Data, Operation, Record, Spelling};
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]

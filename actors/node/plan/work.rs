@@ -7,11 +7,11 @@ use crate::provider::ProviderRef;
 use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
+use pravo_model::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_plan::drift::Found;
 use pravo_plan::reach::{ReadCause, has_other_provider_config};
 use pravo_plan::{Action, Age, ChangeExtras, PlannedState, ReadKind, Reason};
 use pravo_spec::NodeDecl;
-use pravo_state::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

@@ -4,9 +4,9 @@ use super::{Aim, PlanWork, Planned, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
+use pravo_model::{Action as Done, Record, Touched};
 use pravo_plan::Age;
 use pravo_plan::reach::ReadCause;
-use pravo_state::{Action as Done, Record, Touched};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

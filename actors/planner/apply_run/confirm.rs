@@ -7,7 +7,7 @@ use super::ApplyRun;
 use crate::run::RunError;
 use futures_util::StreamExt;
 use futures_util::stream;
-use pravo_state::Record;
+use pravo_model::Record;
 use pravo_store::Versioned;
 
 /// The number of records that are written at the same time.

@@ -8,11 +8,11 @@ use crate::known::Known;
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
+use pravo_model::transaction::Scope;
+use pravo_model::{Address, Event, Mode};
 use pravo_plan::saved::Part;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};
-use pravo_state::transaction::Scope;
-use pravo_state::{Address, Event, Mode};
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 

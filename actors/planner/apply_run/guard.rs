@@ -5,9 +5,9 @@ use super::doubt::loses_object;
 use crate::known::Known;
 use crate::node::apply::Subject;
 use crate::planner::gate::Gate;
+use pravo_model::{Address, Mode, Record};
 use pravo_plan::Change;
 use pravo_plan::stale::new_dependents;
-use pravo_state::{Address, Mode, Record};
 use pravo_store::{Error, Records};
 use std::collections::{BTreeMap, HashSet};
 

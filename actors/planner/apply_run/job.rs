@@ -3,8 +3,8 @@
 use crate::node::Node;
 use crate::node::apply::{Part, Report, Subject};
 use actix::Addr;
+use pravo_model::Address;
 use pravo_plan::Plan;
-use pravo_state::Address;
 use std::sync::Arc;
 
 /// The work and the result for one node of an apply.

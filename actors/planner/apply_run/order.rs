@@ -3,9 +3,9 @@
 use super::ApplyRun;
 use crate::node::apply::Subject;
 use crate::run::RunError;
+use pravo_model::Address;
 use pravo_plan::Action;
 use pravo_plan::order::{Graph, Order, StepKind, Task, apply_order};
-use pravo_state::Address;
 use pravo_store::Records;
 
 /// The lists of a [`Task`] that neither its change nor its record has ready.

@@ -5,8 +5,8 @@ use super::ApplyRun;
 use crate::evaluator::EvaluateOutputs;
 use crate::planner::gather::recorded_outputs;
 use crate::run::RunError;
+use pravo_model::{Address, Output, OutputChanges, Outputs, json};
 use pravo_plan::OutputValue;
-use pravo_state::{Address, Output, OutputChanges, Outputs, json};
 use std::collections::HashSet;
 
 impl ApplyRun<'_> {

@@ -3,7 +3,7 @@
 use super::ApplyRun;
 use crate::run::RunError;
 use crate::transaction::Note;
-use pravo_state::{Action, Touched};
+use pravo_model::{Action, Touched};
 
 impl ApplyRun<'_> {
     /// Refuses the plan if another apply has changed one of its policies.

@@ -6,7 +6,7 @@ use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
-use pravo_state::{Address, Data, Diagnostic, Event, Spelling};
+use pravo_model::{Address, Data, Diagnostic, Event, Spelling};
 use std::collections::{BTreeSet, HashMap};
 
 impl ApplyRun<'_> {

@@ -12,9 +12,9 @@ use crate::run::RunError;
 use crate::supervision::{Who, post};
 use crate::transaction::{Advance, Note};
 use actix::Addr;
+use pravo_model::{Action, Event, Touched};
 use pravo_plan::order::{Order, Step};
 use pravo_plan::propagation::{Propagation, Visit};
-use pravo_state::{Action, Event, Touched};
 use std::collections::HashMap;
 
 impl ApplyRun<'_> {

@@ -12,10 +12,10 @@ use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, is_ranked, older_commit};
+use pravo_model::policy::{PolicyChange, Rules};
+use pravo_model::transaction::Renewal;
+use pravo_model::{Address, Newest, Time};
 use pravo_plan::Plan;
-use pravo_state::policy::{PolicyChange, Rules};
-use pravo_state::transaction::Renewal;
-use pravo_state::{Address, Newest, Time};
 use pravo_store::{Locker, RunningApply, Survey};
 use std::time::Duration;
 

@@ -4,9 +4,9 @@ use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
+use pravo_model::{Address, Lock, Term};
 use pravo_plan::drift::Found;
 use pravo_plan::{Action, Change, Order, reach};
-use pravo_state::{Address, Lock, Term};
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway, of which the lock is the only trace. Returns the other

@@ -8,7 +8,7 @@ use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
-use pravo_state::{Address, Mode};
+use pravo_model::{Address, Mode};
 use std::collections::BTreeSet;
 
 /// Returns such resources, sorted, if they have a record and the plan does not change them.

@@ -5,8 +5,8 @@ use super::sensitive;
 use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
 use crate::planner::findings::Findings;
+use pravo_model::{Address, Record};
 use pravo_plan::{Action, Change, ChangeExtras, Order, PlannedState, Reason};
-use pravo_state::{Address, Record};
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -102,7 +102,7 @@ pub(super) fn removed_change(
     dependents.dedup();
 
     let change = Change {
-        mode: record.map_or(pravo_state::Mode::Managed, |record| record.mode),
+        mode: record.map_or(pravo_model::Mode::Managed, |record| record.mode),
         type_name: record
             .map(|record| record.origin.type_name.clone())
             .unwrap_or_default(),

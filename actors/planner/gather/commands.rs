@@ -6,9 +6,9 @@ use crate::evaluator::EvaluateCommands;
 use crate::known::Known;
 use crate::planner::context::RunContext;
 use crate::run::{ErrorKind, RunError};
+use pravo_model::command::{ActionTrigger, When};
+use pravo_model::{Diagnostic, Spelling};
 use pravo_plan::{Action, Change, Order};
-use pravo_state::command::{ActionTrigger, When};
-use pravo_state::{Diagnostic, Spelling};
 use std::sync::Arc;
 
 /// Returns a warning that names the objects whose commands are no longer there to run.

@@ -3,7 +3,7 @@
 use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::findings::Findings;
-use pravo_state::{Address, Revision};
+use pravo_model::{Address, Revision};
 use std::collections::BTreeMap;
 
 pub(super) struct Expected {

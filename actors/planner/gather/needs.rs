@@ -3,8 +3,8 @@
 use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
 use crate::planner::findings::Findings;
+use pravo_model::Address;
 use pravo_plan::{Order, Plan};
-use pravo_state::Address;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later

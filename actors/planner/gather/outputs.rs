@@ -8,10 +8,10 @@ use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
+use pravo_model::{Address, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
 use pravo_plan::{OutputAction, OutputChange, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
-use pravo_state::{Address, Outputs, Type, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The differences between the recorded outputs and those that a plan leads to.

@@ -3,8 +3,8 @@
 use crate::graph::ResourceGraph;
 use crate::known::Known;
 use crate::planner::findings::Findings;
+use pravo_model::{Address, Groups};
 use pravo_plan::Change;
-use pravo_state::{Address, Groups};
 use std::collections::{HashMap, HashSet};
 
 /// A node or record: its index if it is declared, and its address.

@@ -5,10 +5,10 @@ mod namesakes;
 use super::Entries;
 use crate::graph::{Declared, ResourceGraph};
 use crate::planner::findings::Findings;
+use pravo_model::{Address, Spelling};
 use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{Making, ObjectChange, Successor, successors};
 use pravo_plan::{Action, Change, PlannedState};
-use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of addresses in one warning.

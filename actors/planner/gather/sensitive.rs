@@ -5,8 +5,8 @@ use crate::known::Known;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, Secrets, recorded_paths};
+use pravo_model::Record;
 use pravo_plan::{Change, Path};
-use pravo_state::Record;
 
 /// Returns the parts of an object that its record names as sensitive.
 pub(super) fn recorded(record: Option<&Record>) -> Vec<Path> {

@@ -8,9 +8,9 @@ use pravo_plan::drift::Found;
 use pravo_plan::reach::Age;
 use std::time::Duration;
 
+use pravo_model::{Address, Mode, Spelling};
 use pravo_plan::{Change, Refresh, Summary};
 use pravo_spec::OpenContainer;
-use pravo_state::{Address, Mode, Spelling};
 use std::collections::BTreeSet;
 
 /// A plan names the age of its oldest unread record from this age on. The age is there to show that

@@ -9,8 +9,8 @@ use crate::planner::{Inbox, PhaseMessage};
 use crate::run::RunError;
 use crate::supervision::{Who, post};
 use actix::Addr;
+use pravo_model::Address;
 use pravo_plan::propagation::Message;
-use pravo_state::Address;
 use rustc_hash::FxHashMap;
 
 /// The number of nodes that may work without a permit.

@@ -4,9 +4,9 @@ use super::PlanRun;
 use crate::branch::Branch;
 use crate::evaluator::rounds::Describe;
 use crate::run::RunError;
+use pravo_model::Address;
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Plan, Reason};
-use pravo_state::Address;
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {

@@ -4,9 +4,9 @@ use super::PlanRun;
 use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
+use pravo_model::transaction::short_hash;
+use pravo_model::{Address, Spelling};
 use pravo_plan::{Plan, cover};
-use pravo_state::transaction::short_hash;
-use pravo_state::{Address, Spelling};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The resources that a plan changes, and the commits that last changed them.

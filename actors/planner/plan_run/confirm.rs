@@ -4,8 +4,8 @@ use super::PlanRun;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
 use crate::evaluator::state::{Claims, Objection};
 use crate::run::{ErrorKind, RunError};
+use pravo_model::{Address, Diagnostic, Mode, Spelling};
 use pravo_plan::Action;
-use pravo_state::{Address, Diagnostic, Mode, Spelling};
 
 impl PlanRun<'_> {
     /// Checks the conditions of a Terraform folder, and returns the warnings of its `check` blocks.

@@ -7,10 +7,10 @@ use crate::node::plan::Entry;
 use crate::planner::findings::Spared;
 use crate::planner::gate::{Gate, advice};
 use crate::run::{ErrorKind, RunError};
+use pravo_model::syntax::Problem;
+use pravo_model::{Address, Deposed, Diagnostic, Record};
 use pravo_plan::decide::destroy::{DestroyDecision, Objection};
 use pravo_plan::{Action, Path, Reason};
-use pravo_state::syntax::Problem;
-use pravo_state::{Address, Deposed, Diagnostic, Record};
 use std::collections::BTreeSet;
 
 impl PlanRun<'_> {

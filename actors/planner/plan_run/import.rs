@@ -10,9 +10,9 @@ use crate::planner::context::RunContext;
 use crate::planner::{ImportObject, Inbox, gather};
 use crate::run::RunError;
 use crate::transaction::Close;
+use pravo_model::{Address, Data, Diagnostic, Event, Mode, Status, TransactionKind};
 use pravo_plan::Reason;
 use pravo_provider::ImportKey;
-use pravo_state::{Address, Data, Diagnostic, Event, Mode, Status, TransactionKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

@@ -8,12 +8,12 @@ use crate::planner::others;
 use crate::plugin::Problem;
 use crate::run::RunError;
 use crate::transaction;
+use pravo_model::record::Moves;
+use pravo_model::{Address, Diagnostic, Mode, Record, Spelling, Term};
 use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
 use pravo_plan::saved::Selection;
 use pravo_spec::{NodeDecl, SpecErrors};
-use pravo_state::record::Moves;
-use pravo_state::{Address, Diagnostic, Mode, Record, Spelling, Term};
 use pravo_store::Versioned;
 use std::collections::{HashMap, HashSet};
 

@@ -5,10 +5,10 @@ use crate::node::plan::Entry;
 use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
 use crate::trunk::Rank;
+use pravo_model::Address;
+use pravo_model::transaction::Renewal;
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Action, Plan, Reason};
-use pravo_state::Address;
-use pravo_state::transaction::Renewal;
 use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 

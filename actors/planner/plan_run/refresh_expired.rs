@@ -10,9 +10,9 @@ use crate::node::plan::{Aim, PlanWork};
 use crate::planner::context::RunContext;
 use crate::planner::{FindDrift, Inbox, gather, removed};
 use crate::run::{Drift, RunError};
+use pravo_model::{Mode, Record, TransactionKind};
 use pravo_plan::drift::{Drifted, Report};
 use pravo_plan::{Reason, reach};
-use pravo_state::{Mode, Record, TransactionKind};
 use pravo_store::Versioned;
 use std::sync::Arc;
 

@@ -5,8 +5,8 @@ use crate::evaluator::Load;
 use crate::planner::gather;
 use crate::run::RunError;
 use crate::secrets::recorded_paths;
+use pravo_model::Mode;
 use pravo_plan::{Action, Change, ChangeExtras, Order, Plan};
-use pravo_state::Mode;
 use std::sync::Arc;
 
 impl PlanRun<'_> {

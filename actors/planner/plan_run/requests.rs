@@ -4,7 +4,7 @@ use super::PlanRun;
 use super::moves::Move;
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
-use pravo_state::{Address, Mode};
+use pravo_model::{Address, Mode};
 use pravo_store::Records;
 
 /// Returns the resources that `-replace` names. Where the language allows it, a module or a loop

@@ -8,9 +8,9 @@ use super::propagate::Ending;
 use crate::evaluator::rounds::{Discover, StartOver};
 use crate::evaluator::state::Discovered;
 use crate::run::RunError;
+use pravo_model::Address;
 use pravo_plan::DecidingValue;
 use pravo_spec::NARROW_ROUNDS;
-use pravo_state::Address;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

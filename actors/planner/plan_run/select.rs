@@ -5,10 +5,10 @@
 
 use super::PlanRun;
 use crate::run::RunError;
+use pravo_model::Address;
 use pravo_plan::decide::same::object_name;
 use pravo_plan::saved::{Selection, closure, reversed};
 use pravo_plan::{Action, Order, Plan};
-use pravo_state::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl PlanRun<'_> {

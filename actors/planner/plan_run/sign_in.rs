@@ -8,9 +8,9 @@ use crate::evaluator::{Configure, EvaluateConfig, Restore};
 use crate::graph::ephemerals::Reader;
 use crate::node::plan::{self, Aim, Planned};
 use crate::run::RunError;
+use pravo_model::{Mode, hash};
 use pravo_plan::Refresh;
 use pravo_plan::reach::ReadCause;
-use pravo_state::{Mode, hash};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

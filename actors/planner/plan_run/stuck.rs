@@ -4,8 +4,8 @@
 use super::PlanRun;
 use crate::graph::open::{path_of, prefixes};
 use crate::run::RunError;
+use pravo_model::Address;
 use pravo_spec::{Obstacle, OpenContainer, SpecErrors, Undecided};
-use pravo_state::Address;
 use std::collections::HashMap;
 
 impl PlanRun<'_> {

@@ -8,8 +8,8 @@ use super::moves::Move;
 use crate::known::Known;
 use crate::run::RunError;
 use crate::transaction::UndoImport;
+use pravo_model::{Address, Record, Term};
 use pravo_plan::decide::same::is_copy;
-use pravo_state::{Address, Record, Term};
 use std::collections::HashSet;
 
 impl PlanRun<'_> {

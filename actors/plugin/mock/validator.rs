@@ -1,9 +1,9 @@
 //! Has the real plugins validate mocked resources, and remembers what they have accepted.
 
 use crate::plugin::{Background, Plugin, Processes};
+use pravo_model::hash::sha256_hex;
+use pravo_model::{Data, Diagnostic, Mode};
 use pravo_provider::{CallError, Origin};
-use pravo_state::hash::sha256_hex;
-use pravo_state::{Data, Diagnostic, Mode};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 

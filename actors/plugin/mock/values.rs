@@ -4,12 +4,12 @@
 //! or an empty collection. The text depends only on the address and the path, so instances differ,
 //! and a plan agrees with its apply.
 
-use pravo_provider::CallError;
-use pravo_state::hash::sha256_hex;
-use pravo_state::mock::Values;
-use pravo_state::{
+use pravo_model::hash::sha256_hex;
+use pravo_model::mock::Values;
+use pravo_model::{
     Attribute, AttributeKind, Block, Data, Diagnostic, Entries, NestedBlock, Nesting, Type, json,
 };
+use pravo_provider::CallError;
 
 /// The start of all generated text. Names in most clouds may have these characters.
 const PREFIX: &str = "m0ck";
@@ -327,7 +327,7 @@ pub(super) fn has_secrets(block: &Block, config: &Data) -> bool {
         pravo_plan::decide::value_at(config, path)
             .is_none_or(|it| !matches!(it, Data::Null | Data::Unknown))
     };
-    pravo_state::sensitive(block, config).iter().any(is_set)
+    pravo_model::sensitive(block, config).iter().any(is_set)
         || block.has_write_only()
             && pravo_plan::normal::without_write_only(block, config.clone()).0 != *config
 }

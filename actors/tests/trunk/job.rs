@@ -9,8 +9,8 @@ use crate::{
     Ancestry, Applied, CommitHeader, Content, ErrorKind, Gap, Installed, Loaded, Options, Reading,
     Relation, Replay, RunError, Skipped, Trunk, codes,
 };
-use pravo_state::transaction::Commit;
-use pravo_state::{ClockAndRng, Holder, Host, Liveness};
+use pravo_model::transaction::Commit;
+use pravo_model::{ClockAndRng, Holder, Host, Liveness};
 use pravo_store::Processes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

@@ -3,7 +3,7 @@
 use super::Fault;
 use super::commits::{Text, key_of};
 use crate::testing::{World, cloud};
-use pravo_state::Data;
+use pravo_model::Data;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Compares the objects that overlapping jobs make and destroy with those of a queue.

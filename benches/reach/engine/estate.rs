@@ -1,13 +1,13 @@
 //! A specification without text: the `input` of each node reads the `id` of those above it.
 
 use super::provider::{KIND, object, schema};
+use pravo_model::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
 use pravo_plan::order::Graph;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
     Age, Declarations, Language, NodeDecl, OutputValue, ProviderDecl, ResourceType, SpecErrors,
     Specified,
 };
-use pravo_state::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
 use pravo_store::{Records, Version, Versioned};
 use std::sync::{Arc, OnceLock};
 

@@ -1,11 +1,11 @@
 //! A provider that plans at once, in this process: every change makes the `id` unknown.
 
 use pravo_actors::plugin::{Answer, Plugin, Plugins};
+use pravo_model::{
+    Attribute, AttributeKind, Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema, Type,
+};
 use pravo_provider::{
     Applied, ApplyRequest, Imported, PlanRequest, Planned, Read, ReadData, ReadRequest, Upgraded,
-};
-use pravo_state::{
-    Attribute, AttributeKind, Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema, Type,
 };
 use std::pin::Pin;
 use std::sync::Arc;

@@ -5,8 +5,8 @@ use super::field_if;
 use crate::code::{import, quote};
 use crate::scope::Scope;
 use pravo_hcl::Block;
+use pravo_model::Type;
 use pravo_spec::generate::{module_import, package_name};
-use pravo_state::Type;
 
 /// The arguments of a `module` block that are no inputs.
 const META: [&str; 6] = [

@@ -4,8 +4,8 @@ use crate::code::{self, quote};
 use crate::inputs::literal;
 use crate::scope::{Scope, Shared};
 use crate::{File, Job};
+use pravo_model::{Block, Record, Type};
 use pravo_spec::generate::Category;
-use pravo_state::{Block, Record, Type};
 use serde_json::{Map, Value};
 
 /// Returns `left.cue`, which keeps each of these objects as it is under `left."ITS ADDRESS"`.

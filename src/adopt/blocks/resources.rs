@@ -7,10 +7,10 @@ use crate::moved::steps;
 use crate::providers::{Instance, REMOTE_STATE};
 use crate::scope::Scope;
 use pravo_hcl::{Attribute, Block, Body, Expr, Item, Kind};
-use pravo_state::{Address, AttributeKind, Nesting, Type};
+use pravo_model::{Address, AttributeKind, Nesting, Type};
 use std::collections::HashSet;
 
-type Schema = pravo_state::Block;
+type Schema = pravo_model::Block;
 
 /// The arguments and blocks of a resource that its provider does not get.
 const META: [&str; 7] = [
@@ -416,7 +416,7 @@ fn inner_schema(outer: &Schema, name: &str) -> Option<(Nesting, Schema)> {
     else {
         return None;
     };
-    let field = |(name, kind)| pravo_state::Attribute {
+    let field = |(name, kind)| pravo_model::Attribute {
         name,
         kind: AttributeKind::Value(kind),
         ..attribute.clone()

@@ -8,7 +8,7 @@ use crate::inputs::literal;
 use crate::providers::REMOTE_STATE;
 use crate::scope::Scope;
 use pravo_hcl::{Block, Entry, Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// A `type` of a variable, taken apart.
 enum Form<'a> {
@@ -316,8 +316,8 @@ impl Scope<'_> {
         {
             let outputs = literal(&record.attributes.value()["outputs"]["value"]);
             let steps = name.address().steps().into_iter().map(|step| match step {
-                pravo_state::Step::Field(name) => format!("{}: ", quote(&name)),
-                pravo_state::Step::Index(_) => "[_]: ".to_owned(),
+                pravo_model::Step::Field(name) => format!("{}: ", quote(&name)),
+                pravo_model::Step::Index(_) => "[_]: ".to_owned(),
             });
             let line = format!(
                 "{}outputs: {}\n",

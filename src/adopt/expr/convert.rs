@@ -2,7 +2,7 @@
 
 use crate::code::{Code, MISSING, PRIMARY, Shape, call, quote};
 use crate::scope::Scope;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// Returns the type of a collection's elements.
 pub(crate) fn element_of(kind: &Type) -> &Type {

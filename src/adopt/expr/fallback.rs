@@ -5,7 +5,7 @@ use super::{any_child, can_fail};
 use crate::code::{Code, DISJUNCTION, UNARY};
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 
 impl Scope<'_> {
     /// Translates a choice among expressions, of which there must be at least one.

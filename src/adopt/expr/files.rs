@@ -4,7 +4,7 @@ use crate::code::{Code, member, quote, select};
 use crate::folder::read_text;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
-use pravo_state::Type;
+use pravo_model::Type;
 use pravo_terraform::clean_path;
 
 /// The maximum number of template files that include each other.

@@ -7,9 +7,9 @@ use crate::code::{Code, PRIMARY, Shape, call, member, quote};
 use crate::providers::Instance;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
+use pravo_model::Type;
 use pravo_spec::functions::{PRINTF, STANDARD, is_in_package};
 use pravo_spec::generate::Category;
-use pravo_state::Type;
 
 /// The functions of `pravo.dev/terraform` with their types. The last argument may be repeated.
 const PACKAGE: &str = "tonumber:_>n tobool:_>b toset:_>T length:_>n merge:_>M lookup:_>_ keys:_>S \

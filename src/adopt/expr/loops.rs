@@ -5,7 +5,7 @@ use super::{any_child, element_of};
 use crate::code::{Code, PRIMARY, Shape, member, quote};
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Loop};
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// The maximum number of keys for which a `merge` is written as a loop that skips each of them.
 const MAX_OVERRIDES: usize = 3;

@@ -7,8 +7,8 @@ use crate::code::{Code, PRIMARY, Shape, quote, select};
 use crate::providers::{Instance, REMOTE_STATE};
 use crate::scope::{Known, Scope};
 use pravo_hcl::{Block, Expr, Kind};
+use pravo_model::Type;
 use pravo_spec::generate::Category;
-use pravo_state::Type;
 use std::rc::Rc;
 
 /// The name under which the element of a splat is bound. No variable can have it.
@@ -129,7 +129,7 @@ impl Scope<'_> {
     }
 
     /// Returns the schema of a `resource`, `data`, `ephemeral` or `provider` block.
-    pub(crate) fn schema(&self, block: &Block) -> Option<Rc<pravo_state::Block>> {
+    pub(crate) fn schema(&self, block: &Block) -> Option<Rc<pravo_model::Block>> {
         let category = match block.name.as_str() {
             "resource" => Category::Resource,
             "data" => Category::Data,

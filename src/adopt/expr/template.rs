@@ -3,7 +3,7 @@
 use crate::code::{Code, escape, member};
 use crate::scope::Scope;
 use pravo_hcl::Part;
-use pravo_state::Type;
+use pravo_model::Type;
 
 impl Scope<'_> {
     pub(super) fn template(&mut self, parts: &[Part], wanted: &Type) -> Code {

@@ -6,7 +6,7 @@ use crate::failure::Failure;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use http::Method;
 use http::request::Builder;
-use pravo_state::terraform::LockInfo;
+use pravo_model::terraform::LockInfo;
 
 /// The header that holds the description of the lock, in base64.
 const DESCRIPTION: &str = "x-ms-meta-terraformlockid";

@@ -5,7 +5,7 @@ use crate::lock;
 use crate::secrets::Secrets;
 use http::HeaderValue;
 use http::request::Parts;
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use reqsign_azure_storage::{Credential, RequestSigner};
 use reqsign_core::{Context, SignRequest};
 use std::sync::{Arc, Mutex};

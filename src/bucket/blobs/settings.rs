@@ -3,8 +3,8 @@
 use crate::Options;
 use crate::failure::Failure;
 use crate::secrets::Secrets;
-use pravo_state::BucketLocation;
-use pravo_state::meta::SettingKind;
+use pravo_model::BucketLocation;
+use pravo_model::meta::SettingKind;
 use std::collections::HashMap;
 use std::path::PathBuf;
 

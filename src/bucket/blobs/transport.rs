@@ -15,8 +15,8 @@ use http::request::Builder;
 use http::{Method, Request, Response, StatusCode};
 use opendal_core::raw::{Operation, percent_encode_path};
 use opendal_core::{Buffer, Error, ErrorKind, HttpBody, HttpTransport};
-use pravo_state::BucketLocation;
-use pravo_state::meta::Cloud;
+use pravo_model::BucketLocation;
+use pravo_model::meta::Cloud;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -54,7 +54,7 @@ impl Transport {
             Cloud::Google => google::endpoint(&settings),
             _ => azure::endpoint(&settings)?,
         };
-        if !pravo_state::meta::is_endpoint(&endpoint) {
+        if !pravo_model::meta::is_endpoint(&endpoint) {
             return Err(Failure::permanent(
                 "the endpoint is not a URL without a password or a query",
             ));

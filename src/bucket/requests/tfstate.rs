@@ -8,7 +8,7 @@ use crate::blobs::Lease;
 use crate::failure::Failure;
 use crate::s3::JsonCall;
 use crate::service::{Guard, Service};
-use pravo_state::terraform::LockInfo;
+use pravo_model::terraform::LockInfo;
 use pravo_store::{Error, Version};
 
 /// The attribute of an item that describes a lock.

@@ -30,7 +30,7 @@ use aws_sdk_s3::error::BoxError;
 use aws_types::service_config::ServiceConfigKey;
 use connections::Connections;
 use headers::WriteHeaders;
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use profiles::Profiles;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! The errors and warnings of a plugin, with their attribute paths.
 
-use pravo_state::AttributePath;
-pub use pravo_state::Severity;
+use pravo_model::AttributePath;
+pub use pravo_model::Severity;
 
 /// One error or warning of a plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]

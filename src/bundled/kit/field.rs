@@ -1,8 +1,8 @@
 //! The schema of a type as data: its attributes, what they accept and how a plan treats them.
 
 use super::{Fault, Object};
-use pravo_state::schema::{NestedBlock, Nesting};
-use pravo_state::{Attribute, AttributeKind, Block, Data, Schema, Type};
+use pravo_model::schema::{NestedBlock, Nesting};
+use pravo_model::{Attribute, AttributeKind, Block, Data, Schema, Type};
 
 /// Says who may set an attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The traits for the behaviour of a type. Most methods have a default that fits most types.
 
 use super::{Fault, Faults, Object};
-use pravo_state::{AttributePath, Data};
+use pravo_model::{AttributePath, Data};
 
 /// A plan of one object, after the rules of its attributes.
 pub struct Draft<'a> {
@@ -133,7 +133,7 @@ pub struct FunctionError {
 /// A function.
 pub trait Function: Send + Sync {
     /// Returns its signature.
-    fn signature(&self) -> pravo_state::schema::Function;
+    fn signature(&self) -> pravo_model::schema::Function;
 
     /// Calls the function with known, non-null arguments.
     ///

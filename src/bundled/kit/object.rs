@@ -1,6 +1,6 @@
 //! The values of one type's attributes, by name.
 
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 
 /// The values of one type's attributes. An attribute that is not there is null.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

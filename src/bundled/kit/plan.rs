@@ -2,7 +2,7 @@
 
 use super::validate::misfits;
 use super::{Change, Draft, Faults, Field, Modifier, Object, Resource, Shape};
-use pravo_state::{AttributePath, Data, PathStep};
+use pravo_model::{AttributePath, Data, PathStep};
 
 /// The result of a plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

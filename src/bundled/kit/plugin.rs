@@ -5,7 +5,7 @@ use super::{
     Action, DataSource, Ephemeral, Fault, Faults, Function, FunctionError, Object, Resource,
     Settings, Shape, Stop, stored, validate,
 };
-use pravo_state::{Data, ProviderSchema, Schema};
+use pravo_model::{Data, ProviderSchema, Schema};
 use std::collections::BTreeMap;
 
 /// The private data of an object between its import and its next read, as released plugins

@@ -1,8 +1,8 @@
 //! Recorded objects: JSON of any version, read against the current shape.
 
 use super::{Fault, Faults, Object, Shape};
+use pravo_model::PathStep;
 use pravo_proto::json;
-use pravo_state::PathStep;
 use serde_json::Value;
 
 /// Reads a recorded object. Attributes that the shape does not have are dropped, missing ones are

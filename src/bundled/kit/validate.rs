@@ -1,7 +1,7 @@
 //! Validation: whether a configuration, which may hold unknown values, fits a shape.
 
 use super::{Check, Fault, Faults, Field, Object, Presence, Shape};
-use pravo_state::{AttributePath, Data, PathStep};
+use pravo_model::{AttributePath, Data, PathStep};
 
 /// Returns every problem with the configuration of a type.
 pub fn validate(name: &str, shape: &Shape, config: &Object) -> Faults {

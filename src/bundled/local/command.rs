@@ -2,7 +2,7 @@
 //! and as an action.
 
 use crate::kit::{Action, DataSource, Ephemeral, Fault, Faults, Field, Object, Presence, Shape};
-use pravo_state::Data;
+use pravo_model::Data;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;

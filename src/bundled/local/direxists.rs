@@ -1,8 +1,8 @@
 //! The function `direxists`: whether there is a directory.
 
 use crate::kit::{Function, FunctionError};
-use pravo_state::schema::{Function as Signature, Parameter};
-use pravo_state::{Data, Type};
+use pravo_model::schema::{Function as Signature, Parameter};
+use pravo_model::{Data, Type};
 use std::io::ErrorKind;
 
 /// The function.

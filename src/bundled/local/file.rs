@@ -3,7 +3,7 @@
 use super::digest;
 use crate::encoding::from_base64;
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Resource, Shape};
-use pravo_state::Data;
+use pravo_model::Data;
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};

@@ -6,7 +6,7 @@ use crate::keepers::keepers_field;
 use crate::kit::{Faults, Field, Object, Presence, Resource, Shape};
 use crate::secure;
 use num_bigint::BigUint;
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// The type's behaviour.
 pub(super) struct Id;

@@ -5,7 +5,7 @@ use super::go_rand::Source;
 use crate::keepers::keepers_field;
 use crate::kit::{Fault, Faults, Field, Object, Presence, Resource, Shape};
 use crate::secure::Draws;
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// The type's behaviour.
 pub(super) struct Integer;

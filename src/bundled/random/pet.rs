@@ -4,7 +4,7 @@ use crate::keepers::keepers_field;
 use crate::kit::{Fault, Faults, Field, Object, Presence, Resource, Shape};
 use crate::secure::Draws;
 use petname::Petnames;
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// Animals that the released plugin knows and the word list does not have.
 const MORE_NAMES: [&str; 3] = ["cockatoo", "peacock", "woodcock"];

@@ -4,7 +4,7 @@ use super::count;
 use crate::keepers::keepers_field;
 use crate::kit::{Change, Check, Fault, Field, Modifier, Object, Presence};
 use crate::secure::Draws;
-use pravo_state::Data;
+use pravo_model::Data;
 
 const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const LOWER: &str = "abcdefghijklmnopqrstuvwxyz";

@@ -3,10 +3,10 @@
 use super::wire::{capabilities, data, data_of_type, diagnostics, sent};
 use crate::kit::plugin::validate_config;
 use crate::kit::{Fault, Faults, Plugin, Shape};
+use pravo_model::Data;
 use pravo_proto::diagnostic::path_to_wire;
 use pravo_proto::schema::write_function;
 use pravo_proto::tfplugin6 as wire;
-use pravo_state::Data;
 
 /// Everything wrong with a configuration, as diagnostics.
 pub(super) fn validate(

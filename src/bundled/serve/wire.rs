@@ -1,10 +1,10 @@
 //! Between the messages of the protocol and what a plugin works with.
 
 use crate::kit::{Fault, Faults, Plugin, Severity, Shape};
+use pravo_model::{Data, ProviderSchema, Type};
 use pravo_proto::schema::{self, Capabilities, Offer};
 use pravo_proto::tfplugin6::{self as wire, DynamicValue, diagnostic};
 use pravo_proto::{diagnostic::path_to_wire, tfplugin5, value};
-use pravo_state::{Data, ProviderSchema, Type};
 
 /// The capabilities of every bundled plugin. Most convert no objects of other types, but responding
 /// to that call lets a host say why.

@@ -3,8 +3,8 @@
 use super::duration;
 use super::moment::Moment;
 use crate::kit::{Function, FunctionError};
-use pravo_state::schema::{Function as Signature, Parameter};
-use pravo_state::{Data, Entries, Number, Type};
+use pravo_model::schema::{Function as Signature, Parameter};
+use pravo_model::{Data, Entries, Number, Type};
 
 const MONTHS: [&str; 12] = [
     "January",

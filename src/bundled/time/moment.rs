@@ -3,7 +3,7 @@
 
 use crate::kit::Fault;
 use jiff::Timestamp;
-use pravo_state::Data;
+use pravo_model::Data;
 use std::fmt;
 
 const DAY: i64 = 86_400;

@@ -4,7 +4,7 @@ use super::moment::Moment;
 use super::parts::{self, time_field};
 use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{Draft, Fault, Faults, Field, Object, Presence, Resource, Shape};
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 
 /// The attributes that say how much later, in the order of an import's identifier.
 const OFFSETS: [&str; 6] = [

@@ -2,7 +2,7 @@
 
 use super::moment::Moment;
 use crate::kit::{Check, Draft, Fault, Field, Object, Presence};
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// The names of the parts.
 const PARTS: [&str; 7] = ["year", "month", "day", "hour", "minute", "second", "unix"];

@@ -6,7 +6,7 @@ use super::{bad_id, parts_of_id, triggers};
 use crate::kit::{
     Change, Check, Draft, Fault, Faults, Field, Modifier, Object, Presence, Resource, Shape,
 };
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 
 /// The attributes that say when, the numbers in the order of an import's identifier.
 const ROTATIONS: [&str; 6] = [

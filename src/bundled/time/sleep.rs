@@ -3,7 +3,7 @@
 use super::moment::Moment;
 use super::{bad_id, duration, parts_of_id, triggers};
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Resource, Shape, Stop};
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 use std::time::Duration;
 
 const DURATIONS: &[&str] = &["create_duration", "destroy_duration"];

@@ -4,7 +4,7 @@ use super::moment::Moment;
 use super::parts::{self, time_field};
 use super::{bad_id, triggers};
 use crate::kit::{Draft, Faults, Field, Object, Presence, Resource, Shape};
-use pravo_state::{Data, Entries};
+use pravo_model::{Data, Entries};
 
 /// The behaviour.
 pub(super) struct Static;

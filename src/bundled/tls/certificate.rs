@@ -5,7 +5,7 @@ use super::{armour, fetch, name, times};
 use crate::encoding::hex;
 use crate::kit::{Check, DataSource, Fault, Faults, Field, Object, Presence, Shape};
 use num_bigint::BigInt;
-use pravo_state::{Data, Type};
+use pravo_model::{Data, Type};
 use sha1::{Digest, Sha1};
 use x509_cert::Certificate;
 use x509_cert::der::Decode;

@@ -2,7 +2,7 @@
 
 use super::proxy::Proxy;
 use crate::kit::{Fault, Object};
-use pravo_state::Data;
+use pravo_model::Data;
 use reqwest::Method;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};

@@ -6,7 +6,7 @@ use crate::kit::{Fault, Object};
 use crate::secure;
 use jiff::Timestamp;
 use num_bigint::BigUint;
-use pravo_state::Data;
+use pravo_model::Data;
 use sha1::{Digest, Sha1};
 use x509_cert::TbsCertificate;
 use x509_cert::certificate::{Certificate, Version};

@@ -3,7 +3,7 @@
 use super::key::not_made;
 use crate::encoding::hex;
 use crate::kit::{Fault, Field, Object, Presence};
-use pravo_state::Data;
+use pravo_model::Data;
 use x509_cert::attr::AttributeTypeAndValue;
 use x509_cert::der::asn1::{Any, ObjectIdentifier, SetOfVec};
 use x509_cert::der::{Encode, Tag, Tagged};

@@ -2,7 +2,7 @@
 
 use super::fetch::authority;
 use crate::kit::{Check, Fault, Faults, Field, Object, Presence, Settings, Shape};
-use pravo_state::Data;
+use pravo_model::Data;
 use std::sync::{Arc, PoisonError, RwLock};
 
 /// The configured proxy; copies are the same one.

@@ -3,7 +3,7 @@
 use super::{times, uses};
 use crate::kit::{Check, Draft, Field, Object, Presence};
 use jiff::Timestamp;
-use pravo_state::{AttributePath, Data};
+use pravo_model::{AttributePath, Data};
 
 /// The attributes.
 pub(super) fn fields() -> Vec<Field> {

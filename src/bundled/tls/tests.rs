@@ -3,7 +3,7 @@
 use super::*;
 use crate::kit::{Object, Resource};
 use jiff::{SignedDuration, Timestamp};
-use pravo_state::Data;
+use pravo_model::Data;
 use x509_cert::TbsCertificate;
 use x509_cert::ext::pkix::{AuthorityKeyIdentifier, BasicConstraints, SubjectKeyIdentifier};
 

@@ -2,7 +2,7 @@
 
 use super::key::not_made;
 use crate::kit::{Check, Fault, Field, Object, Presence};
-use pravo_state::Data;
+use pravo_model::Data;
 use x509_cert::der::asn1::ObjectIdentifier;
 use x509_cert::der::flagset::FlagSet;
 use x509_cert::ext::pkix::{ExtendedKeyUsage, KeyUsage, KeyUsages};

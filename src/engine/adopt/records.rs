@@ -9,11 +9,11 @@ use crate::schemas::Schemas;
 use crate::state::exchange::record_of;
 use pravo_actors::Secrets;
 use pravo_adopt::{Instances, Job, full_source, has_block, has_import, is_forgotten, left_file};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, AttributePath, Mode, OutputChanges, Record, Step};
 use pravo_plan::decide::value_at;
 use pravo_spec::generate::Category;
 use pravo_spec::{NodeDecl, Specification};
-use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, AttributePath, Mode, OutputChanges, Record, Step};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
@@ -182,7 +182,7 @@ fn lost_marks(
     };
     let block = (job.schemas)(&record.origin.provider, category, &name.kind)?;
     let object = record.attributes.data(&block.implied_type()).ok()?;
-    let mut ours = pravo_state::sensitive(&block, &object);
+    let mut ours = pravo_model::sensitive(&block, &object);
     ours.extend(specification.sensitive_inputs(&address).paths);
 
     // Terraform may mark a whole set or map where pravo marks the secret in it.

@@ -2,9 +2,9 @@
 
 use super::render::{REQUIRED, Shape, fields};
 use super::{Category, SchemaEntry, inner_block};
+use pravo_model::{Block, Nesting, Type};
 use pravo_render::text::label;
 use pravo_spec::generate::package_name;
-use pravo_state::{Block, Nesting, Type};
 
 /// Returns a field with its type.
 pub(super) fn line(name: &str, shape: Shape<'_>) -> String {

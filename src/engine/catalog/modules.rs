@@ -4,8 +4,8 @@
 use super::{Category, SchemaEntry};
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::{Attribute, AttributeKind, Block};
 use pravo_spec::modules::Source;
-use pravo_state::{Attribute, AttributeKind, Block};
 use pravo_terraform::Parameter;
 
 pub(super) fn entry(source: &Source) -> SchemaEntry {

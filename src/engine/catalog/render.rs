@@ -1,9 +1,9 @@
 //! Renders the result of looking up a type: its attributes, and a skeleton.
 
 use super::{Category, Found, SchemaEntry, cue, terraform};
-use pravo_state::diagnostic::with_version;
-use pravo_state::text::one_line;
-use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Syntax, Type};
+use pravo_model::diagnostic::with_version;
+use pravo_model::text::one_line;
+use pravo_model::{Attribute, AttributeKind, Block, NestedBlock, Nesting, Syntax, Type};
 use serde_json::{Value, json};
 
 pub(super) const REQUIRED: &str = "required";

@@ -2,8 +2,8 @@
 
 use super::render::{REQUIRED, Shape, fields};
 use super::{Category, SchemaEntry, inner_block};
-use pravo_state::text::one_line;
-use pravo_state::{Block, Nesting, Type};
+use pravo_model::text::one_line;
+use pravo_model::{Block, Nesting, Type};
 
 /// The fields of an object or a block, which are shown only when their path is looked up.
 const FOLDED: &str = "{…}";

@@ -1,9 +1,9 @@
 //! Tells the messages of an operation how to write addresses, and the commands that they suggest.
 
 use super::Context;
+use pravo_model::diagnostic::shell_word;
+use pravo_model::{Commands, Spelling};
 use pravo_spec::generate::generated_sources;
-use pravo_state::diagnostic::shell_word;
-use pravo_state::{Commands, Spelling};
 use pravo_terraform::Assignment;
 
 impl Context {

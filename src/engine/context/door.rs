@@ -5,7 +5,7 @@
 
 use super::Context;
 use crate::error::Error;
-use pravo_state::policy::{Demand, Role};
+use pravo_model::policy::{Demand, Role};
 
 /// A command that changes records, outputs or locks without a plan.
 #[derive(Clone, Copy, PartialEq, Eq)]

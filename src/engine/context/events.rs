@@ -2,7 +2,7 @@
 
 use super::Context;
 use crate::platform;
-use pravo_state::{Diagnostic, Event, Severity};
+use pravo_model::{Diagnostic, Event, Severity};
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Instant;
 

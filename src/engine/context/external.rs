@@ -3,8 +3,8 @@
 use super::{Context, Upstream};
 use crate::kind::folder::{local_file, server};
 use crate::platform;
+use pravo_model::{BucketLocation, Meta, OutputNames, Outputs, Published, StateLocation};
 use pravo_spec::{ExternalValues, RemoteRead};
-use pravo_state::{BucketLocation, Meta, OutputNames, Outputs, Published, StateLocation};
 use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
 use std::env::VarError;
 use std::sync::Arc;

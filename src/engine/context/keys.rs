@@ -3,8 +3,8 @@
 use super::{Context, seen};
 use crate::error::Error;
 use crate::platform;
+use pravo_model::StateLocation;
 use pravo_seal::{Access, Identity, READERS_FILE, Readers, Sealed, file};
-use pravo_state::StateLocation;
 use pravo_store::State;
 use std::fs::{self, DirBuilder};
 use std::io::{self, ErrorKind, Write};

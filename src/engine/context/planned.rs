@@ -6,10 +6,10 @@
 use super::{Context, StateId, Unreadable, Upstream};
 use crate::kind::folder::remote_state;
 use crate::platform::git::Bases;
+use pravo_model::json::type_to_json;
+use pravo_model::{Data, Published};
 use pravo_plan::ChangedOutput;
 use pravo_spec::RemoteRead;
-use pravo_state::json::type_to_json;
-use pravo_state::{Data, Published};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ pub(crate) struct NextOutput {
     /// True if the recorded or the planned value is sensitive.
     pub(crate) is_sensitive: bool,
     /// The planned type, which only a folder reads.
-    pub(crate) kind: Option<pravo_state::Type>,
+    pub(crate) kind: Option<pravo_model::Type>,
     pub(crate) origin: ChangedOutput,
 }
 

@@ -2,8 +2,8 @@
 
 use super::Context;
 use super::keys::{beside, read};
+use pravo_model::{StateLocation, hash, json};
 use pravo_seal::{Sealed, Seen};
-use pravo_state::{StateLocation, hash, json};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};

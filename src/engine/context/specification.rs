@@ -7,13 +7,13 @@ use super::Context;
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::platform;
+use pravo_model::Diagnostic;
 use pravo_plan::saved::Inputs;
 use pravo_spec::settings::Part;
 use pravo_spec::{
     Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
     Specification, root_package,
 };
-use pravo_state::Diagnostic;
 use std::sync::Arc;
 
 impl Context {

@@ -2,8 +2,8 @@
 
 use super::Context;
 use crate::platform::real_path;
-use pravo_state::meta::Cloud;
-use pravo_state::{BucketLocation, StateLocation};
+use pravo_model::meta::Cloud;
+use pravo_model::{BucketLocation, StateLocation};
 use std::path::Path;
 
 /// The domains of the clouds' own endpoints, which all lead to the same buckets.
@@ -32,7 +32,7 @@ impl StateId {
         } else {
             self.path.clone()
         };
-        pravo_state::hash::sha256_hex(place.as_bytes())
+        pravo_model::hash::sha256_hex(place.as_bytes())
     }
 }
 

@@ -3,8 +3,8 @@
 use super::Context;
 use super::external::{Unreadable, wait};
 use super::keys::read;
+use pravo_model::StateLocation;
 use pravo_seal::{Access, READERS_FILE, Readers, Sealed};
-use pravo_state::StateLocation;
 use pravo_store::State;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

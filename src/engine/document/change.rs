@@ -1,11 +1,11 @@
 //! One change of a plan, as the library shows it.
 
 use super::{TextOptions, texts};
+use pravo_model::{Address, Mode, Spelling, TransactionId};
 use pravo_plan::Action;
 use pravo_plan::document::{Secrets, object};
 use pravo_plan::reason::sentences;
 use pravo_render::plan::PlanKind;
-use pravo_state::{Address, Mode, Spelling, TransactionId};
 use serde_json::Value;
 
 /// The planned change of one resource or data source.

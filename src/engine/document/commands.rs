@@ -1,7 +1,7 @@
 //! The commands that act on a stored plan.
 
-use pravo_state::Address;
-use pravo_state::diagnostic::shell_word;
+use pravo_model::Address;
+use pravo_model::diagnostic::shell_word;
 use pravo_store::plans::Summary;
 use std::collections::BTreeSet;
 

@@ -2,9 +2,9 @@
 
 use super::Verdict;
 use super::commands::{apply_command, command, only_command};
-use pravo_state::policy::{Approved, Demand, Role};
-use pravo_state::transaction::Commit;
-use pravo_state::{Address, Time};
+use pravo_model::policy::{Approved, Demand, Role};
+use pravo_model::transaction::Commit;
+use pravo_model::{Address, Time};
 use pravo_store::plans::{Counts, PlanStatus, Progress, Summary};
 use serde::Serialize;
 use serde_json::{Value, json};

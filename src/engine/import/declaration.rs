@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::{Address, AttributePath, Block, Data};
 use pravo_plan::written;
 use pravo_render::text;
-use pravo_state::{Address, AttributePath, Block, Data};
 use std::fs::File;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -73,7 +73,7 @@ fn text(
     }
     out.push_str(&format!(
         "{} {}\n",
-        pravo_state::syntax::cue_labels(address),
+        pravo_model::syntax::cue_labels(address),
         text::value(config)
     ));
     pravo_spec::formatted(&out)

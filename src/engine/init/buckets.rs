@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use pravo_install::modules::{Buckets, Receiver};
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use pravo_store::ObjectStore;
 use std::fmt;
 

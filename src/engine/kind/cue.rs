@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::{surroundings, validate};
+use pravo_model::{Diagnostic, Severity, Syntax};
 use pravo_plan::Plan;
 use pravo_render::terraform_json::Surroundings;
 use pravo_spec::settings::Part;
@@ -15,7 +16,6 @@ use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE};
 use pravo_spec::{
     CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
 };
-use pravo_state::{Diagnostic, Severity, Syntax};
 use pravo_store::State;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

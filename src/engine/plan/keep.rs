@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::stored::{Draft, PlanStore};
-use pravo_state::Event;
+use pravo_model::Event;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

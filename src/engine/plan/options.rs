@@ -4,9 +4,9 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use pravo_actors::{Goal, Options, Trunk, Writes};
+use pravo_model::Address;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
-use pravo_state::Address;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -5,8 +5,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::retry;
-use pravo_state::Event;
-use pravo_state::transaction::short_hash;
+use pravo_model::Event;
+use pravo_model::transaction::short_hash;
 use std::time::{Duration, Instant};
 
 const PAUSE: Duration = Duration::from_secs(1);

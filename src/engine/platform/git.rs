@@ -11,8 +11,8 @@ pub(crate) use range::{Edit, EditKind, Range, Step};
 pub(crate) use snapshot::Snapshot;
 
 use super::Platform;
-use pravo_state::Time;
-use pravo_state::transaction::Commit;
+use pravo_model::Time;
+use pravo_model::transaction::Commit;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fmt;

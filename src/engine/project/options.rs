@@ -1,7 +1,7 @@
 //! The options that all operations on a project share.
 
 use pravo_actors::LogMask;
-use pravo_state::Event;
+use pravo_model::Event;
 use pravo_terraform::Assignment;
 use std::ffi::OsString;
 use std::fmt;

@@ -6,9 +6,9 @@ use crate::error::Error;
 use crate::plan::Planned;
 use crate::search::readers::AtRisk;
 use pravo_actors::Skipped;
+use pravo_model::meta::StatesRead;
+use pravo_model::{Diagnostic, Mode, OutputNames};
 use pravo_plan::{Action, Change};
-use pravo_state::meta::StatesRead;
-use pravo_state::{Diagnostic, Mode, OutputNames};
 
 /// The facts about the past of a root that its preview has found.
 #[derive(Default)]

@@ -5,9 +5,9 @@
 use crate::error::Error;
 use crate::plan::Planned;
 use pravo_actors::codes;
+use pravo_model::{Block, Commands, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::{Block, Commands, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 

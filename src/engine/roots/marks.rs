@@ -11,8 +11,8 @@ use crate::kind::{Access, Variables};
 use crate::plan::Planned;
 use crate::search::schedule::{self, Edges, Ending};
 use pravo_actors::{PreviewedTurn, codes};
-use pravo_state::policy::Rules;
-use pravo_state::{Commands, Diagnostic, StateLocation};
+use pravo_model::policy::Rules;
+use pravo_model::{Commands, Diagnostic, StateLocation};
 use pravo_store::{Locker, State};
 
 /// The facts about a root that its mark needs, and that its preview has found.

@@ -6,9 +6,9 @@ use crate::context::{Next, NextOutput, NextOutputs};
 use crate::error::Error;
 use crate::plan::Planned;
 use crate::why::{Explanation, explain};
+use pravo_model::{Address, Data, Published};
 use pravo_plan::{ChangedOutput, Plan, Reason};
 use pravo_spec::ExternalValues;
-use pravo_state::{Address, Data, Published};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The changed outputs of other roots that reach each change and each output of a plan.

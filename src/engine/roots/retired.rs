@@ -11,7 +11,7 @@ use crate::platform::real_path;
 use crate::run::find_history;
 use crate::search::{self, relative};
 use pravo_actors::Skipped;
-use pravo_state::{Mode, StateLocation};
+use pravo_model::{Mode, StateLocation};
 use std::collections::BTreeMap;
 use std::path::Path;
 

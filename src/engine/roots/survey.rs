@@ -5,8 +5,8 @@ use crate::context::{Context, StateId};
 use crate::error::Error;
 use crate::search::Reads;
 use crate::search::schedule::{self, Edges};
+use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::Settings;
-use pravo_state::{Diagnostic, StateLocation};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Stands for any workspace in the path of a state. No workspace can have this name.

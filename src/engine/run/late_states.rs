@@ -6,9 +6,9 @@
 use crate::context::{Context, Upstream};
 use crate::error::Error;
 use pravo_actors::Installed;
+use pravo_model::{Address, Data, Schema};
 use pravo_plan::Plan;
 use pravo_spec::{Specified, fill_nodes};
-use pravo_state::{Address, Data, Schema};
 use pravo_store::Records;
 use std::collections::{BTreeMap, HashMap};
 

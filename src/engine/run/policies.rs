@@ -13,9 +13,9 @@ use crate::document::{Verdict, text_of};
 use crate::error::Error;
 use crate::validate::rule_warnings;
 use pravo_actors::{ApplyOptions, PolicyChecker, Session, codes};
+use pravo_model::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
+use pravo_model::{Address, Diagnostic, Event};
 use pravo_plan::{Change, Plan};
-use pravo_state::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
-use pravo_state::{Address, Diagnostic, Event};
 use std::path::PathBuf;
 use std::sync::Arc;
 

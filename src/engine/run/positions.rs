@@ -3,8 +3,8 @@
 //! Terraform's users expect a file and a line in every error. The actors know only the addresses.
 
 use pravo_actors::RunError;
+use pravo_model::{Address, Diagnostic, Event, Position, Severity};
 use pravo_spec::{Declarations, NodeDecl};
-use pravo_state::{Address, Diagnostic, Event, Position, Severity};
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 

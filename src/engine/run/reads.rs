@@ -5,7 +5,7 @@
 //! it has brought the whole root up to date.
 
 use super::Run;
-use pravo_state::meta::StatesRead;
+use pravo_model::meta::StatesRead;
 
 impl Run {
     /// Returns the reads that the state had when the run began.

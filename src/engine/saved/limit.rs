@@ -12,9 +12,9 @@ use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{PreviewedTurn, beyond_saved_plan, codes};
+use pravo_model::Event;
 use pravo_plan::saved::{Saved, Selection};
 use pravo_plan::{Plan, Reason};
-use pravo_state::Event;
 use std::sync::Arc;
 use std::time::Duration;
 

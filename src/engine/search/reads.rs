@@ -3,8 +3,8 @@
 use crate::context::{Context, StateId, Upstream};
 use crate::error::Error;
 use crate::project::Project;
+use pravo_model::OutputNames;
 use pravo_spec::RemoteRead;
-use pravo_state::OutputNames;
 use std::collections::BTreeMap;
 
 /// The states of other roots that one root reads.

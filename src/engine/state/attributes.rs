@@ -1,7 +1,7 @@
 //! Decides which recorded attributes may be shown.
 
 use crate::schemas::Schemas;
-use pravo_state::{Attribute, AttributeKind, AttributePath, Block, PathStep, Record, Type, json};
+use pravo_model::{Attribute, AttributeKind, AttributePath, Block, PathStep, Record, Type, json};
 use std::collections::BTreeSet;
 
 /// Returns the attributes of a record, with dynamic values as plain values instead of the stored

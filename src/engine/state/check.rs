@@ -3,7 +3,7 @@
 use super::StateEditor;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_state::StateLocation;
+use pravo_model::StateLocation;
 use pravo_store::conformance;
 use uuid::Uuid;
 

@@ -5,8 +5,8 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, Door};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
-use pravo_state::meta::TakeOver;
-use pravo_state::{Standing, StateLocation};
+use pravo_model::meta::TakeOver;
+use pravo_model::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
 use std::path::{Path, PathBuf};
 

@@ -9,11 +9,11 @@ use crate::kind::folder::lock::refuse_if_locked;
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::tfstate::{self, Restored, Whole};
+use pravo_model::hash::sha256_hex;
+use pravo_model::meta::TakeOver;
+use pravo_model::terraform::{LockInfo, Stamp};
+use pravo_model::{TransactionId, json};
 use pravo_spec::terraform::Tfstate;
-use pravo_state::hash::sha256_hex;
-use pravo_state::meta::TakeOver;
-use pravo_state::terraform::{LockInfo, Stamp};
-use pravo_state::{TransactionId, json};
 use pravo_store::State;
 use std::collections::HashMap;
 

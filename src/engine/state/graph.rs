@@ -3,8 +3,8 @@
 use super::{State, no_record};
 use crate::error::Error;
 use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
+use pravo_model::{Address, Groups, Spelling};
 use pravo_render::text::quote;
-use pravo_state::{Address, Groups, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,7 +3,7 @@
 use super::{Caller, Listing, State, StateEditor};
 use crate::context::{Context, Door};
 use crate::error::Error;
-use pravo_state::{
+use pravo_model::{
     Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
     TransactionId, TransactionKind,
 };
@@ -12,7 +12,7 @@ use pravo_store::{Locker, Released, Unlocked, Versioned};
 /// A lock or a reservation on one resource.
 #[derive(Clone)]
 pub struct Lock {
-    lock: pravo_state::Lock,
+    lock: pravo_model::Lock,
     standing: Standing,
 }
 
@@ -26,7 +26,7 @@ pub struct ReleasedLock {
 }
 
 impl Lock {
-    pub(super) fn new(lock: pravo_state::Lock, standing: Standing) -> Self {
+    pub(super) fn new(lock: pravo_model::Lock, standing: Standing) -> Self {
         Self { lock, standing }
     }
 
@@ -92,7 +92,7 @@ impl State {
 
     pub(super) fn with_standing(
         &self,
-        locks: pravo_store::Listing<Versioned<pravo_state::Lock>>,
+        locks: pravo_store::Listing<Versioned<pravo_model::Lock>>,
     ) -> Listing<Lock> {
         Listing::of(locks, |stored| {
             let standing = self.locker().standing(&stored);

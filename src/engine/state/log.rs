@@ -6,7 +6,7 @@ pub use transaction::{Caller, LoggedChange, Transaction, TransactionStatus};
 
 use super::{Listing, Lock, State};
 use crate::error::Error;
-use pravo_state::{Standing, Status};
+use pravo_model::{Standing, Status};
 use pravo_store::{LogCursor, Versioned};
 use std::collections::HashMap;
 
@@ -126,7 +126,7 @@ impl State {
     fn read_transactions(
         &self,
         ids: &[String],
-        locks: Option<&[Versioned<pravo_state::Lock>]>,
+        locks: Option<&[Versioned<pravo_model::Lock>]>,
     ) -> Result<Listing<Transaction>, Error> {
         let log = self
             .context

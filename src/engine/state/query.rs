@@ -4,8 +4,8 @@ use super::attributes::{Public, plain_attributes};
 use super::{RecordedResource, State};
 use crate::error::Error;
 use crate::schemas::Schemas;
+use pravo_model::{Outputs, Record};
 use pravo_spec::{Given, Showing};
-use pravo_state::{Outputs, Record};
 use pravo_store::Records;
 use serde_json::{Map, Value, json};
 

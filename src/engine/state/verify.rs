@@ -3,7 +3,7 @@
 use super::State;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_state::Address;
+use pravo_model::Address;
 use serde::Serialize;
 
 /// The result of [`State::verify`]. It serialises as `pravo state verify --json`.

@@ -4,10 +4,10 @@
 //! others. So a change belongs to the first actor for whom the job stored it.
 
 use crate::error::Error;
+use pravo_model::policy::Role;
+use pravo_model::{Address, Mode, hash};
 use pravo_plan::{Change, Plan, Reason};
 use pravo_seal::Sealed;
-use pravo_state::policy::Role;
-use pravo_state::{Address, Mode, hash};
 use pravo_store::plans::{AuthoredChange, Authors, ListedPlan, Summary};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

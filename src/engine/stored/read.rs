@@ -2,9 +2,9 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::policy::{Approval, Role};
 use pravo_plan::saved::Saved;
 use pravo_seal::Sealed;
-use pravo_state::policy::{Approval, Role};
 use pravo_store::plans::{Progress, Summary};
 use pravo_store::{Locker, State};
 use std::collections::BTreeMap;

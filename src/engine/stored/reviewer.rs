@@ -7,8 +7,8 @@ use crate::error::Error;
 use crate::run::Checkout;
 use crate::state::Listing;
 use pravo_actors::{PolicyChecker, PolicyResult};
+use pravo_model::policy::{Demand, Policies, Role};
 use pravo_plan::{Plan, PlanMode};
-use pravo_state::policy::{Demand, Policies, Role};
 use pravo_store::Records;
 use pravo_store::plans::{Baseline, PlanStatus, Stored, Summary};
 

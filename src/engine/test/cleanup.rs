@@ -5,10 +5,10 @@ use super::states::Manifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
 use pravo_actors::{ApplyOptions, Goal, Options, Session};
+use pravo_model::mock::is_mock;
+use pravo_model::{Address, Diagnostic, Liveness, Mode};
 use pravo_spec::CachedConfig;
 use pravo_spec::suite::TestPhase;
-use pravo_state::mock::is_mock;
-use pravo_state::{Address, Diagnostic, Liveness, Mode};
 use pravo_store::{Locker, MemoryStore, State};
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 use super::script::{Script, Step};
 use super::states::TestState;
 use super::{FileResult, RunResult, Runner, Status, TestEvent};
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 use pravo_terraform::suite::Recorded;
 use std::collections::BTreeMap;
 use std::ops::Range;

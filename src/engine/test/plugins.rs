@@ -5,9 +5,9 @@ use crate::error::Error;
 use crate::providers::RunPlugins;
 use pravo_actors::plugin::{Mocking, Plugins, Validator};
 use pravo_actors::{FoundPlugins, Installed, Processes};
+use pravo_model::Mode;
+use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_spec::{CachedConfig, Specified};
-use pravo_state::Mode;
-use pravo_state::mock::{BUILT_IN, is_mock};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -3,9 +3,9 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::run::Run;
+use pravo_model::Diagnostic;
 use pravo_plan::Plan;
 use pravo_spec::LoadOptions;
-use pravo_state::Diagnostic;
 use pravo_terraform::evaluation::Verdict;
 use pravo_terraform::suite::{PlanOptions, Recorded};
 use std::collections::BTreeSet;

@@ -8,13 +8,13 @@ use super::script::{Prepared, Script};
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git;
-use pravo_spec::CachedConfig;
-use pravo_state::hash::sha256_hex;
-use pravo_state::meta::Cloud;
-use pravo_state::mock::is_mock;
-use pravo_state::{
+use pravo_model::hash::sha256_hex;
+use pravo_model::meta::Cloud;
+use pravo_model::mock::is_mock;
+use pravo_model::{
     Address, BucketLocation, Holder, Lock, Mode, StateLocation, TransactionId, json,
 };
+use pravo_spec::CachedConfig;
 use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, Written};
 use pravo_terraform::is_configuration_file;
 use pravo_terraform::suite::Recorded;

@@ -2,12 +2,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use pravo_state::meta::Dialect;
-use pravo_state::record::{Attributes, Opaque};
-use pravo_state::terraform::{
+use pravo_model::meta::Dialect;
+use pravo_model::record::{Attributes, Opaque};
+use pravo_model::terraform::{
     InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names, valid_label,
 };
-use pravo_state::{AttributePath, Commands, Mode, Outputs, PathStep, Record, Step};
+use pravo_model::{AttributePath, Commands, Mode, Outputs, PathStep, Record, Step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! Finds the declared resource that each instance of a state file belongs to.
 
 use super::{Instance, Tfstate};
-use pravo_state::{Address, Record, Step};
+use pravo_model::{Address, Record, Step};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 
@@ -184,7 +184,7 @@ fn pair<'a>(
 
 fn is_same_provider(recorded: &str, declared: &str) -> bool {
     fn short(source: &str) -> &str {
-        pravo_state::terraform::public_name(source).unwrap_or(source)
+        pravo_model::terraform::public_name(source).unwrap_or(source)
     }
     // Old files have the name alone, or "-" for the namespace.
     let recorded = short(recorded);

@@ -3,7 +3,7 @@
 //! No schema is at hand during a take-over, so the search goes by text. The first apply marks each
 //! record again, by the flow of values.
 
-use pravo_state::{AttributePath, PathStep, Record};
+use pravo_model::{AttributePath, PathStep, Record};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -2,11 +2,11 @@
 //! address, declared or not, with its provider and its dependencies.
 
 use super::{File, Tfstate, check_format, path, repeats, unreadable};
+use pravo_model::hash::sha256_hex;
+use pravo_model::meta::Dialect;
+use pravo_model::terraform::{ProviderName, Stamp, TAKEN_OVER, source};
+use pravo_model::{Address, Mode, Outputs, Record};
 use pravo_plan::decide::same;
-use pravo_state::hash::sha256_hex;
-use pravo_state::meta::Dialect;
-use pravo_state::terraform::{ProviderName, Stamp, TAKEN_OVER, source};
-use pravo_state::{Address, Mode, Outputs, Record};
 use pravo_store::TakenOver;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -2,8 +2,8 @@
 
 use crate::archive::{LIMITS, plain_name, store};
 use percent_encoding::percent_decode_str;
-use pravo_state::meta::{Cloud, is_bucket_name, is_plain_name};
-use pravo_state::{BucketLocation, StaticKeys};
+use pravo_model::meta::{Cloud, is_bucket_name, is_plain_name};
+use pravo_model::{BucketLocation, StaticKeys};
 use std::collections::HashMap;
 use std::fmt;
 use std::path::Path;

@@ -1,8 +1,8 @@
 //! Parses the `source` of a module.
 
 use crate::archive::plain_name;
+use pravo_model::meta::Cloud;
 use pravo_provider::Source as Provider;
-use pravo_state::meta::Cloud;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::fmt;

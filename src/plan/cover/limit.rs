@@ -6,7 +6,7 @@
 use super::{covers_loss, is_work, keeps_all_known, loses_object};
 use crate::saved::Saved;
 use crate::{Action, Change, Plan};
-use pravo_state::{Data, Mode};
+use pravo_model::{Data, Mode};
 use std::collections::HashMap;
 
 /// Returns a sentence for each thing that a plan does beyond a saved plan. Policies are left out.

@@ -9,7 +9,7 @@
 //!
 //! Read next: `actors/planner/gate.rs`.
 
-use pravo_state::{Address, Record, RecordedLifecycle, Spelling, Syntax, Term};
+use pravo_model::{Address, Record, RecordedLifecycle, Spelling, Syntax, Term};
 
 /// Decides what happens to an object that would be destroyed. The first rule that fits wins.
 pub fn decide(request: &Request<'_>) -> DestroyDecision {

@@ -4,7 +4,7 @@
 //! password is the word `none`.
 
 use super::differing;
-use pravo_state::{Attributes, Block, Data, Record, json};
+use pravo_model::{Attributes, Block, Data, Record, json};
 use serde_json::Value;
 
 /// Returns a key that is equal for two records of one type if they hold the same object.

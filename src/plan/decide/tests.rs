@@ -3,8 +3,8 @@
 use super::{decide, differing, forcing_paths};
 use crate::schema_for_tests::{block, list, object, text};
 use crate::{Action, Path, PathStep};
-use pravo_state::Data;
-use pravo_state::schema::Block;
+use pravo_model::Data;
+use pravo_model::schema::Block;
 
 fn schema() -> Block {
     block(

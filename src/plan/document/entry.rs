@@ -3,9 +3,9 @@
 use super::{Secrets, object};
 use crate::reason::sentences;
 use crate::{Action, Change, LeftAlone, Order, Reason, UsedEphemeral};
-use pravo_state::command::PlannedCommand;
-use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Spelling, TransactionId};
+use pravo_model::command::PlannedCommand;
+use pravo_model::transaction::Authorship;
+use pravo_model::{Address, Spelling, TransactionId};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::ops::Not;

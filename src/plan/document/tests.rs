@@ -2,8 +2,8 @@
 
 use super::{Shown, document, text};
 use crate::*;
-use pravo_state::schema::Block;
-use pravo_state::{Address, Data};
+use pravo_model::schema::Block;
+use pravo_model::{Address, Data};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ fn plan() -> Plan {
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {
-            syntax: pravo_state::Syntax::Cue,
+            syntax: pravo_model::Syntax::Cue,
             user: None,
             host: None,
             created: "2026-01-01T00:00:00Z".into(),
@@ -155,7 +155,7 @@ fn nodes_left_alone_are_shown_on_demand_in_the_order_of_the_specification() {
 
 #[test]
 fn digits_of_numbers_survive() {
-    let number = pravo_state::Number::parse("123456789012345678901234567890.5").unwrap();
+    let number = pravo_model::Number::parse("123456789012345678901234567890.5").unwrap();
     let value = super::value(&Data::Number(number));
     assert_eq!(value.to_string(), "123456789012345678901234567890.5");
 }

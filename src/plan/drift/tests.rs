@@ -2,8 +2,8 @@
 
 use super::{Found, ReadBack, read_back};
 use crate::schema_for_tests::{block, object, text};
-use pravo_state::schema::Schema;
-use pravo_state::{Address, Attributes, Data, Mode, Record, Time, TransactionId};
+use pravo_model::schema::Schema;
+use pravo_model::{Address, Attributes, Data, Mode, Record, Time, TransactionId};
 
 fn schema() -> Schema {
     Schema {
@@ -31,7 +31,7 @@ fn read(record: &Record, object: Data) -> Record {
         found: Found::classify(record, &recorded, &object),
         object: &object,
         private: b"p",
-        provider_config: &pravo_state::ProviderConfig {
+        provider_config: &pravo_model::ProviderConfig {
             digest: Some("d".into()),
             secrets: None,
         },

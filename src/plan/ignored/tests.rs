@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
-use pravo_state::schema::{Nesting, Type};
+use pravo_model::schema::{Nesting, Type};
 
 fn schema() -> Block {
     let map = AttributeKind::Value(Type::Map(Box::new(Type::String)));

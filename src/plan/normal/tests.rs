@@ -2,8 +2,8 @@
 
 use super::{canonical, without_write_only};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
-use pravo_state::Data;
-use pravo_state::schema::{AttributeKind, Nesting, Type};
+use pravo_model::Data;
+use pravo_model::schema::{AttributeKind, Nesting, Type};
 
 #[test]
 fn sets_are_sorted_and_have_each_element_once() {

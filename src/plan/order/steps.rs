@@ -3,7 +3,7 @@
 use super::groups::{Barrier, barriers};
 use super::through::through;
 use super::{Edges, Graph, closure, components, sorted};
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::HashMap;
 
 /// The kind of work that an apply does for a node.

@@ -1,6 +1,6 @@
 //! Finds successors: objects that are destroyed at one address and created again at another.
 
-use pravo_state::{Address, Step};
+use pravo_model::{Address, Step};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// The type and configuration of an object. Two objects that agree in them may be the same file,

@@ -1,7 +1,7 @@
 //! Tests for the order of an apply.
 
 use super::{Graph, Making, ObjectChange, Order, Step, StepKind, Task, apply_order, successors};
-use pravo_state::Address;
+use pravo_model::Address;
 use proptest::prelude::*;
 
 fn address(text: &str) -> Address {

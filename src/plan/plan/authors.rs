@@ -4,9 +4,9 @@
 
 use super::Plan;
 use crate::{Action, Change};
-use pravo_state::policy::Policies;
-use pravo_state::transaction::Authorship;
-use pravo_state::{Address, Spelling, Time, TransactionId};
+use pravo_model::policy::Policies;
+use pravo_model::transaction::Authorship;
+use pravo_model::{Address, Spelling, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

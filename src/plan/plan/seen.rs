@@ -1,6 +1,6 @@
 //! Records how far the other jobs on a state had got when a plan was made.
 
-use pravo_state::{Newest, TransactionId};
+use pravo_model::{Newest, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

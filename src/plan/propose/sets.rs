@@ -5,8 +5,8 @@
 //! that the configuration decides.
 
 use super::{inside, is_left_to_provider};
-use pravo_state::Data;
-use pravo_state::schema::{Attribute, AttributeKind, Members, Nesting};
+use pravo_model::Data;
+use pravo_model::schema::{Attribute, AttributeKind, Members, Nesting};
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 

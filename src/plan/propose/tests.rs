@@ -2,11 +2,11 @@
 
 use super::{PriorSet, empty_value, inherit_each, proposed_new};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
-use pravo_state::Data;
-use pravo_state::schema::{AttributeKind, Block, Members, Nesting, Type};
+use pravo_model::Data;
+use pravo_model::schema::{AttributeKind, Block, Members, Nesting, Type};
 use std::cell::Cell;
 
-fn kinds() -> Vec<pravo_state::schema::Attribute> {
+fn kinds() -> Vec<pravo_model::schema::Attribute> {
     vec![
         text("both", "oc"),
         text("computed", "c"),

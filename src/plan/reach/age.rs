@@ -1,6 +1,6 @@
 //! The age at which a record is read again.
 
-use pravo_state::{Name, Time};
+use pravo_model::{Name, Time};
 use std::time::Duration;
 
 /// The refresh age: the maximum age of a record before a plan that uses it reads the object again.

@@ -2,7 +2,7 @@
 
 use super::{Age, Look, Present, ReadCause, causes, fits, not_read, read_cause};
 use crate::{Reason, Refresh};
-use pravo_state::{
+use pravo_model::{
     Address, Host, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
 };
 use std::time::Duration;
@@ -201,7 +201,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         (Some(Some("d2")), forced.clone()),
         (Some(None), forced),
     ] {
-        let config = now.map(|digest| pravo_state::ProviderConfig {
+        let config = now.map(|digest| pravo_model::ProviderConfig {
             digest: digest.map(str::to_owned),
             secrets: None,
         });
@@ -249,7 +249,7 @@ fn what_was_asked_for_decides_before_the_age() {
 fn a_lock_left_by_an_apply_names_it() {
     let lock = Lock {
         addr: address("a"),
-        holder: pravo_state::Holder {
+        holder: pravo_model::Holder {
             user: "alice".into(),
             host: Host::new("ci-1"),
             pid: 1,

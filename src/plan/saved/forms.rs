@@ -3,13 +3,13 @@
 /// Deserialises a value for which null differs from a missing field.
 pub(crate) fn present<'de, D: serde::Deserializer<'de>>(
     from: D,
-) -> Result<Option<pravo_state::Data>, D::Error> {
+) -> Result<Option<pravo_model::Data>, D::Error> {
     serde::Deserialize::deserialize(from).map(Some)
 }
 
 /// Private bytes of a provider, as base64.
 pub(crate) mod bytes {
-    use pravo_state::Opaque;
+    use pravo_model::Opaque;
     use serde::{Deserialize, Deserializer, Serializer};
 
     pub(crate) fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {

@@ -2,7 +2,7 @@
 
 use super::Saved;
 use crate::{PlanProvider, Shown, document};
-use pravo_state::{Address, Revision, TransactionId};
+use pravo_model::{Address, Revision, TransactionId};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;

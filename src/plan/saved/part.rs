@@ -3,7 +3,7 @@
 use super::Saved;
 use crate::uses::Uses;
 use crate::{Action, Change, Plan};
-use pravo_state::{Address, Mode};
+use pravo_model::{Address, Mode};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The changes that the user selected.

@@ -5,7 +5,7 @@
 
 use super::{Part, Saved};
 use crate::Plan;
-use pravo_state::{Address, Holder, Host};
+use pravo_model::{Address, Holder, Host};
 use serde::{Deserialize, Serialize};
 
 /// A part of a plan file that a process has begun to apply.

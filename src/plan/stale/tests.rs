@@ -2,7 +2,7 @@
 
 use super::stale;
 use crate::{Header, Plan, PlanMode, Summary};
-use pravo_state::{Address, Mode, Record, Revision, TransactionId};
+use pravo_model::{Address, Mode, Record, Revision, TransactionId};
 use std::collections::BTreeMap;
 
 fn address(text: &str) -> Address {
@@ -35,7 +35,7 @@ fn plan() -> Plan {
         policies: Vec::new(),
         ephemerals: Vec::new(),
         header: Header {
-            syntax: pravo_state::Syntax::Cue,
+            syntax: pravo_model::Syntax::Cue,
             user: None,
             host: None,
             created: String::new(),

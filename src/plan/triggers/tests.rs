@@ -1,7 +1,7 @@
 //! Literals, and records of earlier releases.
 
 use super::{LastChange, Trigger, TriggerNode, Triggers};
-use pravo_state::{Address, Data, Mode, Record, Time};
+use pravo_model::{Address, Data, Mode, Record, Time};
 
 fn record_of(triggers: &Triggers) -> Record {
     let mut record = Record::new(Address::parse("job").unwrap(), Mode::Managed, "thing");

@@ -2,8 +2,8 @@
 //! provider needs.
 
 use super::{Extent, is_blank, is_named, is_null, only};
-use pravo_state::schema::{Attribute, AttributeKind, Block};
-use pravo_state::{Data, Type, json};
+use pravo_model::schema::{Attribute, AttributeKind, Block};
+use pravo_model::{Data, Type, json};
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::schema_for_tests::{block, list, nested, object, text};
-use pravo_state::schema::Nesting;
+use pravo_model::schema::Nesting;
 
 fn schema() -> Block {
     let secret = Attribute {
@@ -90,7 +90,7 @@ fn a_draft_offers_what_the_provider_would_pick_but_no_identifiers() {
 #[test]
 fn a_document_that_only_a_computed_attribute_holds_becomes_the_required_one() {
     let dynamic = |name, flags| Attribute {
-        kind: AttributeKind::Value(pravo_state::Type::Dynamic),
+        kind: AttributeKind::Value(pravo_model::Type::Dynamic),
         ..text(name, flags)
     };
     let attributes = vec![dynamic("manifest", "r"), dynamic("object", "oc")];
@@ -101,7 +101,7 @@ fn a_document_that_only_a_computed_attribute_holds_becomes_the_required_one() {
     assert_eq!(missing(&schema, &imported), ["manifest"]);
     let draft = Draft::new(&schema, &imported);
     assert!(draft.computed().is_empty() && missing(&schema, &draft.config()).is_empty());
-    let manifest = pravo_state::json::to_plain(draft.config().get("manifest").unwrap()).unwrap();
+    let manifest = pravo_model::json::to_plain(draft.config().get("manifest").unwrap()).unwrap();
     assert_eq!(manifest.to_string(), r#"{"kind":"Job"}"#);
 }
 

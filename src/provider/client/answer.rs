@@ -4,9 +4,9 @@ use super::provider::IdentitySchema;
 use crate::error::CallError;
 use crate::request::Identity;
 use crate::{Client, contract};
+use pravo_model::{Block, Data, Diagnostic, Severity, Type};
 use pravo_proto::tfplugin6 as wire;
 use pravo_proto::{diagnostic, value};
-use pravo_state::{Block, Data, Diagnostic, Severity, Type};
 use std::cmp::Ordering;
 use std::time::{Duration, SystemTime};
 use wire::attribute_path::step::Selector;
@@ -178,7 +178,7 @@ impl Client {
         type_name: &str,
         identity: &Identity,
     ) -> Result<wire::ResourceIdentityData, CallError> {
-        let json = pravo_state::json::to_plain(&identity.data)
+        let json = pravo_model::json::to_plain(&identity.data)
             .map_err(|error| self.breach(format!("gave an identity of which {error}")))?;
         let request = wire::upgrade_resource_identity::Request {
             type_name: type_name.to_owned(),

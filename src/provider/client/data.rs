@@ -4,8 +4,8 @@ use super::answer::{capabilities, end_at_sets, to_wire, warnings};
 use crate::error::CallError;
 use crate::request::ReadData;
 use crate::{Client, object};
+use pravo_model::{Data, Diagnostic};
 use pravo_proto::tfplugin6 as wire;
-use pravo_state::{Data, Diagnostic};
 
 impl Client {
     /// Checks the configuration of a data source, unknown values included. Returns warnings.

@@ -4,8 +4,8 @@ use super::answer::{capabilities, time, to_wire, warnings};
 use crate::Client;
 use crate::error::CallError;
 use crate::request::{Opened, Renewed};
+use pravo_model::{Data, Diagnostic};
 use pravo_proto::tfplugin6 as wire;
-use pravo_state::{Data, Diagnostic};
 
 impl Client {
     /// Checks the configuration of an ephemeral resource, unknown values included. Returns

@@ -3,8 +3,8 @@
 use super::answer::to_wire;
 use crate::Client;
 use crate::error::CallError;
+use pravo_model::{Data, Function, Parameter};
 use pravo_proto::tfplugin6 as wire;
-use pravo_state::{Data, Function, Parameter};
 
 impl Client {
     /// Calls a function, which needs no configured provider. If an argument has an unknown value

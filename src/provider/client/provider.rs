@@ -4,10 +4,10 @@ use super::answer::{capabilities, to_wire, warnings};
 use crate::error::CallError;
 use crate::launch::Protocol;
 use crate::{Client, Located, v5, v6};
+use pravo_model::{Data, Diagnostic, Schema, Type};
 use pravo_proto::schema::{self, Capabilities, Offer};
 use pravo_proto::tfplugin6 as wire;
 use pravo_proto::types;
-use pravo_state::{Data, Diagnostic, Schema, Type};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, PoisonError};
 

@@ -7,9 +7,9 @@ use crate::request::{
     ReadRequest, Upgraded,
 };
 use crate::{Client, object};
+use pravo_model::{Data, Diagnostic, Entries, Severity};
 use pravo_proto::tfplugin6 as wire;
 use pravo_proto::{diagnostic, json, value};
-use pravo_state::{Data, Diagnostic, Entries, Severity};
 
 impl Client {
     /// Validates the configuration of a resource, which may have unknown values. Returns the
@@ -207,7 +207,7 @@ impl Client {
         }
         let raw = |json: &serde_json::Value| value::raw_state(json.to_string().into_bytes());
         let identity = request.identity.as_ref();
-        let plain = identity.and_then(|old| pravo_state::json::to_plain(&old.data).ok());
+        let plain = identity.and_then(|old| pravo_model::json::to_plain(&old.data).ok());
         let request = wire::move_resource_state::Request {
             source_provider_address: request.from_provider.clone(),
             source_type_name: request.from_kind.clone(),

@@ -3,7 +3,7 @@
 use super::values::{check_result, clear_write_only, report_write_only, unknowns};
 use super::{Report, Typed, Violation};
 use crate::Applied;
-use pravo_state::{AttributePath, Data, Severity};
+use pravo_model::{AttributePath, Data, Severity};
 
 /// The result of an apply call, cleaned up so that it can be recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]

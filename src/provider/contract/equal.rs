@@ -1,7 +1,7 @@
 //! Equality of values, and how they are taken apart.
 
+use pravo_model::{AttributePath, Data, PathStep, Type};
 use pravo_proto::types::of_value;
-use pravo_state::{AttributePath, Data, PathStep, Type};
 use std::borrow::Cow;
 
 static NULL: Data = Data::Null;

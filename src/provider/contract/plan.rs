@@ -6,9 +6,9 @@
 use super::equal::{at, at_index, at_key, element, is_null, keys, part};
 use super::values::report_write_only;
 use super::{Report, Typed, Violation};
+use pravo_model::schema::Members;
+use pravo_model::{Attribute, AttributeKind, AttributePath, Data, NestedBlock, Nesting};
 use pravo_proto::value::canonical;
-use pravo_state::schema::Members;
-use pravo_state::{Attribute, AttributeKind, AttributePath, Data, NestedBlock, Nesting};
 
 /// Returns the paths at which a planned object departs from its configuration.
 pub fn check_plan(typed: Typed<'_>, prior: &Data, config: &Data, planned: &Data) -> Vec<Violation> {

@@ -1,7 +1,7 @@
 //! Matches the planned elements of a set with the actual ones.
 
 use super::equal::part;
-use pravo_state::Data;
+use pravo_model::Data;
 use std::collections::{HashMap, HashSet};
 
 /// Returns true if each planned element matches an actual one, and each actual one a planned one.

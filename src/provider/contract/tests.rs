@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::Applied;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block, Data, Diagnostic, NestedBlock, Nesting, Number, Type,
 };
 use serde_json::Value;

@@ -3,10 +3,10 @@
 use super::equal::{at, at_index, at_key, element, is_null, keys, own_type, part};
 use super::sets::match_up;
 use super::{Report, Typed, Violation};
-use pravo_proto::value::canonical;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Data, NestedBlock, Nesting, Type,
 };
+use pravo_proto::value::canonical;
 
 /// Returns the paths at which an object differs from the planned one. Known values must be the
 /// same, and unknown ones may be anything. It is used for results and for repeated plans.

@@ -1,7 +1,7 @@
 //! Tests for absent blocks, and for the objects of legacy plugins.
 
 use super::*;
-use pravo_state::{Attribute, AttributeKind, Type};
+use pravo_model::{Attribute, AttributeKind, Type};
 
 fn block(depth: usize) -> Block {
     let attribute = Attribute {

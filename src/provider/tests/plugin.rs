@@ -1,12 +1,12 @@
 //! The client against a plugin in a process of its own, which behaves well or badly as told.
 
+use pravo_model::{Data, Schema, Type};
 use pravo_provider::find::Source;
 use pravo_provider::launch::LaunchFailure;
 use pravo_provider::{
     ApplyRequest, CallError, Client, Identity, LaunchError, LaunchOptions, Located, Origin,
     PlanRequest, Protocol, ReadRequest, contract, object,
 };
-use pravo_state::{Data, Schema, Type};
 use serde_json::{Value, json};
 use std::ffi::OsString;
 use std::fs::Permissions;

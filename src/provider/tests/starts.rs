@@ -11,9 +11,9 @@
     reason = "a test"
 )]
 
+use pravo_model::Data;
 use pravo_provider::find::Source;
 use pravo_provider::{CallError, Client, LaunchOptions, Located, Origin, PlanRequest, object};
-use pravo_state::Data;
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use serde_json::{Value, json};

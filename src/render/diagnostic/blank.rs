@@ -4,8 +4,8 @@
 //! string is shown only if it is a label, if the message quotes it anyway, or if it is short and
 //! nothing around it suggests a secret.
 
-use pravo_state::Diagnostic;
-use pravo_state::diagnostic::tokens::{Kind, Token, interpolation_length, tokens};
+use pravo_model::Diagnostic;
+use pravo_model::diagnostic::tokens::{Kind, Token, interpolation_length, tokens};
 use std::ops::Range;
 
 /// The maximum number of bytes of a string that is shown without a reason, not counting its

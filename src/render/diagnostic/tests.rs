@@ -2,7 +2,7 @@
 
 use super::for_terminal;
 use crate::paint::Paint;
-use pravo_state::{Diagnostic, Position};
+use pravo_model::{Diagnostic, Position};
 
 fn render(file: &str, source: &str, line: usize, column: usize) -> String {
     let position = Position {

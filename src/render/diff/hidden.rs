@@ -4,7 +4,7 @@
 //! that same value in any other element. Where an index can't be trusted, it hides all elements.
 
 use super::{Pair, Shape, plain};
-use pravo_state::{AttributePath, Data, PathStep};
+use pravo_model::{AttributePath, Data, PathStep};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// The secrets of two objects, by the names on their paths.

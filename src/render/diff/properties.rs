@@ -2,7 +2,7 @@
 
 use super::{Differ, Pair, Shape, TOP};
 use crate::terraform_text::values;
-use pravo_state::{AttributePath, Data, PathStep};
+use pravo_model::{AttributePath, Data, PathStep};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::{Config, RngSeed};

@@ -1,7 +1,7 @@
 //! Changes as lines: the examples of the documents and one case for each rule.
 
 use super::*;
-use pravo_state::{Attribute, Entries, Number};
+use pravo_model::{Attribute, Entries, Number};
 
 fn attribute(name: &str, kind: Type) -> Attribute {
     Attribute {
@@ -281,7 +281,7 @@ fn what_is_made_from_a_secret_is_never_shown() {
 
 /// Renders a change between two JSON objects that have no schema.
 fn render_json(before: &str, after: &str, verbose: bool) -> String {
-    let read = |text| pravo_state::json::from_plain(&serde_json::from_str(text).unwrap()).unwrap();
+    let read = |text| pravo_model::json::from_plain(&serde_json::from_str(text).unwrap()).unwrap();
     let (before, after) = (Some(&read(before)), Some(&read(after)));
     let mut differ = Differ::new(BTreeSet::new());
     differ.verbose = verbose;

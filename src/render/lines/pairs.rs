@@ -2,7 +2,7 @@
 
 use super::strings::{is_long, json_value};
 use crate::diff::{Pair, plain};
-use pravo_state::Data;
+use pravo_model::Data;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use std::collections::HashSet;
 

@@ -3,7 +3,7 @@
 use super::{hidden, whole};
 use crate::diff::{Differ, Glyph, Pair, Shape, Slot};
 use crate::text;
-use pravo_state::{Data, json};
+use pravo_model::{Data, json};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The number of unchanged lines that are shown on each side of a changed one.

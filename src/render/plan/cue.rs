@@ -5,10 +5,10 @@ use crate::diff::{Differ, Glyph, Line, Pair, Shape, Slot, TOP};
 use crate::signs::Signs;
 use crate::text;
 use crate::written::with_written;
+use pravo_model::policy::{PolicyChange, Rule};
+use pravo_model::syntax::cue_labels;
+use pravo_model::{AttributePath, Data};
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::policy::{PolicyChange, Rule};
-use pravo_state::syntax::cue_labels;
-use pravo_state::{AttributePath, Data};
 use std::collections::BTreeSet;
 
 /// The notation of a root in CUE, and of policies in any root.

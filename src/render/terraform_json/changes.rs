@@ -2,11 +2,11 @@
 
 use super::resource::{Identity, Resource};
 use super::values::{self, Side};
+use pravo_model::terraform::configuration::Module;
+use pravo_model::terraform::{InstanceName, Names};
+use pravo_model::{AttributePath, PathStep, Step};
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, Reason};
-use pravo_state::terraform::configuration::Module;
-use pravo_state::terraform::{InstanceName, Names};
-use pravo_state::{AttributePath, PathStep, Step};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -6,12 +6,12 @@
 
 use super::resource::Resource;
 use super::values::is_in;
-use pravo_state::path::Reference;
-use pravo_state::terraform::configuration::{
+use pravo_model::path::Reference;
+use pravo_model::terraform::configuration::{
     self as json, Configuration, Expression, Field, Fields, Module, may_show,
 };
-use pravo_state::terraform::{InstanceName, Names, ProviderNames};
-use pravo_state::{Address, AttributePath, Block, Data, Nesting, PathStep};
+use pravo_model::terraform::{InstanceName, Names, ProviderNames};
+use pravo_model::{Address, AttributePath, Block, Data, Nesting, PathStep};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The text of a root.

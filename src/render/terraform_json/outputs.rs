@@ -2,10 +2,10 @@
 
 use super::Surroundings;
 use super::values::{Change, Side};
+use pravo_model::json::{from_plain, type_to_json};
+use pravo_model::terraform::type_of;
+use pravo_model::{AttributePath, Data, Type};
 use pravo_plan::Plan;
-use pravo_state::json::{from_plain, type_to_json};
-use pravo_state::terraform::type_of;
-use pravo_state::{AttributePath, Data, Type};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,9 +2,9 @@
 
 use super::Unchanged;
 use super::values::Side;
+use pravo_model::terraform::{InstanceName, Names};
+use pravo_model::{Address, Data, Mode, Step};
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::terraform::{InstanceName, Names};
-use pravo_state::{Address, Data, Mode, Step};
 use serde::Serialize;
 use serde_json::Value;
 

@@ -1,8 +1,8 @@
 //! The documents of `providers schema -json` and `metadata functions -json`.
 
-use pravo_state::json::type_to_json;
-use pravo_state::schema::{Function, Parameter};
-use pravo_state::{Attribute, AttributeKind, Block, Nesting, ProviderSchema, Schema};
+use pravo_model::json::type_to_json;
+use pravo_model::schema::{Function, Parameter};
+use pravo_model::{Attribute, AttributeKind, Block, Nesting, ProviderSchema, Schema};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 

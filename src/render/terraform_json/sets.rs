@@ -1,6 +1,6 @@
 //! Puts the elements of sets into OpenTofu's order, since scripts and policies index them.
 
-use pravo_state::{Data, Type};
+use pravo_model::{Data, Type};
 use serde_json::Value;
 use std::cmp::Ordering;
 

@@ -2,7 +2,7 @@
 
 use super::resource::{Identity, Resource};
 use super::values::Side;
-use pravo_state::terraform::{InstanceName, Names};
+use pravo_model::terraform::{InstanceName, Names};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! Values in Terraform's JSON, and the marks that say which parts are unknown or sensitive.
 
-use pravo_state::{AttributePath, Data, PathStep, Type};
+use pravo_model::{AttributePath, Data, PathStep, Type};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ impl<'a> Side<'a> {
         redact: bool,
     ) -> Self {
         let mut paths = data
-            .map(|data| pravo_state::sensitive(&change.schema, data))
+            .map(|data| pravo_model::sensitive(&change.schema, data))
             .unwrap_or_default();
         paths.extend_from_slice(&change.extras.sensitive);
         paths.extend_from_slice(&change.extras.sensitive_before);

@@ -7,8 +7,8 @@ use crate::diff::{Glyph, Line, Pair, Shape, Slot};
 use crate::paint::Paint;
 use crate::signs::Signs;
 use crate::written::with_written;
+use pravo_model::{AttributePath, Data};
 use pravo_plan::{Action, Change, Plan};
-use pravo_state::{AttributePath, Data};
 use std::collections::BTreeSet;
 
 /// The block of a resource, with the differences between two of its objects.

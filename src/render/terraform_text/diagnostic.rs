@@ -2,7 +2,7 @@
 
 use crate::diagnostic::{ReadSource, range};
 use crate::paint::Paint;
-use pravo_state::{Diagnostic, Label, Severity};
+use pravo_model::{Diagnostic, Label, Severity};
 use serde_json::{Value, json};
 
 /// The width at which the detail is wrapped.

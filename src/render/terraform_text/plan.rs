@@ -9,11 +9,11 @@ use crate::diff::Glyph;
 use crate::plan::{drifted_objects, glyph, policies_line, push_policy};
 use crate::signs::Signs;
 use crate::text;
+use pravo_model::Address;
+use pravo_model::command::When;
 use pravo_plan::document::policy_changes;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
-use pravo_state::Address;
-use pravo_state::command::When;
 use std::cmp::Reverse;
 use std::collections::HashSet;
 

@@ -3,7 +3,7 @@
 use super::{Style, block_header, name_of, values};
 use crate::diff::{Pair, Shape};
 use crate::terraform_json::Unchanged;
-use pravo_state::Block;
+use pravo_model::Block;
 use std::collections::BTreeSet;
 
 /// Returns the block of a resource. `schema` tells its nested blocks from its attributes.

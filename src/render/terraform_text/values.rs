@@ -5,7 +5,7 @@
 use crate::diff::{Differ, Glyph, Pair, Shape, Slot, TOP, is_map, join, plain};
 use crate::lines::{self, pairs};
 use crate::text;
-use pravo_state::{AttributePath, Data, Nesting, PathStep};
+use pravo_model::{AttributePath, Data, Nesting, PathStep};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The attributes that are shown even if they are unchanged.

@@ -1,7 +1,7 @@
 //! Values as CUE text.
 
 use super::*;
-use pravo_state::Entries;
+use pravo_model::Entries;
 
 #[test]
 fn strings_take_cue_escapes() {

@@ -4,9 +4,9 @@ use super::{Directory, LOG, Sealed, is_sealed};
 use crate::file;
 use crate::policy_list::version_of;
 use crate::seen::{Presence, Sighting};
-use pravo_state::policy::Role;
-use pravo_state::transaction::Signer;
-use pravo_state::{Address, Time};
+use pravo_model::policy::Role;
+use pravo_model::transaction::Signer;
+use pravo_model::{Address, Time};
 use pravo_store::{
     Answer, Durability, Error, Listed, Object, ObjectStore, POLICIES, RECORDS, Seal, Version,
     Written, address_of,

@@ -3,7 +3,7 @@
 use super::Sealed;
 use crate::Member;
 use crate::keyring::Phase;
-use pravo_state::policy::Role;
+use pravo_model::policy::Role;
 
 /// The keys and roles that are in force in a sealed state.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 use super::Sealed;
 use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use futures_util::future::try_join3;
-use pravo_state::json;
+use pravo_model::json;
 use pravo_store::{Error, ObjectStore, POLICIES, Version, Written};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;

@@ -2,7 +2,7 @@
 
 use super::Sealed;
 use crate::seen::{Presence, Sighting};
-use pravo_state::{Record, Transaction};
+use pravo_model::{Record, Transaction};
 use pravo_store::{Error, History};
 use std::collections::HashSet;
 

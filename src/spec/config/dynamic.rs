@@ -1,7 +1,7 @@
 //! The type of a value whose attribute takes any type.
 
 use crate::body::Body;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// Infers the type of a body: structs are objects, lists are tuples, and null or open values are
 /// dynamic. The error names a type that no provider accepts.

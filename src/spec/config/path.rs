@@ -21,7 +21,7 @@ impl Path {
     pub(super) fn attribute(&mut self, name: &str) -> Mark {
         let mark = Mark(self.0.len());
         self.0.push('.');
-        pravo_state::address::push_label(&mut self.0, name);
+        pravo_model::address::push_label(&mut self.0, name);
         mark
     }
 
@@ -29,7 +29,7 @@ impl Path {
     pub(super) fn key(&mut self, key: &str) -> Mark {
         let mark = Mark(self.0.len());
         let mut label = String::new();
-        pravo_state::address::push_label(&mut label, key);
+        pravo_model::address::push_label(&mut label, key);
         let quote = if label.starts_with('"') { "" } else { "\"" };
         self.0.extend(["[", quote, &label, quote, "]"]);
         mark

@@ -7,9 +7,9 @@
     reason = "an example reads its environment"
 )]
 
+use pravo_model::{Address, Data, Schema};
 use pravo_spec::generate::{generated_directory, read_schema, schema_path};
 use pravo_spec::{LoadOptions, Mode, Specification};
-use pravo_state::{Address, Data, Schema};
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::time::Instant;

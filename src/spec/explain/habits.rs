@@ -4,7 +4,7 @@
 //! cause instead.
 
 use super::text::Text;
-use pravo_state::diagnostic::tokens::Kind;
+use pravo_model::diagnostic::tokens::Kind;
 
 /// The words that begin a clause or a declaration.
 const KEYWORDS: [&str; 10] = [

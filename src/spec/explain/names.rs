@@ -5,7 +5,7 @@ use crate::functions;
 use crate::generate::{FUNCTIONS_IMPORT, PRAVO_IMPORT};
 use crate::view::nearest;
 use pravo_cue::builtin::by_short_name;
-use pravo_state::Commands;
+use pravo_model::Commands;
 use std::collections::BTreeSet;
 
 /// The definitions of a provider instance that hold its types.

@@ -6,8 +6,8 @@ use pravo_cue::builtin::StandardLibrary;
 use pravo_cue::eval::library::Library;
 use pravo_cue::print::Reason;
 use pravo_cue::syntax::source::Pos;
-use pravo_state::Label;
-use pravo_state::diagnostic::tokens::{Kind, tokens};
+use pravo_model::Label;
+use pravo_model::diagnostic::tokens::{Kind, tokens};
 
 /// The maximum number of bytes before a position that are looked at.
 const MAX_BEFORE: usize = 400;

@@ -1,6 +1,6 @@
 //! The tokens of a file, and questions about their neighbours.
 
-use pravo_state::diagnostic::tokens::{Kind, Token, tokens};
+use pravo_model::diagnostic::tokens::{Kind, Token, tokens};
 
 /// The maximum number of tokens that a question looks at, so that a very long line stays cheap.
 const MAX_LOOKED_AT: usize = 200;

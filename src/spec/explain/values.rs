@@ -4,7 +4,7 @@
 
 use crate::codes;
 use pravo_cue::print::Reason;
-use pravo_state::diagnostic::tokens::{Kind, tokens};
+use pravo_model::diagnostic::tokens::{Kind, tokens};
 
 /// Returns the code for a reason.
 pub(super) fn code(reason: &Reason) -> &'static str {

@@ -1,7 +1,7 @@
 //! Matches the written elements of a set to those of a provider's answer, which has its own order.
 
 use crate::body::{Body, Item};
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// Returns, for each written element, the elements of the answer that it may have become.
 pub(super) fn candidates<'a>(written: &[Item], answer: &'a [Data]) -> Vec<Vec<&'a Data>> {

@@ -3,7 +3,7 @@
 use super::names;
 use super::sheet::{Field, Sheet};
 use super::types;
-use pravo_state::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
+use pravo_model::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use std::collections::{BTreeSet, HashSet, VecDeque};
 
 /// Writes the bodies of one type and collects the definitions that its blocks need.
@@ -136,7 +136,7 @@ fn write_attribute(sheet: &mut Sheet, attribute: &Attribute, is_nested: bool) {
     sheet.describe(&attribute.description);
     let label = names::label(&attribute.name);
     let (scalar, dynamic) = match &attribute.kind {
-        AttributeKind::Value(kind) => (types::is_scalar(kind), *kind == pravo_state::Type::Dynamic),
+        AttributeKind::Value(kind) => (types::is_scalar(kind), *kind == pravo_model::Type::Dynamic),
         AttributeKind::Nested(..) => (false, false),
     };
     let mark = if attribute.required {

@@ -4,7 +4,7 @@
 
 use super::sheet::first_sentence;
 use super::{DIRECTORY, GeneratedFile, names, types};
-use pravo_state::{AttributeKind, Type};
+use pravo_model::{AttributeKind, Type};
 use pravo_terraform::{Callable, Parameter};
 
 /// The prefix of the import paths of modules.

@@ -1,6 +1,6 @@
 //! Names in generated packages: import paths, package clauses, labels.
 
-use pravo_state::address::is_identifier;
+use pravo_model::address::is_identifier;
 
 /// The host that import paths leave out.
 const DEFAULT_HOST: &str = "registry.opentofu.org";

@@ -5,8 +5,8 @@ use super::names::{self, package_name};
 use super::sheet::{Field, Sheet};
 use super::{NULLABLE, PRAVO_IMPORT, types};
 use pravo_load::{Definition, Member};
-use pravo_state::schema::Function;
-use pravo_state::{ProviderSchema, Schema, Type};
+use pravo_model::schema::Function;
+use pravo_model::{ProviderSchema, Schema, Type};
 
 /// A category of types that a provider offers.
 struct Kind {

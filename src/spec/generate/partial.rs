@@ -5,8 +5,8 @@
 //! without parsing them. The file of an earlier release is one line, and is only slower to read.
 
 use super::{FORMAT, StoredSchema, broken, read_schema};
-use pravo_state::schema::Unasked;
-use pravo_state::{Function, ProviderSchema, Schema};
+use pravo_model::schema::Unasked;
+use pravo_model::{Function, ProviderSchema, Schema};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,7 @@
 //! consecutive one-line fields in columns.
 
 use super::types;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// A field on one line.
 pub(super) struct Field {

@@ -1,7 +1,7 @@
 //! Types of attributes as CUE.
 
 use super::names;
-use pravo_state::{AttributeKind, Type};
+use pravo_model::{AttributeKind, Type};
 
 /// Returns true for a scalar type, whose attribute may be null unless it is required.
 pub(super) fn is_scalar(kind: &Type) -> bool {

@@ -2,7 +2,7 @@
 
 use super::*;
 use pravo_cue::syntax::source::Rel;
-use pravo_state::{Address, Step as AddressStep};
+use pravo_model::{Address, Step as AddressStep};
 
 /// `PATH: TARGET, TARGET` a line: what the value at a path refers to; `=` before a target that it
 /// is built from, `~` before one of which only the shape is read.

@@ -26,7 +26,7 @@ use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
 use pravo_load::Disk;
-use pravo_state::{Address, Block, Data};
+use pravo_model::{Address, Block, Data};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;

@@ -17,7 +17,7 @@ use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::limit::Limits;
 use pravo_load::{Disk, Generated, heads};
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

@@ -48,7 +48,7 @@ impl Cache {
             "{:?}",
             (&self.stamp, root, tags, variables, modules, unfinished)
         );
-        let name = pravo_state::hash::sha256_hex(key.as_bytes());
+        let name = pravo_model::hash::sha256_hex(key.as_bytes());
         self.directory.join(name)
     }
 

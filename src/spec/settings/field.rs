@@ -2,7 +2,7 @@
 
 use crate::view::nearest;
 use crate::{Position, SpecErrors};
-use pravo_state::Syntax;
+use pravo_model::Syntax;
 
 /// A setting, or a group of settings.
 pub(crate) struct Field {

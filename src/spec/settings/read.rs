@@ -3,7 +3,7 @@
 use super::field::Field;
 use super::{Age, Settings, state};
 use crate::SpecErrors;
-use pravo_state::meta::Dialect;
+use pravo_model::meta::Dialect;
 
 /// The settings of a Terraform folder.
 pub(crate) const OF_FOLDERS: [&str; 5] = [

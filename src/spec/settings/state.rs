@@ -2,12 +2,12 @@
 
 use super::field::Field;
 use crate::{Settings, SpecErrors};
-use pravo_state::meta::{
+use pravo_model::meta::{
     AssumeRole, Cloud, Encryption, SettingKind, is_account_name, is_bucket_name, is_endpoint,
     is_plain_name, is_prefix,
 };
-use pravo_state::time::saturating_seconds;
-use pravo_state::{BucketLocation, StateLocation, StaticKeys};
+use pravo_model::time::saturating_seconds;
+use pravo_model::{BucketLocation, StateLocation, StaticKeys};
 
 const OF_S3: [&str; 11] = [
     "bucket",

@@ -31,7 +31,7 @@ use crate::view::{Path, View};
 use crate::{Conventions, Declarations, Undeclared};
 use crate::{Ephemeral, Position, RemoteRead, SpecErrors};
 use flow::Flow;
-use pravo_state::{Address, Data, Diagnostic, Step};
+use pravo_model::{Address, Data, Diagnostic, Step};
 use pravo_terraform::evaluation::Outline;
 use pravo_terraform::{Callable, Category, Evaluation, Passed, RemoteBlock};
 use rustc_hash::FxHashMap;

@@ -7,7 +7,7 @@ use crate::explain::{EVALUATING, as_cue_prints};
 use crate::graph::{Graph, References};
 use crate::view::{Path, Shape, View, meant};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Commands, Diagnostic, Position};
+use pravo_model::{Commands, Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Checks that each element of `$depends_on` leads to a node.

@@ -1,7 +1,7 @@
 //! Collects open containers, merging those with the same path.
 
 use crate::{OpenContainer, Undecided};
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::HashMap;
 
 /// Open containers by their paths.

@@ -5,7 +5,7 @@ use crate::view::{Path, Shape, View};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Diagnostic, Position};
+use pravo_model::{Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Returns the warnings about the inputs of modules.
@@ -120,7 +120,7 @@ fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
 fn warning(text: String, position: Option<Position>) -> Diagnostic {
     let mut warning = Diagnostic::warning(text).with_code(crate::codes::SUSPICIOUS);
     if let Some(position) = position {
-        warning.add_label(pravo_state::Label::new(position, None));
+        warning.add_label(pravo_model::Label::new(position, None));
     }
     warning
 }

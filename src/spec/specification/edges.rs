@@ -23,7 +23,7 @@ use crate::waits::Waits;
 use crate::{AttributeReads, Needs, OpenContainer, SpecErrors, Undecided};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
-use pravo_state::{Address, Diagnostic};
+use pravo_model::{Address, Diagnostic};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// A gap that may hold nodes and waits for others.
@@ -378,7 +378,7 @@ impl Edges {
                 match view.locate(*pos) {
                     Some(position) => {
                         lines.push(format!("  {edge} ({position})"));
-                        error.add_label(pravo_state::Label::new(position, None).with_text(edge));
+                        error.add_label(pravo_model::Label::new(position, None).with_text(edge));
                     }
                     None => lines.push(format!("  {edge}")),
                 }

@@ -11,7 +11,7 @@ use crate::discover::{Found, Kind};
 use crate::fill::Filling;
 use crate::view::View;
 use crate::{Position, RemoteRead, SpecErrors};
-use pravo_state::{Address, OutputNames, Published, StateLocation, hash};
+use pravo_model::{Address, OutputNames, Published, StateLocation, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env::VarError;

@@ -16,7 +16,7 @@ use crate::view::View;
 use crate::{Ephemeral, EphemeralDecl, Needs, ProviderDecl, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Data, Function, Parameter, PathStep, Schema,
     Type,
 };

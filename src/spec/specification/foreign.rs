@@ -1,7 +1,7 @@
 //! Finds references in the syntax of Terraform: to CUE, `"${web.id}"` is plain text.
 
 use crate::Specification;
-use pravo_state::{Address, AttributePath, Data, Diagnostic, PathStep};
+use pravo_model::{Address, AttributePath, Data, Diagnostic, PathStep};
 
 impl Specification {
     /// Returns a warning, with its position, for each string in a configuration or an output that

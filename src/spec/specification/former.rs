@@ -7,7 +7,7 @@ use crate::lifecycle::IMPORT;
 use crate::view::{Shape, View};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::{Elem, Expr, XId};
-use pravo_state::{Address, Step};
+use pravo_model::{Address, Step};
 
 /// The records that a `$from` may name, as far as its source text shows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use super::{FormerName, Reference, SensitiveInputs, Specification};
 use crate::terraform::{Command, Provisioned};
 use crate::{Declarations, Language, OutputValue, Position, RemoteRead, SpecErrors};
-use pravo_state::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
+use pravo_model::{Address, AttributePath, Data, Diagnostic, Schema, SecretOrigins};
 
 impl Language for Specification {
     fn declarations(&self) -> Declarations {

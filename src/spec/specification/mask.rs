@@ -7,7 +7,7 @@ use pravo_cue::eval::altered::Instead;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Attribute, AttributeKind, Block};
+use pravo_model::{Attribute, AttributeKind, Block};
 
 /// The placeholder for a sensitive value. No real string is likely to equal it.
 pub(super) const MASK: &str = "\u{1}sensitive\u{1}";

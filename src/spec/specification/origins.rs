@@ -8,7 +8,7 @@ use super::{Specification, text_of};
 use crate::discover::KIND;
 use crate::view::{Path, Shape};
 use pravo_cue::eval::label::Label;
-use pravo_state::{AttributePath, SecretOrigins};
+use pravo_model::{AttributePath, SecretOrigins};
 
 impl Specification {
     /// Returns the origins of the values at these paths in the configuration of an instance.

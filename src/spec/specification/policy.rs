@@ -21,7 +21,7 @@ use crate::view::View;
 use pravo_cue::eval::label::Label;
 use pravo_cue::print::{Profile, print_open};
 use pravo_cue::syntax::format::Style;
-use pravo_state::policy::{Rule, Rules};
+use pravo_model::policy::{Rule, Rules};
 
 pub(super) fn declared(
     view: &mut View,

@@ -5,7 +5,7 @@ use crate::Position;
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::value::Data;
-use pravo_state::{Address, AttributePath, PathStep};
+use pravo_model::{Address, AttributePath, PathStep};
 
 impl Specification {
     /// Returns true if a node is declared, and certainly leaves an attribute to its provider.

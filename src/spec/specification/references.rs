@@ -3,8 +3,8 @@
 use super::Specification;
 use crate::graph::{Hit, References};
 use pravo_cue::eval::label::Label;
-use pravo_state::Address;
-pub use pravo_state::path::Reference;
+use pravo_model::Address;
+pub use pravo_model::path::Reference;
 use rustc_hash::FxHashSet;
 
 impl Specification {

@@ -1,6 +1,6 @@
 //! Checks if a path into a node reaches a sensitive or write-only attribute.
 
-use pravo_state::{Attribute, AttributeKind, Block};
+use pravo_model::{Attribute, AttributeKind, Block};
 
 /// Returns true if a path reads something sensitive: a sensitive attribute, a part of one, or a
 /// value that contains one.

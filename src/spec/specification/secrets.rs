@@ -24,7 +24,7 @@ use super::{Specification, secret};
 use crate::Ephemeral;
 use crate::view::Path;
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, AttributePath, Data};
+use pravo_model::{Address, AttributePath, Data};
 use rustc_hash::FxHashMap;
 use shadow::Shadow;
 

@@ -11,7 +11,7 @@ use crate::view::{Shape, View};
 use crate::{Settings, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::Syntax;
+use pravo_model::Syntax;
 
 const SETTINGS: &str = "$settings";
 

@@ -15,7 +15,7 @@ use crate::{
     function_schema,
 };
 use pravo_archive::Archive;
-use pravo_state::{Address, AttributePath, Data, ProviderSchema, Schema};
+use pravo_model::{Address, AttributePath, Data, ProviderSchema, Schema};
 use std::collections::HashMap;
 use std::env::VarError;
 use std::fs;
@@ -497,7 +497,7 @@ impl crate::ExternalValues for Variables {
         }
     }
 
-    fn outputs(&self, _: &pravo_state::StateLocation) -> Result<pravo_state::Published, String> {
+    fn outputs(&self, _: &pravo_model::StateLocation) -> Result<pravo_model::Published, String> {
         Err("these roots read no other root".to_owned())
     }
 }

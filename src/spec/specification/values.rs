@@ -13,7 +13,7 @@ use crate::view::View;
 use crate::{Mode, OutputValue, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, Block, Data, Entries, Name, Schema, sensitive};
+use pravo_model::{Address, Block, Data, Entries, Name, Schema, sensitive};
 use rustc_hash::FxHashMap;
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
@@ -457,8 +457,8 @@ pub(super) fn plain(body: &Body, path: &str, errors: &mut SpecErrors) -> Data {
             let mut fields = Vec::with_capacity(entries.len());
             for entry in entries {
                 let mut below = path.to_owned();
-                let step = pravo_state::Step::Field(entry.label.clone());
-                pravo_state::address::push_step(&mut below, &step);
+                let step = pravo_model::Step::Field(entry.label.clone());
+                pravo_model::address::push_step(&mut below, &step);
                 if let Some(body) = &entry.body {
                     fields.push((&entry.label, plain(body, &below, errors)));
                 }

@@ -2,7 +2,7 @@
 
 use super::Test;
 use crate::{Declarations, Ephemeral, SpecErrors};
-use pravo_state::{Address, Groups, Position};
+use pravo_model::{Address, Groups, Position};
 use std::collections::BTreeSet;
 
 /// The names in a test that no root has matched so far.

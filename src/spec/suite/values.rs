@@ -9,7 +9,7 @@ use crate::view::{Shape, View};
 use crate::{Position, Showing, SpecErrors, Specification};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 use serde_json::{Value, json};
 
 /// A field of `values` that does not hold.
@@ -119,7 +119,7 @@ fn compare(
     match check_rule(
         &source,
         &document(view, actual),
-        &pravo_state::Spelling::default(),
+        &pravo_model::Spelling::default(),
     )
     .map(|it| it.unmatched)
     {

@@ -13,8 +13,8 @@ pub use written::check_names;
 
 use super::Options;
 use crate::{Position, SpecErrors};
-use pravo_state::Entries;
-use pravo_state::meta::Cloud;
+use pravo_model::Entries;
+use pravo_model::meta::Cloud;
 use pravo_terraform::Configuration;
 use serde::{Deserialize, Serialize};
 

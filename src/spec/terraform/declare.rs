@@ -6,7 +6,7 @@ use crate::{
     NodeDecl, NodeExtras, OpenContainer, OutputDecl, ProviderDecl, ResourceType, SpecErrors,
     Undecided, Undeclared,
 };
-use pravo_state::{Address, Diagnostic, Mode, Step};
+use pravo_model::{Address, Diagnostic, Mode, Step};
 use pravo_terraform::Category;
 use pravo_terraform::evaluation::{self, Edges, Node, Outline};
 use rustc_hash::FxHashMap;

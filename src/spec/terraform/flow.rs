@@ -1,7 +1,7 @@
 //! Says where the values of a Terraform configuration come from, in the terms of the planner.
 
 use crate::{Reference, SensitiveInputs};
-use pravo_state::{Address, AttributePath, Data, PathStep, SecretOrigins};
+use pravo_model::{Address, AttributePath, Data, PathStep, SecretOrigins};
 use pravo_terraform::{Evaluation, evaluation};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 
 use super::Folder;
 use crate::{Answer, SecondOpinion, SpecErrors};
-use pravo_state::{Address, Block, Data};
+use pravo_model::{Address, Block, Data};
 use pravo_terraform::Evaluation;
 
 struct Opinion {

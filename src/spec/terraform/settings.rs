@@ -6,7 +6,7 @@ mod hcl;
 use super::Options;
 use super::backend::Backend;
 use crate::{Declarations, LoadOptions, Settings, SpecErrors};
-use pravo_state::{Commands, Diagnostic};
+use pravo_model::{Commands, Diagnostic};
 use pravo_terraform::{Configuration, Host};
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 //!
 //! Later reads are not noted: their paths come from nodes, so an apply may write these files.
 
-use pravo_state::Time;
-use pravo_state::hash::hex;
+use pravo_model::Time;
+use pravo_model::hash::hex;
 use pravo_terraform::{FileKind, Host, is_configuration_file};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! Reads schemas as the peers print them (`providers schema -json`).
 
-use pravo_state::schema::{Function, Parameter};
-use pravo_state::{
+use pravo_model::schema::{Function, Parameter};
+use pravo_model::{
     Attribute, AttributeKind, Block, NestedBlock, Nesting, ProviderSchema, Schema, Type,
 };
 use serde_json::Value;

@@ -10,7 +10,7 @@ use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{Explained, Reason};
 use pravo_cue::syntax::literal::unquote_string;
 use pravo_cue::syntax::source::Pos;
-use pravo_state::diagnostic::tokens::tokens;
+use pravo_model::diagnostic::tokens::tokens;
 use spelling::is_transposition;
 pub(crate) use spelling::nearest;
 

@@ -3,7 +3,7 @@
 
 use super::{Contents, LOG, holds};
 use crate::RECORDS;
-use pravo_state::{Revision, json};
+use pravo_model::{Revision, json};
 
 /// Describes what a pull would remove from the copy, if the copy has changes that the source lacks.
 pub(super) fn newer_part(source: &Contents, copy: &Contents) -> Option<String> {

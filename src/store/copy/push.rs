@@ -6,9 +6,9 @@ use crate::{
     Error, Finding, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, Versioned,
     Written,
 };
-use pravo_state::diagnostic::few;
-use pravo_state::policy::{Policies, Policy};
-use pravo_state::{
+use pravo_model::diagnostic::few;
+use pravo_model::policy::{Policies, Policy};
+use pravo_model::{
     Action, Address, Fit, Outputs, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind, json,
 };

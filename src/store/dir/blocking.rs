@@ -6,7 +6,7 @@ use super::{IndexOptions, git, index, lock, owner};
 use crate::{Durability, Error, META, Object, Version, Written};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
-use pravo_state::Name;
+use pravo_model::Name;
 use sha2::{Digest, Sha256};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, ErrorKind, Read as _};

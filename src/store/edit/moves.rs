@@ -12,8 +12,8 @@ pub use unfinished::{as_finished, unfinished};
 
 use super::Edit;
 use crate::{Error, LockError, Locker, Records, Versioned};
-use pravo_state::record::Moves;
-use pravo_state::{Action, Address, Record, Touched, TransactionId, TransactionKind};
+use pravo_model::record::Moves;
+use pravo_model::{Action, Address, Record, Touched, TransactionId, TransactionKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::Edit;
 use crate::{Error, LockError, Locker, Versioned};
-use pravo_state::{Action, Record, TransactionKind};
+use pravo_model::{Action, Record, TransactionKind};
 
 impl Locker {
     /// Changes the provider of records as they were read. Nothing else of them changes.

@@ -4,9 +4,9 @@
 use super::Edit;
 use crate::{Error, LockError, Locker, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_state::meta::{Dialect, TakeOver};
-use pravo_state::terraform::Stamp;
-use pravo_state::{
+use pravo_model::meta::{Dialect, TakeOver};
+use pravo_model::terraform::Stamp;
+use pravo_model::{
     Action, Address, OutputChanges, Outputs, Record, Step, Transaction, TransactionId,
     TransactionKind,
 };

@@ -4,7 +4,7 @@ use super::*;
 use crate::recovery::Refused;
 use crate::testing::{Machine, TestClock, address, record};
 use crate::{Fault, MemoryStore, ObjectStore, State};
-use pravo_state::{ClockAndRng, Holder, Host, Revision};
+use pravo_model::{ClockAndRng, Holder, Host, Revision};
 use std::sync::Arc;
 
 /// A state in memory and a command on it.

@@ -4,7 +4,7 @@
 //! `contender STATE SIDE ROUNDS` appends a byte to `SIDE/counted` for each write. It creates
 //! `SIDE/violated` if another live process holds the same locks.
 
-use pravo_state::{Address, ClockAndRng, Holder, Host, Time};
+use pravo_model::{Address, ClockAndRng, Holder, Host, Time};
 use pravo_store::{DirStore, Ending, HeldLock, Locker, Processes, Purpose, State, SystemProcesses};
 use std::error::Error;
 use std::fs::{self, OpenOptions};

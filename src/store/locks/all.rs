@@ -2,7 +2,7 @@
 
 use super::{Ending, HeldLock, LockError, Locker, Purpose, lock_key};
 use crate::{Durability, Error, Written};
-use pravo_state::{Address, Lock, LockKind, Standing, Status, Time};
+use pravo_model::{Address, Lock, LockKind, Standing, Status, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::task::JoinSet;

@@ -2,7 +2,7 @@
 
 use super::{Locker, lock_key, locked_by};
 use crate::{Error, Versioned};
-use pravo_state::{Address, Lock, LockKind, Record, Standing};
+use pravo_model::{Address, Lock, LockKind, Record, Standing};
 
 /// A node whose lock was released.
 #[derive(Clone, Debug, PartialEq)]

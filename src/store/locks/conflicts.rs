@@ -2,8 +2,8 @@
 
 use super::all::LOOK;
 use super::{Intent, LockError, Locker, lock_key};
-use pravo_state::transaction::Scope;
-use pravo_state::{Address, Lock, Standing, Status, TransactionId};
+use pravo_model::transaction::Scope;
+use pravo_model::{Address, Lock, Standing, Status, TransactionId};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;

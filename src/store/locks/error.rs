@@ -1,7 +1,7 @@
 //! The reasons why a lock can't be taken or kept.
 
 use crate::Error;
-use pravo_state::{Address, Holder, Lock, Spelling};
+use pravo_model::{Address, Holder, Lock, Spelling};
 
 /// The reason why locks could not be taken.
 #[derive(Debug)]

@@ -4,8 +4,8 @@
 //! objects come to depend on, and which objects it destroys. Each apply writes its locks before it
 //! reads those of others, so of two that conflict at least one sees the other.
 
-use pravo_state::transaction::Scope;
-use pravo_state::{Address, Lock};
+use pravo_model::transaction::Scope;
+use pravo_model::{Address, Lock};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -85,7 +85,7 @@ impl Intent {
 #[cfg(test)]
 mod tests {
     use super::{Intent, MOST_LISTED};
-    use pravo_state::{Address, Lock};
+    use pravo_model::{Address, Lock};
 
     fn intent(uses: &[&str], destroys: &[&str]) -> Intent {
         let addresses = |names: &[&str]| names.iter().map(|n| Address::parse(n).unwrap()).collect();

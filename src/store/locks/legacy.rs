@@ -6,7 +6,7 @@
 
 use super::Locker;
 use crate::{Error, State, mutex};
-use pravo_state::{Address, Lock, TransactionId};
+use pravo_model::{Address, Lock, TransactionId};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 //! trace of an object that may exist.
 
 use super::{HeldLock, LockLost, Locker};
-use pravo_state::{Lock, Record};
+use pravo_model::{Lock, Record};
 use std::sync::Arc;
 
 /// The field of a lock that says that its object is being created.

@@ -2,7 +2,7 @@
 
 use super::{Locker, lock_key};
 use crate::{Durability, Error};
-use pravo_state::{Holder, LockKind};
+use pravo_model::{Holder, LockKind};
 use std::sync::Arc;
 
 impl Locker {

@@ -2,7 +2,7 @@
 
 use super::{Ending, HeldLock, Inherit, LockError, LockLost, Locker, Purpose, lock_key};
 use crate::{Durability, Error, Version, Versioned, Written, mutex};
-use pravo_state::{Address, Lock, LockKind, Standing};
+use pravo_model::{Address, Lock, LockKind, Standing};
 
 /// The number of retries when a lock changes between a read and a write.
 const ROUNDS: usize = 16;

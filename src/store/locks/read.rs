@@ -2,7 +2,7 @@
 
 use super::legacy;
 use crate::{Error, Listing, Object, State, Versioned};
-use pravo_state::{Address, Lock, name};
+use pravo_model::{Address, Lock, name};
 
 impl State {
     /// Returns the lock or reservation on a node; `None` if it is free.

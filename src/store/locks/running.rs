@@ -3,9 +3,9 @@
 use super::all::LOOK;
 use super::{Locker, Survey, lock_key};
 use crate::Error;
-use pravo_state::text::one_line;
-use pravo_state::transaction::{Renewal, Scope, short_hash};
-use pravo_state::{Address, Lock, LockKind, Standing, TransactionId};
+use pravo_model::text::one_line;
+use pravo_model::transaction::{Renewal, Scope, short_hash};
+use pravo_model::{Address, Lock, LockKind, Standing, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;

@@ -3,8 +3,8 @@
 
 use super::{Locker, RENEW_EVERY};
 use crate::{Error, State, Version, Written};
-use pravo_state::holder::{random_id, standing};
-use pravo_state::{Holder, Host, LockKind, Standing, Time, json};
+use pravo_model::holder::{random_id, standing};
+use pravo_model::{Holder, Host, LockKind, Standing, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

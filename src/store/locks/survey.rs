@@ -6,8 +6,8 @@
 
 use super::{Locker, lock_key};
 use crate::{Error, Listing, Versioned};
-use pravo_state::transaction::Scope;
-use pravo_state::{Lock, LockKind, Standing, TransactionId};
+use pravo_model::transaction::Scope;
+use pravo_model::{Lock, LockKind, Standing, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of locks that are simply read.

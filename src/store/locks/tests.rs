@@ -8,8 +8,8 @@ use super::*;
 use crate::Error;
 use crate::testing::{Machine, TestClock, address};
 use crate::{MemoryStore, ObjectStore};
-use pravo_state::transaction::{Transaction, TransactionKind};
-use pravo_state::{Address, Host, Time};
+use pravo_model::transaction::{Transaction, TransactionKind};
+use pravo_model::{Address, Host, Time};
 
 /// A state, a clock and a machine, on which commands come and go.
 struct Scene {

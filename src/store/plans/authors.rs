@@ -1,7 +1,7 @@
 //! The authors of a stored plan, whose approvals do not count for their own changes.
 
 use super::Summary;
-use pravo_state::policy::{Approval, Approved, Involvement, Role};
+use pravo_model::policy::{Approval, Approved, Involvement, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

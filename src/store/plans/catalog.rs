@@ -4,7 +4,7 @@
 
 use super::{PLAN, PROGRESS, Progress, SUMMARY, Summary, key, split};
 use crate::{Error, Listed, Object, PLANS, Records, State, Versioned};
-use pravo_state::policy::Policies;
+use pravo_model::policy::Policies;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 use tokio::sync::OnceCell;

@@ -2,8 +2,8 @@
 
 use super::{Claim, ClaimKind, Done, PROGRESS, PlanStatus, Progress, Stored, Summary, key};
 use crate::{Error, Locker, Written};
-use pravo_state::policy::Approval;
-use pravo_state::{Address, Revision, TransactionId};
+use pravo_model::policy::Approval;
+use pravo_model::{Address, Revision, TransactionId};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! The progress of a stored plan, `plans/ID.progress.json`.
 
-use pravo_state::json::{Fields, Writer};
-use pravo_state::policy::Approval;
-use pravo_state::text::one_line;
-use pravo_state::{Address, Host, Revision, Time, TransactionId};
+use pravo_model::json::{Fields, Writer};
+use pravo_model::policy::Approval;
+use pravo_model::text::one_line;
+use pravo_model::{Address, Host, Revision, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;

@@ -3,8 +3,8 @@
 use super::{Baseline, Claim, Done, Entry, ListedPlan, Progress, Summary};
 use crate::moves::{Expected, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
-use pravo_state::holder::standing;
-use pravo_state::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
+use pravo_model::holder::standing;
+use pravo_model::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;

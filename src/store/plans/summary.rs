@@ -1,9 +1,9 @@
 //! The summary of a stored plan, `plans/ID.meta.json`: all that a listing needs.
 
 use super::Authors;
-use pravo_state::policy::PolicyChange;
-use pravo_state::transaction::Commit;
-use pravo_state::{Address, Revision, Time, json};
+use pravo_model::policy::PolicyChange;
+use pravo_model::transaction::Commit;
+use pravo_model::{Address, Revision, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

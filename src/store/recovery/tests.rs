@@ -3,7 +3,7 @@
 use super::*;
 use crate::testing::{TestClock, address, record};
 use crate::{MemoryStore, ObjectStore};
-use pravo_state::{Attributes, ClockAndRng as _};
+use pravo_model::{Attributes, ClockAndRng as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 

@@ -4,8 +4,8 @@ use super::policies::{POLICIES, policy_key};
 use super::records::record_key;
 use super::{Listing, RECORDS, Records, State, Versioned, keys};
 use crate::{Error, ObjectStore, Version};
-use pravo_state::policy::Policies;
-use pravo_state::{Address, Mode, Record, name};
+use pravo_model::policy::Policies;
+use pravo_model::{Address, Mode, Record, name};
 
 /// The objects of a directory that can be used, and the keys and errors of the others.
 pub(crate) struct Salvaged<T> {

@@ -1,6 +1,6 @@
 //! Replays the log to find the expected version of each record and policy.
 
-use pravo_state::{
+use pravo_model::{
     Action, Address, Record, Status, Time, Touched, Transaction, TransactionId, TransactionKind,
 };
 use std::collections::{BTreeMap, HashSet};

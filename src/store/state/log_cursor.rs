@@ -5,7 +5,7 @@
 
 use super::State;
 use crate::Error;
-use pravo_state::{Time, TransactionId};
+use pravo_model::{Time, TransactionId};
 use std::time::Duration;
 
 /// The ages in hours up to which the log is listed in turn, before all of it is.

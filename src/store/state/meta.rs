@@ -2,9 +2,9 @@
 
 use super::{META, RECORDS, State, keys};
 use crate::{Durability, Error, ObjectStore, Written};
-use pravo_state::meta::StatesRead;
-use pravo_state::meta::{GROUPS_FORMAT, MetaError};
-use pravo_state::{ClockAndRng, Meta};
+use pravo_model::meta::StatesRead;
+use pravo_model::meta::{GROUPS_FORMAT, MetaError};
+use pravo_model::{ClockAndRng, Meta};
 
 /// The maximum number of attempts to change the metadata while others change it too.
 const ROUNDS: usize = 100;

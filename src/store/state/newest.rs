@@ -2,7 +2,7 @@
 
 use super::{NEWEST, State};
 use crate::{Error, Object, Written};
-use pravo_state::{Newest, json};
+use pravo_model::{Newest, json};
 
 /// The maximum number of retries after losing a race.
 const ROUNDS: usize = 100;

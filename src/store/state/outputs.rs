@@ -2,7 +2,7 @@
 
 use super::{OUTPUTS, State};
 use crate::{Error, Written};
-use pravo_state::{OutputChanges, Outputs};
+use pravo_model::{OutputChanges, Outputs};
 
 /// The maximum number of retries after losing a race.
 const ROUNDS: usize = 100;

@@ -2,8 +2,8 @@
 
 use super::State;
 use crate::{Error, Object, Written};
-use pravo_state::policy::{Policies, Policy, PolicyChange};
-use pravo_state::{Address, Time, TransactionId, json, name};
+use pravo_model::policy::{Policies, Policy, PolicyChange};
+use pravo_model::{Address, Time, TransactionId, json, name};
 
 /// The directory of the policies.
 pub const POLICIES: &str = "policies/";

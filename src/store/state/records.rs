@@ -2,7 +2,7 @@
 
 use super::{RECORDS, State, Versioned, is_own};
 use crate::{Error, Indexed, Listed, Object, Version, Written};
-use pravo_state::{Address, Record, name};
+use pravo_model::{Address, Record, name};
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;

@@ -3,8 +3,8 @@
 use super::*;
 use crate::testing::{TestClock, address, record};
 use crate::{DirStore, Fault, MemoryStore};
-use pravo_state::transaction::{Action, Status, Touched, Transaction, TransactionKind};
-use pravo_state::{Address, Holder, Host, Output, OutputChanges, Record, TransactionId};
+use pravo_model::transaction::{Action, Status, Touched, Transaction, TransactionKind};
+use pravo_model::{Address, Holder, Host, Output, OutputChanges, Record, TransactionId};
 use proptest::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -335,7 +335,7 @@ async fn all_records_are_read_whatever_their_number_and_names() {
 fn key_of(addr: &str) -> String {
     format!(
         "resources/{}.json",
-        pravo_state::name::encode(&address(addr))
+        pravo_model::name::encode(&address(addr))
     )
 }
 

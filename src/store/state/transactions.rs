@@ -2,8 +2,8 @@
 
 use super::{Listing, State, Versioned, is_own};
 use crate::{Durability, Error, Object, Seal, Version, Written};
-use pravo_state::transaction::{Authorship, Status, Touched, Transaction};
-use pravo_state::{Address, Time, TransactionId};
+use pravo_model::transaction::{Authorship, Status, Touched, Transaction};
+use pravo_model::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl State {

@@ -6,8 +6,8 @@ use super::policies::{POLICIES, policy_key};
 use super::records::record_key;
 use super::{NEWEST, OUTPUTS, Records, State};
 use crate::Error;
-use pravo_state::policy::Policies;
-use pravo_state::{Address, Time, Transaction};
+use pravo_model::policy::Policies;
+use pravo_model::{Address, Time, Transaction};
 use std::collections::BTreeSet;
 
 /// The maximum number of reads if other commands keep changing the state.
@@ -103,7 +103,7 @@ impl Verified {
         if !unlogged.is_empty() {
             self.warnings.push(format!(
                 "the log was pruned or cut, and lacks the transactions that wrote {}",
-                pravo_state::diagnostic::few(unlogged, 10)
+                pravo_model::diagnostic::few(unlogged, 10)
             ));
         }
     }

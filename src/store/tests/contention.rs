@@ -2,7 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-use pravo_state::{Address, ClockAndRng, Mode, Record, Time};
+use pravo_model::{Address, ClockAndRng, Mode, Record, Time};
 use pravo_store::{DirStore, State};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,6 @@
 //! Processes of this machine.
 
-use pravo_state::{Host, Liveness};
+use pravo_model::{Host, Liveness};
 use pravo_store::{Processes, SystemProcesses};
 use std::process::{Command, Stdio};
 

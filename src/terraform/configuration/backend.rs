@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::module::files;
 use crate::source::Source;
 use crate::syntax::{Body, Expression};
-use pravo_state::{Data, Diagnostic, Entries, Position};
+use pravo_model::{Data, Diagnostic, Entries, Position};
 
 /// The place in which Terraform keeps the state of a root.
 pub struct Backend {

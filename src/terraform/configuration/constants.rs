@@ -13,7 +13,7 @@ use crate::host::Host;
 use crate::module::names::{Item, Target};
 use crate::syntax::Expression;
 use crate::value::{Marks, Value};
-use pravo_state::{Time, Type};
+use pravo_model::{Time, Type};
 use std::cell::RefCell;
 use std::collections::HashMap;
 

@@ -9,7 +9,7 @@ use crate::data::to_plain;
 use crate::error::{Error, Result};
 use crate::source::Source;
 use crate::syntax::{Block, Body, Expression};
-use pravo_state::{Data, Diagnostic, Entries};
+use pravo_model::{Data, Diagnostic, Entries};
 use std::collections::BTreeMap;
 
 /// The variable whose blocks override those of the root.

@@ -10,7 +10,7 @@ use crate::module::names::{Item, Target};
 use crate::module::resource::{Category, Resource};
 use crate::module::{Module, files};
 use crate::value::Entries;
-use pravo_state::{Diagnostic, OutputNames};
+use pravo_model::{Diagnostic, OutputNames};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 

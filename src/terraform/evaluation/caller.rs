@@ -6,7 +6,7 @@ use crate::called::Passed;
 use crate::configuration::ROOT;
 use crate::module::names::Item;
 use crate::value::Value;
-use pravo_state::{Address, Diagnostic, Type};
+use pravo_model::{Address, Diagnostic, Type};
 
 /// The value that a caller has given to a variable.
 pub(super) struct Input {

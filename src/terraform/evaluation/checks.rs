@@ -8,7 +8,7 @@ use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::{Need, Reached, Symbol};
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 
 impl Evaluation {
     /// Checks all conditions that the objects so far decide. Returns the warnings of the `check`

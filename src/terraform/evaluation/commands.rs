@@ -18,9 +18,9 @@ use crate::moves::{segments, without_keys};
 use crate::syntax::Expression;
 use crate::types;
 use crate::value::{Marks, Value};
-use pravo_state::command::{PlannedCommand, When};
-use pravo_state::terraform::InstanceName;
-use pravo_state::{
+use pravo_model::command::{PlannedCommand, When};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{
     Address, AttributePath, Block, Data, Diagnostic, Mode, Position, Step, Time, Type,
 };
 

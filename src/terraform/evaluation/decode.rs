@@ -9,7 +9,7 @@ use crate::program::content::{Content, Nested, nested_schema};
 use crate::syntax::Argument;
 use crate::types;
 use crate::value::{Marks, Value};
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Data, Entries, NestedBlock, Nesting, PathStep,
     Type,
 };

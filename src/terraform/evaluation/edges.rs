@@ -19,7 +19,7 @@ use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::program::graph::{Need, Reached};
 use members::{Members, Part};
-use pravo_state::Address;
+use pravo_model::Address;
 use rustc_hash::FxHashMap;
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -14,8 +14,8 @@ use crate::module::names::Item;
 use crate::module::resource::Repeat;
 use crate::source::Span;
 use crate::value::Value;
-use pravo_state::terraform::ProviderName;
-use pravo_state::{Address, Step, Type};
+use pravo_model::terraform::ProviderName;
+use pravo_model::{Address, Step, Type};
 use std::ops::Range;
 use std::sync::Arc;
 

@@ -16,7 +16,7 @@ use crate::module::names::{Item, Target};
 use crate::module::resource::Repeat;
 use crate::module::statement::instance_key;
 use crate::value::{Marks, Value};
-use pravo_state::{Step, Time, Type};
+use pravo_model::{Step, Time, Type};
 
 /// An item in the instance of a module. A resource or call is represented by the item for its
 /// `count` or `for_each`.

@@ -11,7 +11,7 @@ use crate::module::names::Item;
 use crate::module::statement::{Import, Segment, instance_key};
 use crate::moves::record_address;
 use crate::value::{Entries, Value};
-use pravo_state::{Address, Data, Diagnostic, Type};
+use pravo_model::{Address, Data, Diagnostic, Type};
 use rustc_hash::FxHashSet;
 
 /// Returns the IDs of an import as an object, by their addresses. It is unknown if one of these is.

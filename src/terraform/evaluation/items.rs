@@ -11,7 +11,7 @@ use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};
 use crate::syntax::Expression;
 use crate::value::{Marks, Origin, Value};
-use pravo_state::{Step, Type};
+use pravo_model::{Step, Type};
 use std::sync::Arc;
 
 impl Evaluation {

@@ -13,9 +13,9 @@ use crate::module::statement::Segment;
 use crate::program::graph::Symbol;
 use crate::suite::{Outputs, Scenario};
 use crate::value::Value;
-use pravo_state::results::{Coverage, Point, PointKind};
-use pravo_state::terraform::checks::Status;
-use pravo_state::{Diagnostic, Step, Type};
+use pravo_model::results::{Coverage, Point, PointKind};
+use pravo_model::terraform::checks::Status;
+use pravo_model::{Diagnostic, Step, Type};
 use std::collections::HashSet;
 
 /// The findings about one run.

@@ -10,8 +10,8 @@ use crate::module::names::{Item, Target};
 use crate::module::resource::{Category, attribute_path};
 use crate::module::statement::instance_key;
 use crate::syntax::Expression;
-use pravo_state::command::ActionTrigger;
-use pravo_state::{Address, AttributePath, Type};
+use pravo_model::command::ActionTrigger;
+use pravo_model::{Address, AttributePath, Type};
 
 /// The `lifecycle` of one instance.
 pub struct Lifecycle {

@@ -12,8 +12,8 @@ use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};
 use crate::module::statement::instance_key;
 use crate::moves::Moves;
-use pravo_state::command::When;
-use pravo_state::{Address, Diagnostic, Name, Position, Type};
+use pravo_model::command::When;
+use pravo_model::{Address, Diagnostic, Name, Position, Type};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

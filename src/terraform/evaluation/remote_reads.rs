@@ -6,7 +6,7 @@ use crate::host::{RemoteBlock, RemoteState};
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::{Need, Symbol};
-use pravo_state::OutputNames;
+use pravo_model::OutputNames;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 impl Evaluation {

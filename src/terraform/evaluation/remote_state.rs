@@ -11,7 +11,7 @@ use crate::error::{Error, Result};
 use crate::expression::Evaluator;
 use crate::host::RemoteState;
 use crate::value::{Entries, Marks, Value};
-use pravo_state::{Data, Type};
+use pravo_model::{Data, Type};
 
 impl Evaluation {
     /// Says if the states of other roots are read. By default their outputs are unknown.
@@ -120,7 +120,7 @@ impl RemoteState {
                 .unwrap_or("default")
                 .to_owned(),
             settings: match config.map(to_plain).transpose()? {
-                None | Some(Data::Null) => pravo_state::Entries::default(),
+                None | Some(Data::Null) => pravo_model::Entries::default(),
                 Some(Data::Map(settings)) => settings,
                 Some(_) => return Err(Error::invalid("config: want an object")),
             },

@@ -7,8 +7,8 @@ use crate::module::condition::Condition;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::Symbol;
-use pravo_state::Step;
-use pravo_state::terraform::checks::{Check, Instance, Problem, Status};
+use pravo_model::Step;
+use pravo_model::terraform::checks::{Check, Instance, Problem, Status};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,8 +6,8 @@ use crate::module::Module;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::Symbol;
-use pravo_state::terraform::InstanceName;
-use pravo_state::{Address, Mode, Position, Step};
+use pravo_model::terraform::InstanceName;
+use pravo_model::{Address, Mode, Position, Step};
 use rustc_hash::FxHashMap;
 use std::ops::Range;
 

@@ -11,7 +11,7 @@ use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};
 use crate::types;
 use crate::value::{Marks, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::sync::Arc;
 
 impl Evaluation {
@@ -20,7 +20,7 @@ impl Evaluation {
     }
 
     /// Returns a warning for each mistake that has been found, and that `tofu validate` lets pass.
-    pub fn doubts(&self) -> Vec<pravo_state::Diagnostic> {
+    pub fn doubts(&self) -> Vec<pravo_model::Diagnostic> {
         self.doubts.borrow().clone()
     }
 

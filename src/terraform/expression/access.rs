@@ -4,7 +4,7 @@ use crate::codes;
 use crate::convert::require;
 use crate::error::{Error, Result};
 use crate::value::Value;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// Returns `base.name`.
 pub(crate) fn attribute(base: &Value, name: &str) -> Result<Value> {

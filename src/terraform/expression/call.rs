@@ -7,7 +7,7 @@ use crate::functions;
 use crate::module::constraint::Constraint;
 use crate::value::Value;
 use pravo_hcl::{Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 
 enum Callee<'a> {
     BuiltIn(&'static functions::Function),

@@ -6,7 +6,7 @@ use crate::limits::{MAX_TURNS, Size};
 use crate::types;
 use crate::value::{Data, Marks, Value};
 use pravo_hcl::{Expr, Loop};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 
 /// Tracks how the values that control a loop or a template affect its whole result.

@@ -7,7 +7,7 @@ use crate::error::{Error, Result, catch};
 use crate::types;
 use crate::value::{Value, equals};
 use pravo_hcl::{Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 
 impl<'a> Evaluator<'a> {
     pub(super) fn unary(&mut self, sign: char, operand: &'a Expr) -> Result<Value> {

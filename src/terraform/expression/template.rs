@@ -6,7 +6,7 @@ use crate::error::{Result, catch};
 use crate::limits::check_bytes;
 use crate::value::Value;
 use pravo_hcl::Part;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// A string that is being put together.
 #[derive(Default)]

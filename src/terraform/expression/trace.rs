@@ -10,7 +10,7 @@ use super::{Evaluator, references};
 use crate::error::catch;
 use crate::value::{Data, Origin, Value};
 use pravo_hcl::{Expr, Kind, Part};
-use pravo_state::Type;
+use pravo_model::Type;
 use rustc_hash::FxHashSet;
 use std::cell::RefCell;
 

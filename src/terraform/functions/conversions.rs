@@ -4,7 +4,7 @@ use super::{AS_IT_IS, MOVED, Marking, Table};
 use crate::convert::convert;
 use crate::types::{list, map, set};
 use crate::value::{Marks, Value};
-use pravo_state::Type::{self, Dynamic};
+use pravo_model::Type::{self, Dynamic};
 
 pub(super) fn define(table: &mut Table) {
     for (name, kind) in [

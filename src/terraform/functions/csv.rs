@@ -4,7 +4,7 @@ use super::{Call, STRING, Table};
 use crate::error::{Error, Result};
 use crate::limits::Size;
 use crate::value::Value;
-use pravo_state::Type;
+use pravo_model::Type;
 
 pub(super) fn define(table: &mut Table) {
     table.add("csvdecode", &[STRING], Type::Dynamic, decode);

@@ -7,7 +7,7 @@ use crate::value::Value;
 use base64::Engine;
 use base64::engine::general_purpose::{GeneralPurpose, PAD};
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252, WINDOWS_1254};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::io::Read;
 
 const BASE64: GeneralPurpose = GeneralPurpose::new(

@@ -11,7 +11,7 @@ use crate::source::Source;
 use crate::syntax::is_identifier;
 use crate::types;
 use crate::value::Value;
-use pravo_state::Type;
+use pravo_model::Type;
 use std::io;
 
 pub(super) fn define(table: &mut Table) {

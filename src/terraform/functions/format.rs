@@ -7,7 +7,7 @@ use crate::limits::check_bytes;
 use crate::number::Number;
 use crate::types;
 use crate::value::{Data, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 use unicode_segmentation::UnicodeSegmentation;
 
 pub(super) fn define(table: &mut Table) {

@@ -8,7 +8,7 @@ use crate::host::FileKind;
 use crate::limits::check_elements;
 use crate::value::Value;
 use pravo_cue::regexp::quote_meta;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// As in Terraform, the directory is joined to the pattern first, so it may have wildcards too.
 pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {

@@ -5,7 +5,7 @@ use super::{ANY, STRING, Table};
 use crate::error::{Error, Result};
 use crate::number::Number;
 use crate::value::{Data, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 use serde_json::Value as Json;
 
 pub(super) fn define(table: &mut Table) {

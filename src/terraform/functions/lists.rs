@@ -6,7 +6,7 @@ use crate::error::{Error, Result};
 use crate::limits::check_elements;
 use crate::types::{self, list};
 use crate::value::{Data, Marks, Range, Value, equals, identity};
-use pravo_state::Type::{self, Dynamic};
+use pravo_model::Type::{self, Dynamic};
 use std::collections::HashSet;
 use unicode_segmentation::UnicodeSegmentation;
 

@@ -6,7 +6,7 @@ use crate::error::{Error, Result};
 use crate::expression::access;
 use crate::types::{self, list, map};
 use crate::value::{Entries, Value};
-use pravo_state::Type::{self, Dynamic};
+use pravo_model::Type::{self, Dynamic};
 use std::collections::BTreeMap;
 
 pub(super) fn define(table: &mut Table) {

@@ -5,7 +5,7 @@ use crate::error::{Error, Result};
 use crate::types;
 use crate::value::Value;
 use num_bigint::BigInt;
-use pravo_state::Type;
+use pravo_model::Type;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// The maximum number of bits that `cidrsubnets` adds to a prefix.

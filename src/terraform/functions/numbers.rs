@@ -8,7 +8,7 @@ use crate::number::{Number, out_of_range};
 use crate::types;
 use crate::value::Value;
 use num_bigint::{BigInt, Sign};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::cmp::Ordering;
 
 /// The maximum number of numbers that `range` makes.

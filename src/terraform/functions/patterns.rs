@@ -6,7 +6,7 @@ use crate::limits::{MAX_ELEMENTS, check_bytes, check_elements};
 use crate::types;
 use crate::value::Value;
 use pravo_cue::regexp::Regexp;
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// The range of each group of a match, the whole match first.
 type Groups = [Option<(usize, usize)>];

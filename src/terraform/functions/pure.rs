@@ -8,8 +8,8 @@ use crate::expression::trace::Trace;
 use crate::expression::{Scope, Site};
 use crate::host::Host;
 use crate::value::Value;
-use pravo_state::meta::Dialect;
-use pravo_state::{Diagnostic, Time};
+use pravo_model::meta::Dialect;
+use pravo_model::{Diagnostic, Time};
 
 /// The functions that give the same result each time, but read the machine, the plan or a value's
 /// marks.

@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::limits::{check_bytes, check_elements};
 use crate::types::{self, list, set};
 use crate::value::{Value, identity};
-use pravo_state::Type::{self, Dynamic};
+use pravo_model::Type::{self, Dynamic};
 use std::collections::HashSet;
 
 pub(super) fn define(table: &mut Table) {

@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::limits::{check_bytes, check_elements};
 use crate::types;
 use crate::value::Value;
-use pravo_state::Type;
+use pravo_model::Type;
 use unicode_segmentation::UnicodeSegmentation;
 
 pub(super) fn define(table: &mut Table) {

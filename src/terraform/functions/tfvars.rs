@@ -6,7 +6,7 @@ use crate::expression::constant;
 use crate::source::Source;
 use crate::syntax::{Body, is_identifier};
 use crate::value::{Data, Entries, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// Calls `provider::terraform::NAME`.
 pub(crate) fn call(name: &str, arguments: &[Value]) -> Result<Value> {

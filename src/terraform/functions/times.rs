@@ -6,7 +6,7 @@ use crate::number::Number;
 use crate::value::Value;
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, date};
-use pravo_state::{Time, Type};
+use pravo_model::{Time, Type};
 use std::fmt;
 
 const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);

@@ -4,7 +4,7 @@ mod decode;
 mod encode;
 
 use super::{ANY, STRING, Table};
-use pravo_state::Type;
+use pravo_model::Type;
 
 pub(super) fn define(table: &mut Table) {
     table.add("yamldecode", &[STRING], Type::Dynamic, |call| {

@@ -6,8 +6,8 @@ use crate::error::{Error, Result};
 use crate::expression::{Scope, evaluate, references};
 use crate::syntax::{Body, Expression};
 use crate::value::Value;
-use pravo_state::Type;
-use pravo_state::terraform::checks::Status;
+use pravo_model::Type;
+use pravo_model::terraform::checks::Status;
 
 /// The maximum number of values that the error of a condition shows.
 const MAX_VALUES: usize = 5;
@@ -125,7 +125,7 @@ impl Condition {
 fn briefly(value: &Value) -> String {
     let is_plain_collection =
         value.all_marks().is_empty() && (value.items().is_some() || value.entries().is_some());
-    let json = || pravo_state::json::to_plain(&crate::data::to_plain(value).ok()?).ok();
+    let json = || pravo_model::json::to_plain(&crate::data::to_plain(value).ok()?).ok();
 
     let text = is_plain_collection
         .then(json)

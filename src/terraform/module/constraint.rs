@@ -8,7 +8,7 @@ use crate::syntax::{Body, Expression};
 use crate::types;
 use crate::value::{Data, Entries, Value};
 use pravo_hcl::{Entry, Expr, Kind};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::collections::BTreeMap;
 
 #[derive(Clone)]

@@ -5,10 +5,10 @@ use crate::error::Result;
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Kind;
-use pravo_state::terraform::full_source;
+use pravo_model::terraform::full_source;
 use std::fmt;
 
-pub(crate) use pravo_state::mock::BUILT_IN;
+pub(crate) use pravo_model::mock::BUILT_IN;
 
 #[derive(Clone)]
 pub(crate) struct Provider {

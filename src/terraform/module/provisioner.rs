@@ -4,7 +4,7 @@ use crate::error::Result;
 use crate::expression::references::{self, Step};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
-use pravo_state::command::When;
+use pravo_model::command::When;
 
 #[derive(Clone)]
 pub(crate) struct Provisioner {

@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::expression::references::{Key, Reference, Step};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
-use pravo_state::{AttributePath, OutputNames, PathStep};
+use pravo_model::{AttributePath, OutputNames, PathStep};
 use std::fmt;
 
 /// The type of the block that declares a node.

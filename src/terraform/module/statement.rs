@@ -8,8 +8,8 @@ use crate::expression::references::{Reference, Step as WrittenStep};
 use crate::source::Span;
 use crate::syntax::{Block, Expression};
 use crate::value::Value;
-use pravo_state::Step;
-use pravo_state::command::When;
+use pravo_model::Step;
+use pravo_model::command::When;
 use serde::{Deserialize, Serialize};
 
 /// One part of an address: a call such as `module.net["a"]`, or a resource such as `aws_vpc.main`.

@@ -8,7 +8,7 @@ use crate::source::Span;
 use crate::syntax::Block;
 use crate::types;
 use crate::value::{Marks, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 
 /// The names that mean something else in a `module` block.
 const RESERVED: [&str; 9] = [

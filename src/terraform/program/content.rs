@@ -5,7 +5,7 @@ use crate::error::{Error, Result};
 use crate::source::Span;
 use crate::syntax::{Argument, Block, Body, Expression};
 use pravo_hcl::Expr;
-use pravo_state::{
+use pravo_model::{
     Attribute, AttributeKind, Block as Schema, NestedBlock, Nesting, PathStep, Type,
 };
 use std::borrow::Cow;

@@ -16,8 +16,8 @@ use crate::module::variable::Variable;
 use crate::module::{Module, Output};
 use crate::syntax::Expression;
 use crate::value::Value;
-use pravo_state::terraform::configuration::{self as json, Field, Fields, may_show};
-use pravo_state::{Block, Nesting, Type};
+use pravo_model::terraform::configuration::{self as json, Field, Fields, may_show};
+use pravo_model::{Block, Nesting, Type};
 use references::references;
 
 pub(crate) fn describe(program: &Program, redact: bool) -> json::Configuration {
@@ -214,7 +214,7 @@ impl Describer<'_> {
         let kind = variable.kind();
 
         json::Variable {
-            kind: (*kind != Type::Dynamic).then(|| pravo_state::json::type_to_json(kind)),
+            kind: (*kind != Type::Dynamic).then(|| pravo_model::json::type_to_json(kind)),
             default: variable
                 .default
                 .as_ref()
@@ -299,5 +299,5 @@ fn addresses(depends_on: &[Expression]) -> Option<Vec<String>> {
 }
 
 fn to_json(value: &Value) -> Option<serde_json::Value> {
-    pravo_state::json::to_plain(&to_plain(value).ok()?).ok()
+    pravo_model::json::to_plain(&to_plain(value).ok()?).ok()
 }

@@ -12,8 +12,8 @@ use crate::module::names::Item;
 use crate::module::provider::{LocalName, ProviderRef};
 use crate::source::Span;
 use crate::syntax::Expression;
-use pravo_state::ProviderSchema;
-use pravo_state::terraform::ProviderName;
+use pravo_model::ProviderSchema;
+use pravo_model::terraform::ProviderName;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@ use crate::module::names::{Item, Target};
 use crate::module::resource::Category;
 use crate::syntax::Expression;
 use pravo_hcl::Expr;
-use pravo_state::{Diagnostic, OutputNames, Type};
+use pravo_model::{Diagnostic, OutputNames, Type};
 use std::collections::BTreeMap;
 
 #[derive(Default)]

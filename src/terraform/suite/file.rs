@@ -14,7 +14,7 @@ use crate::module::variable::Variable;
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression, is_identifier};
 use crate::value::Value;
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Mutex;
 

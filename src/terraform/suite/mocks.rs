@@ -8,7 +8,7 @@ use crate::module::files;
 use crate::module::statement::{Segment, constant_address};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
-use pravo_state::Mode;
+use pravo_model::Mode;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]

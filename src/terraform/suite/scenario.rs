@@ -11,9 +11,9 @@ use crate::module::names::Item;
 use crate::module::provider::{BUILT_IN, LocalName, Provider};
 use crate::module::statement::Segment;
 use crate::value::Value;
-use pravo_state::mock::{Mock, Mocks, Providers, Values};
-use pravo_state::terraform::ProviderName;
-use pravo_state::{Address, Mode, Step};
+use pravo_model::mock::{Mock, Mocks, Providers, Values};
+use pravo_model::terraform::ProviderName;
+use pravo_model::{Address, Mode, Step};
 use std::sync::Arc;
 
 const REMOTE_STATE: &str = "terraform_remote_state";
@@ -283,7 +283,7 @@ impl Scenario {
     pub(crate) fn values_of(&self, address: &Address) -> Option<&Value> {
         let mut overrides = self.states.iter();
         let found =
-            overrides.find(|(group, _)| pravo_state::Groups::among([group]).contains(address));
+            overrides.find(|(group, _)| pravo_model::Groups::among([group]).contains(address));
         found
             .map(|(_, values)| values)
             .or(self.mocked_state.as_ref())

@@ -3,7 +3,7 @@
 
 use super::properties::expression;
 use super::{Memory, schema};
-use pravo_state::{Data, Diagnostic};
+use pravo_model::{Data, Diagnostic};
 use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::{Config, RngSeed};

@@ -2,7 +2,7 @@
 
 use super::Memory;
 use crate::functions;
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::{Config, RngSeed};

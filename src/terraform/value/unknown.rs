@@ -4,7 +4,7 @@
 //! crate. Origins are explained in [`trace`](crate::expression::trace).
 
 use super::{Data, Value};
-use pravo_state::Type;
+use pravo_model::Type;
 use std::sync::Arc;
 use unicode_segmentation::UnicodeSegmentation;
 

@@ -234,11 +234,11 @@ fn a_group_is_exported_as_its_blocks_and_leads_to_its_users() {
 fn a_seal_does_not_lower_the_format() {
     let estate = applied(2, WAITS);
     let mut meta =
-        pravo_state::Meta::parse(estate.world.read("pravo.state/meta.json").as_bytes()).unwrap();
+        pravo_model::Meta::parse(estate.world.read("pravo.state/meta.json").as_bytes()).unwrap();
     for is_sealed in [true, false] {
         meta.set_sealed(is_sealed);
         assert_eq!(
-            pravo_state::Meta::parse(meta.to_text().as_bytes())
+            pravo_model::Meta::parse(meta.to_text().as_bytes())
                 .unwrap()
                 .format,
             3

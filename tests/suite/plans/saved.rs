@@ -248,7 +248,7 @@ fn the_file_tells_other_programs_what_it_expects_and_what_is_applied() {
         );
     }
     assert!(file["user"].is_string() && file["host"].is_string());
-    let hash = pravo_state::hash::sha256_hex(estate.world.read("main.cue").as_bytes());
+    let hash = pravo_model::hash::sha256_hex(estate.world.read("main.cue").as_bytes());
     assert_eq!(file["files"]["main.cue"], hash);
     assert_eq!(file["expects"]["b"]["revision"], 0);
     assert_eq!(file["reads"]["a"]["revision"], 1);

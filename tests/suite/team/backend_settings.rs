@@ -5,7 +5,7 @@ use super::terraform::folder;
 use super::{APPLY, Site};
 use crate::estate::Estate;
 use crate::world::has;
-use pravo_state::meta::Cloud;
+use pravo_model::meta::Cloud;
 use pravo_test_bucket::{BUCKET, Fault, Request};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};

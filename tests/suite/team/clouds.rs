@@ -7,7 +7,7 @@ use super::{APPLY, Site, assert_unlocked, count, requests, seal, shell, together
 use crate::estate::Estate;
 use crate::plans::{edit, fresh, things};
 use crate::world::{has, text};
-use pravo_state::meta::Cloud;
+use pravo_model::meta::Cloud;
 use pravo_test_bucket::{ACCOUNT, BUCKET, Fault, Quirk};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

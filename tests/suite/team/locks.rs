@@ -3,7 +3,7 @@
 use super::{APPLY, Site, assert_unlocked, ended, seal, served, together};
 use crate::plans::{edit, fresh, standing, things, wait_until};
 use crate::world::has;
-use pravo_state::Time;
+use pravo_model::Time;
 use serde_json::json;
 use std::time::{Duration, SystemTime};
 

@@ -5,7 +5,7 @@ use super::site::set_state;
 use super::{APPLY, Site, shell};
 use crate::estate::Estate;
 use crate::world::{has, text};
-use pravo_state::meta::Cloud;
+use pravo_model::meta::Cloud;
 use pravo_test_bucket::Fault;
 use serde_json::json;
 use std::sync::{Arc, Mutex};

@@ -2,8 +2,8 @@
 
 use super::{MINIO, Site};
 use crate::world::World;
-use pravo_state::meta::Cloud;
-use pravo_state::{Address, ClockAndRng, Lock, Time};
+use pravo_model::meta::Cloud;
+use pravo_model::{Address, ClockAndRng, Lock, Time};
 use pravo_store::{
     DirStore, Ending, LockError, Locker, ObjectStore, Purpose, State, SystemProcesses, block_on,
 };

@@ -5,7 +5,7 @@ use super::terraform::KEY;
 use super::{APPLY, Site, dynamodb, servers};
 use crate::plans::wait_until;
 use crate::world::{World, text};
-use pravo_state::meta::Cloud;
+use pravo_model::meta::Cloud;
 use pravo_test_bucket::{BUCKET, StateServer};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

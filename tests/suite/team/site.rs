@@ -2,8 +2,8 @@
 
 use crate::estate::Estate;
 use crate::plans::fresh;
-use pravo_state::BucketLocation;
-use pravo_state::meta::Cloud;
+use pravo_model::BucketLocation;
+use pravo_model::meta::Cloud;
 use pravo_test_bucket::{ACCOUNT, BUCKET, Quirk, Server};
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::{APPLY, Site, ended, part, status, store, together};
 use crate::estate::Estate;
 use crate::plans::{edit, fresh, standing, wait_until};
 use crate::world::has;
-use pravo_state::Time;
+use pravo_model::Time;
 use serde_json::{Value, json};
 use std::time::{Duration, SystemTime};
 

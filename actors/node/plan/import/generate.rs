@@ -2,8 +2,8 @@
 
 use crate::graph::Wanted;
 use crate::node::ask::{Object, ResourceClient};
+use pravo_model::{Data, Severity};
 use pravo_plan::written::{Draft, configurations, distance};
-use pravo_state::{Data, Severity};
 
 /// The provider's reaction to a configuration. Smaller is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,9 +3,9 @@
 use super::{Claim, has_missed, note_finished};
 use crate::run::RunError;
 use crate::trunk::{Rank, Trunk};
+use pravo_model::Time;
+use pravo_model::policy::Rules;
 use pravo_plan::Plan;
-use pravo_state::Time;
-use pravo_state::policy::Rules;
 use pravo_store::Locker;
 
 /// The turn of a job in one root that it has previewed.

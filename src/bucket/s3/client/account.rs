@@ -6,7 +6,7 @@ use aws_config::SdkConfig;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 
 #[derive(Debug)]
 pub(super) struct AccountGuard {

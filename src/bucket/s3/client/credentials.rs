@@ -15,8 +15,8 @@ use aws_config::web_identity_token::WebIdentityTokenCredentialsProvider;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
-use pravo_state::BucketLocation;
-use pravo_state::meta::AssumeRole;
+use pravo_model::BucketLocation;
+use pravo_model::meta::AssumeRole;
 use std::error::Error;
 use std::sync::Mutex;
 
@@ -219,7 +219,7 @@ fn one_line(text: &str) -> String {
 mod tests {
     use super::super::{Connections, Setup};
     use super::*;
-    use pravo_state::meta::settings_of;
+    use pravo_model::meta::settings_of;
     use std::path::Path;
 
     /// Describes the sources of credentials. None of them is asked.

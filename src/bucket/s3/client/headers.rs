@@ -4,8 +4,8 @@
 use aws_sdk_s3::config::interceptors::BeforeTransmitInterceptorContextMut;
 use aws_sdk_s3::config::{ConfigBag, Intercept, RuntimeComponents};
 use aws_sdk_s3::error::BoxError;
-use pravo_state::BucketLocation;
-use pravo_state::meta::Encryption;
+use pravo_model::BucketLocation;
+use pravo_model::meta::Encryption;
 use url::form_urlencoded::Serializer;
 
 /// Adds the headers to each PUT, so that no kind of write can lack them.

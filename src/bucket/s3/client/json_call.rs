@@ -11,7 +11,7 @@ use aws_sigv4::http_request::{SignableBody, SignableRequest, SigningSettings, si
 use aws_sigv4::sign::v4::SigningParams;
 use aws_smithy_runtime_api::client::http::HttpConnector;
 use aws_smithy_runtime_api::client::orchestrator::HttpRequest;
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use serde_json::{Value, json};
 use std::error::Error;
 use std::time::SystemTime;

@@ -4,7 +4,7 @@ use aws_config::profile::{Profile, ProfileSet, load};
 use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
 use aws_sdk_s3::config::Region;
 use aws_types::os_shim_internal::{Env, Fs};
-use pravo_state::BucketLocation;
+use pravo_model::BucketLocation;
 use std::error::Error;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

@@ -10,8 +10,8 @@ use aws_sdk_sts::Client;
 use aws_sdk_sts::config::Region;
 use aws_sdk_sts::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_sts::types::{self, PolicyDescriptorType, Tag};
-use pravo_state::BucketLocation;
-use pravo_state::meta::AssumeRole;
+use pravo_model::BucketLocation;
+use pravo_model::meta::AssumeRole;
 use std::fmt;
 use std::time::SystemTime;
 

@@ -139,5 +139,5 @@ fn numbers_that_do_not_fit_are_refused() {
 }
 
 fn number(text: &str) -> Data {
-    Data::Number(pravo_state::Number::parse(text).unwrap())
+    Data::Number(pravo_model::Number::parse(text).unwrap())
 }

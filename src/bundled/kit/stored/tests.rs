@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::kit::{Field, Presence};
-use pravo_state::Data;
+use pravo_model::Data;
 
 fn shape() -> Shape {
     Shape::new(

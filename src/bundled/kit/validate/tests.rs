@@ -77,7 +77,7 @@ fn limits() {
 #[test]
 fn whole_numbers() {
     for text in ["1.5", "9223372036854775808", "-9223372036854775809"] {
-        let number = Data::Number(pravo_state::Number::parse(text).unwrap());
+        let number = Data::Number(pravo_model::Number::parse(text).unwrap());
         assert_eq!(faults(&[("length", number)]), errors(&["length"]), "{text}");
     }
 }

@@ -1,7 +1,7 @@
 //! Hashes, and records of older versions.
 
 use super::*;
-use pravo_state::Data;
+use pravo_model::Data;
 
 /// The hash of `abc`, from the released plugin's own test data.
 const ABC: &str = "$2a$10$abcdefghijklmnopqrstuuLmOyOVIfUT/jOiZVm2bsBMs5Q0bYhRe";

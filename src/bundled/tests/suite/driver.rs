@@ -1,7 +1,7 @@
 //! Runs the scenarios of one plugin as a host does: propose, plan, replace, apply, read.
 
 use crate::expect::{matches, value};
-use pravo_state::{Block, Data, ProviderSchema, Severity};
+use pravo_model::{Block, Data, ProviderSchema, Severity};
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Comparison of an answer with the one that is written down. `{"$unknown": true}` stands for an
 //! unknown value, `{"$any": true}` for one that differs from run to run.
 
-use pravo_state::{Data, Number, Type};
+use pravo_model::{Data, Number, Type};
 use serde_json::Value;
 
 /// Returns true if a value is the one that is written down.

@@ -4,7 +4,7 @@ use crate::driver::{Complaint, Host, PlanAnswer, StateAnswer, run};
 use pravo_bundled::kit::plugin::validate_config;
 use pravo_bundled::kit::{Faults, Plugin};
 use pravo_bundled::{Environment, plugin};
-use pravo_state::{Data, ProviderSchema};
+use pravo_model::{Data, ProviderSchema};
 use serde_json::Value;
 use std::path::Path;
 

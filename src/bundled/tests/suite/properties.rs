@@ -3,7 +3,7 @@
 use pravo_bundled::kit::plugin::validate_config;
 use pravo_bundled::kit::{Object, Plugin};
 use pravo_bundled::{Environment, plugin};
-use pravo_state::Data;
+use pravo_model::Data;
 use proptest::prelude::*;
 
 /// Creates by a configuration, reads, plans the same configuration again and another one.
@@ -87,7 +87,7 @@ fn value() -> impl Strategy<Value = Data> {
 
 /// A configuration of a type: each value where its type takes it.
 fn config(plugin: &Plugin, name: &str, values: &[Data]) -> Object {
-    use pravo_state::Type;
+    use pravo_model::Type;
     let fits = |kind: &Type, value: &Data| {
         matches!(
             (kind, value),

@@ -2,8 +2,8 @@
 
 use pravo_bundled::kit::Shape;
 use pravo_bundled::{Environment, names, plugin};
-use pravo_state::schema::{Attribute, AttributeKind, Function, Nesting};
-use pravo_state::{Block, Schema, Type};
+use pravo_model::schema::{Attribute, AttributeKind, Function, Nesting};
+use pravo_model::{Block, Schema, Type};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 
 use crate::driver::{Host, StateAnswer};
 use crate::wire::Remote;
-use pravo_state::{Data, Severity};
+use pravo_model::{Data, Severity};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};

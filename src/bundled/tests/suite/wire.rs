@@ -2,11 +2,11 @@
 
 use crate::driver::{Complaint, Host, PlanAnswer, StateAnswer, run};
 use crate::process::{Identity, Running, command, provider};
+use pravo_model::{Data, ProviderSchema, Type};
 use pravo_proto::tfplugin5::provider_client::ProviderClient;
 use pravo_proto::tfplugin5::{get_provider_schema, prepare_provider_config};
 use pravo_proto::tfplugin6 as wire;
 use pravo_proto::{diagnostic, schema, value};
-use pravo_state::{Data, ProviderSchema, Type};
 use serde_json::Value;
 use std::path::Path;
 use tokio::runtime::Runtime;

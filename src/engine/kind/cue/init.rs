@@ -199,7 +199,7 @@ impl Work<'_> {
         mut constraints: BTreeMap<String, String>,
     ) -> Result<(), Error> {
         // A bucket needs credentials and a network, and `init` has to work without both.
-        let location @ pravo_state::StateLocation::Local(_) = &specification.settings().state
+        let location @ pravo_model::StateLocation::Local(_) = &specification.settings().state
         else {
             return Ok(());
         };

@@ -7,9 +7,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::project::Project;
+use pravo_model::{Type, json};
 use pravo_render::terraform_json::schemas;
 use pravo_spec::generate::{read_schema, schema_path};
-use pravo_state::{Type, json};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -16,9 +16,9 @@ use crate::error::Error;
 use crate::tfstate::Whole;
 use pravo_actors::plugins::Lock;
 use pravo_actors::plugins::TERRAFORM_LOCK_FILE;
+use pravo_model::meta::{Dialect, TakeOver};
 use pravo_spec::Settings;
 use pravo_spec::terraform::SETTINGS_FILE;
-use pravo_state::meta::{Dialect, TakeOver};
 
 /// The providers in Terraform's lock file.
 #[derive(Default)]

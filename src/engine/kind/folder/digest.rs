@@ -5,8 +5,8 @@ use crate::context::Context;
 use crate::error::Error;
 use md5::{Digest, Md5};
 use pravo_bucket::Bucket;
+use pravo_model::Diagnostic;
 use pravo_spec::terraform::Tfstate;
-use pravo_state::Diagnostic;
 use pravo_store::ObjectStore;
 use std::sync::Arc;
 

@@ -6,9 +6,9 @@
 use super::Folder;
 use crate::error::Error;
 use crate::tfstate::encrypted::{Envelope, decoded};
+use pravo_model::hash::sha256_hex;
+use pravo_model::{Data, Diagnostic};
 use pravo_spec::terraform::{Backend, Tfstate, kms_login};
-use pravo_state::hash::sha256_hex;
-use pravo_state::{Data, Diagnostic};
 use pravo_store::State;
 use pravo_terraform::{Encrypted, StateKey};
 use std::sync::PoisonError;

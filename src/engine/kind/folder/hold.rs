@@ -9,11 +9,11 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::retry;
+use pravo_model::holder::random_id;
+use pravo_model::terraform::LockInfo;
+use pravo_model::text::one_line;
+use pravo_model::{Diagnostic, Event};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_state::holder::random_id;
-use pravo_state::terraform::LockInfo;
-use pravo_state::text::one_line;
-use pravo_state::{Diagnostic, Event};
 use pravo_store::{Entry, Locker, State, StoppedJobs};
 use std::time::{Duration, Instant};
 

@@ -1,13 +1,13 @@
 //! Gives the evaluator of Terraform's language the files and the environment of a root.
 
 use crate::context::Context;
-use pravo_state::Time;
+use pravo_model::Time;
 use pravo_terraform::{FileKind, Host};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
 
 impl Host for Context {
-    fn commands(&self) -> pravo_state::Commands {
+    fn commands(&self) -> pravo_model::Commands {
         Self::commands(self)
     }
 

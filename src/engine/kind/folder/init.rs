@@ -16,10 +16,10 @@ use pravo_actors::Found;
 use pravo_actors::plugins::{LOCK_FILE, Located, Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
+use pravo_model::StateLocation;
+use pravo_model::hash::sha256_hex;
 use pravo_spec::generate::{read_schema_of, schema_path, stored_schema};
 use pravo_spec::{Settings, modules};
-use pravo_state::StateLocation;
-use pravo_state::hash::sha256_hex;
 use pravo_terraform::RemoteModule;
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, Requirement};
@@ -159,7 +159,7 @@ fn test_requirements(
     let suite = Suite::new(options.host, options.inputs);
 
     let mut all = Requirements::new();
-    let mut collect = || -> Result<(), Vec<pravo_state::Diagnostic>> {
+    let mut collect = || -> Result<(), Vec<pravo_model::Diagnostic>> {
         for file in suite.files(
             arguments
                 .test_directory

@@ -12,10 +12,10 @@ use super::take_over::link;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::Whole;
+use pravo_model::meta::Dialect;
+use pravo_model::{Data, Diagnostic, Entries, Mode, StateLocation, json};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Completion, Place};
-use pravo_state::meta::Dialect;
-use pravo_state::{Data, Diagnostic, Entries, Mode, StateLocation, json};
 use serde::{Deserialize, Serialize};
 use std::fs;
 

@@ -7,7 +7,7 @@ use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
 use pravo_actors::{Found, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
-use pravo_state::{Data, OutputNames, ProviderSchema};
+use pravo_model::{Data, OutputNames, ProviderSchema};
 use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
 };

@@ -8,11 +8,11 @@ use super::server;
 use crate::context::Context;
 use crate::error::Error;
 use pravo_bucket::LockPlace;
+use pravo_model::BucketLocation;
+use pravo_model::meta::Cloud;
+use pravo_model::terraform::LockInfo;
+use pravo_model::text::one_line;
 use pravo_spec::terraform::{Server, Tfstate};
-use pravo_state::BucketLocation;
-use pravo_state::meta::Cloud;
-use pravo_state::terraform::LockInfo;
-use pravo_state::text::one_line;
 use pravo_store::State;
 
 /// One lock of a state file. The backend `s3` may have two, or none.

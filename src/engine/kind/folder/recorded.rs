@@ -5,11 +5,11 @@ use crate::error::Error;
 use crate::kind::Variables;
 use crate::schemas::Schemas;
 use crate::surroundings::require_same_text;
+use pravo_model::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_plan::Plan;
 use pravo_render::terraform_json::{Root, Surroundings};
 use pravo_spec::terraform::Folder;
 use pravo_spec::{Language, fill_nodes, resolve_containers};
-use pravo_state::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_store::{Records, State};
 use std::collections::BTreeSet;
 

@@ -6,9 +6,9 @@
 use super::pointer::Pointer;
 use crate::context::{Context, Unreadable, Upstream};
 use crate::tfstate::version_of;
+use pravo_model::terraform::Stamp;
+use pravo_model::{Address, OutputNames, Published, StateLocation, Type, json};
 use pravo_spec::terraform::{Place, Tfstate};
-use pravo_state::terraform::Stamp;
-use pravo_state::{Address, OutputNames, Published, StateLocation, Type, json};
 use pravo_terraform::{Encrypted, RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

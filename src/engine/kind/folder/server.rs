@@ -8,11 +8,11 @@ use crate::context::{Context, Unreadable};
 use crate::error::Error;
 use crate::init::{InitOptions, options};
 use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
+use pravo_model::Diagnostic;
+use pravo_model::meta::TakeOver;
+use pravo_model::terraform::LockInfo;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Server, Tfstate};
-use pravo_state::Diagnostic;
-use pravo_state::meta::TakeOver;
-use pravo_state::terraform::LockInfo;
 use std::time::Duration;
 
 /// The execution mode in which a server starts no run.

@@ -5,8 +5,8 @@
 
 use super::Folder;
 use super::init::write;
+use pravo_model::StateLocation;
 use pravo_spec::terraform::{Backend, SHELTER};
-use pravo_state::StateLocation;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::os::unix::fs::symlink;
 use std::path::Path;

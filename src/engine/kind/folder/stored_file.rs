@@ -5,10 +5,10 @@
 use super::{local_file, server};
 use crate::context::Context;
 use crate::error::Error;
+use pravo_model::meta::Cloud;
+use pravo_model::terraform::LockInfo;
+use pravo_model::{BucketLocation, StateLocation};
 use pravo_spec::terraform::Tfstate;
-use pravo_state::meta::Cloud;
-use pravo_state::terraform::LockInfo;
-use pravo_state::{BucketLocation, StateLocation};
 use pravo_store::{Durability, ObjectStore, Version, Written};
 
 /// The state file as it was at one moment.

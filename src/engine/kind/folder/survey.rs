@@ -7,8 +7,8 @@ use super::workspace;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
+use pravo_model::StateLocation;
 use pravo_spec::RemoteRead;
-use pravo_state::StateLocation;
 use pravo_terraform::{Installation, RemoteBlocks};
 
 /// Goes by the constants of the folder, and evaluates all of it only where they leave doubts.

@@ -2,7 +2,7 @@
 
 use super::{Git, Snapshot, is_source, parse_time};
 use pravo_actors::branch::{Files, Origin};
-use pravo_state::Time;
+use pravo_model::Time;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::path::{Path, PathBuf};

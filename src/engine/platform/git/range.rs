@@ -1,8 +1,8 @@
 //! Lists the commits that a trunk may have had before a job's own, and fetches them if need be.
 
 use super::{Git, is_hash};
-use pravo_state::Time;
-use pravo_state::newest::Finished;
+use pravo_model::Time;
+use pravo_model::newest::Finished;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeSet, HashSet};
 use std::fs::File;

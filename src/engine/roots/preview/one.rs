@@ -17,8 +17,8 @@ use crate::roots::survey::Written;
 use crate::roots::{RootEvent, Roots, Status};
 use crate::search::Reads;
 use crate::search::schedule::Ending;
+use pravo_model::Diagnostic;
 use pravo_plan::{cover, some_of};
-use pravo_state::Diagnostic;
 use std::sync::Arc;
 
 /// One attempt at the preview of a root.

@@ -3,9 +3,9 @@
 //! pravo undoes them when it plans another branch. Terraform would take them for facts, and destroy
 //! their objects.
 
+use pravo_model::record::Moves;
+use pravo_model::{Address, Record};
 use pravo_plan::decide::same::is_copy;
-use pravo_state::record::Moves;
-use pravo_state::{Address, Record};
 use pravo_store::{Records, moves};
 use std::collections::BTreeMap;
 

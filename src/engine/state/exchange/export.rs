@@ -10,8 +10,8 @@ use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 
 use crate::tfstate::{self, Restored};
-use pravo_state::terraform::Stamp;
-use pravo_state::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
+use pravo_model::terraform::Stamp;
+use pravo_model::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
 use std::io::{self, Write};
 use std::path::Path;
@@ -158,7 +158,7 @@ pub(crate) fn records_for_file<'a>(
 }
 
 /// Returns true if an output has no type, and its value does not tell it.
-pub(crate) fn lacks_type(output: &pravo_state::Output) -> bool {
+pub(crate) fn lacks_type(output: &pravo_model::Output) -> bool {
     output.kind.is_none() && (output.value.is_array() || output.value.is_object())
 }
 

@@ -5,8 +5,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::schemas::Schemas;
 use crate::tfstate::{self, Declared, Tfstate};
+use pravo_model::{Address, Data, Mode, Record, Schema};
 use pravo_spec::{CachedConfig, NodeDecl, ResourceType, Specified};
-use pravo_state::{Address, Data, Mode, Record, Schema};
 use pravo_store::Records;
 use std::collections::{BTreeMap, HashMap};
 

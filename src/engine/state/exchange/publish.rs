@@ -21,10 +21,10 @@ use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::retry::{self, Attempt};
 use crate::tfstate::{is_encrypted, version_of};
+use pravo_model::meta::TakeOver;
+use pravo_model::terraform::{LockInfo, Stamp};
+use pravo_model::{Diagnostic, Severity, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_state::meta::TakeOver;
-use pravo_state::terraform::{LockInfo, Stamp};
-use pravo_state::{Diagnostic, Severity, StateLocation, TransactionId};
 use pravo_store::{State, StoppedJobs};
 use std::time::Duration;
 

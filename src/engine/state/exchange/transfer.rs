@@ -13,10 +13,10 @@ use crate::kind::folder::take_over::{edges, last_version, link};
 use crate::state::edited::Edited;
 use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
+use pravo_model::meta::TakeOver;
+use pravo_model::terraform::Stamp;
+use pravo_model::{OutputChanges, Record, TransactionId};
 use pravo_plan::decide::same;
-use pravo_state::meta::TakeOver;
-use pravo_state::terraform::Stamp;
-use pravo_state::{OutputChanges, Record, TransactionId};
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
 

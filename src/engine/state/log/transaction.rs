@@ -1,7 +1,7 @@
 //! One transaction of the log, as the library shows it.
 
-use pravo_state::transaction::Commit;
-use pravo_state::{Action, Address, Holder, Status, Time, Touched, TransactionId};
+use pravo_model::transaction::Commit;
+use pravo_model::{Action, Address, Holder, Status, Time, Touched, TransactionId};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 /// One plan, apply or edit in the log. It is cheap to clone.
 #[derive(Clone)]
 pub struct Transaction {
-    logged: Arc<pravo_state::Transaction>,
+    logged: Arc<pravo_model::Transaction>,
     is_interrupted: bool,
     /// The indexes of its changes, sorted by address.
     by_address: Arc<OnceLock<Vec<usize>>>,
@@ -72,7 +72,7 @@ pub struct LoggedChange<'a> {
 }
 
 impl Transaction {
-    pub(super) fn new(logged: pravo_state::Transaction, is_interrupted: bool) -> Self {
+    pub(super) fn new(logged: pravo_model::Transaction, is_interrupted: bool) -> Self {
         Self {
             logged: Arc::new(logged),
             is_interrupted,

@@ -1,7 +1,7 @@
 //! Large sets are compared in few steps, and unknown elements stand for any.
 
 use super::match_up;
-use pravo_state::Data;
+use pravo_model::Data;
 use proptest::prelude::*;
 
 /// Unknown values may be anything; everything else is what it is.

@@ -8,7 +8,7 @@ use crate::fill::{self, Filling};
 use crate::specification::text_of;
 use crate::view::{Path, View};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, Data};
+use pravo_model::{Address, Data};
 use pravo_terraform::{Evaluation, Passed};
 
 pub(super) struct PlainCall {

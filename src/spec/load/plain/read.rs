@@ -8,7 +8,7 @@ use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::Undecided;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Data, Number};
+use pravo_model::{Data, Number};
 
 /// The nesting depth at which a value is no longer read, to bound the recursion.
 pub(super) const MAX_DEPTH: usize = 256;

@@ -3,7 +3,7 @@
 use super::{Answer, PlainEvaluation};
 use crate::{LoadOptions, SecondOpinion, testing};
 use pravo_load::Disk;
-use pravo_state::{Address, Block};
+use pravo_model::{Address, Block};
 use serde_json::{Value, json};
 use std::sync::Arc;
 

@@ -11,7 +11,7 @@ use crate::specification::{check, former};
 use crate::view::{Shape, View};
 use crate::{Age, Mode, NodeDecl, NodeExtras, OutputDecl, ProviderDecl, ResourceType, SpecErrors};
 use pravo_cue::eval::label::Label;
-use pravo_state::Address;
+use pravo_model::Address;
 use rustc_hash::FxHashMap;
 use std::collections::HashMap;
 use std::sync::Arc;

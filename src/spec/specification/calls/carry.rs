@@ -8,7 +8,7 @@ use crate::specification::Specification;
 use crate::specification::secrets::{Scope, Secrecy};
 use crate::specification::values::plain;
 use pravo_cue::eval::label::Label;
-use pravo_state::{AttributePath, Data, Diagnostic, PathStep};
+use pravo_model::{AttributePath, Data, Diagnostic, PathStep};
 use pravo_terraform::Passed;
 use std::collections::BTreeSet;
 

@@ -5,7 +5,7 @@ use crate::specification::Specification;
 use crate::specification::edges::Edges;
 use crate::terraform::{Command, Provisioned, flow, node_declaration};
 use crate::{NodeDecl, NodeView, Position, Reference, ResourceType, SensitiveInputs, SpecErrors};
-use pravo_state::{Address, AttributePath, Block, Data, Diagnostic, SecretOrigins};
+use pravo_model::{Address, AttributePath, Block, Data, Diagnostic, SecretOrigins};
 use std::sync::Arc;
 
 impl Specification {

@@ -6,7 +6,7 @@ use crate::graph::{Graph, Hit, Target};
 use crate::view::View;
 use crate::{RemoteRead, RemoteSource, Specification};
 use pravo_cue::eval::label::Label;
-use pravo_state::Address;
+use pravo_model::Address;
 
 /// The `#RemoteOutputs` of a package.
 pub(crate) struct RemoteBlocks {

@@ -9,7 +9,7 @@ use crate::specification::build::vertex;
 use crate::specification::settings::state_location;
 use crate::view::{Path, View};
 use pravo_cue::eval::label::Label;
-use pravo_state::{OutputNames, Published, StateLocation, hash, json};
+use pravo_model::{OutputNames, Published, StateLocation, hash, json};
 use std::collections::BTreeSet;
 
 impl Environment {

@@ -3,8 +3,8 @@
 //! A plan prints `db["prod"]`, and its document has `db.prod`. Rules have been written with both.
 //! Checking a rule against both would refuse whatever it lists as allowed.
 
-use pravo_state::diagnostic::tokens::{Kind, tokens};
-use pravo_state::{Address, Spelling};
+use pravo_model::diagnostic::tokens::{Kind, tokens};
+use pravo_model::{Address, Spelling};
 use serde_json::Value;
 use std::borrow::Cow;
 

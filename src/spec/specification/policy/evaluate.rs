@@ -15,8 +15,8 @@ use pravo_cue::eval::value::{Data, Val};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue::print::{DataStyle, JsonStyle, to_data, write_json};
 use pravo_cue::syntax::parser::{Options, parse_file};
-use pravo_state::policy::{Demand, Role};
-use pravo_state::{Address, Diagnostic, Spelling};
+use pravo_model::policy::{Demand, Role};
+use pravo_model::{Address, Diagnostic, Spelling};
 use serde_json::Value;
 use std::sync::Arc;
 

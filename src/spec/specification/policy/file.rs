@@ -3,8 +3,8 @@
 use crate::SpecErrors;
 use crate::specification::{LoadOptions, Specification};
 use pravo_load::{Disk, decode};
-use pravo_state::Position;
-use pravo_state::policy::Rules;
+use pravo_model::Position;
+use pravo_model::policy::Rules;
 use std::path::Path;
 
 /// The name that a file is loaded under, as the loader skips many others.

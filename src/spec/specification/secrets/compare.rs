@@ -13,7 +13,7 @@ use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::unknown::{AddressId, Cause};
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Data, Number};
+use pravo_model::{Data, Number};
 
 /// A specification with one of its shadows.
 pub(super) struct Comparison<'a> {

@@ -7,7 +7,7 @@ use super::{Scope, Secrecy, Specification};
 use crate::SpecErrors;
 use crate::view::View;
 use pravo_cue::eval::label::Label;
-use pravo_state::Diagnostic;
+use pravo_model::Diagnostic;
 
 /// The text that replaces a secret.
 const MASK: &str = "(sensitive)";

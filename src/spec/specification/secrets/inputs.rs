@@ -4,7 +4,7 @@ use super::compare::scalar;
 use super::{Scope, Secrecy, SecretPart, Source, Specification, secret};
 use crate::{Ephemeral, SpecErrors};
 use pravo_cue::eval::label::Label;
-use pravo_state::{Address, AttributePath, Block, Data};
+use pravo_model::{Address, AttributePath, Block, Data};
 
 /// The maximum number of secrets that are collected behind one part of a configuration. The limit
 /// keeps the work linear where each node of a chain adds one.
@@ -194,7 +194,7 @@ impl Specification {
         );
 
         let declared = source.and_then(|source| source.position.as_ref());
-        let error = pravo_state::Diagnostic::error(summary).with_code(crate::codes::SECRET);
+        let error = pravo_model::Diagnostic::error(summary).with_code(crate::codes::SECRET);
         error.at(written.as_ref()).at(declared).into()
     }
 }

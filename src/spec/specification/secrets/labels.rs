@@ -9,7 +9,7 @@ use crate::{Position, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::reference::Part;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::Address;
+use pravo_model::Address;
 use std::collections::BTreeSet;
 
 impl Specification {

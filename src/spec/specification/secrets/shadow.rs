@@ -6,7 +6,7 @@ use crate::Ephemeral;
 use crate::fill::{Filling, STATE};
 use crate::view::{Path, View};
 use pravo_cue::eval::label::Label;
-use pravo_state::{AttributePath, PathStep};
+use pravo_model::{AttributePath, PathStep};
 
 /// An evaluation of the specification in which secrets are unknown.
 pub(super) struct Shadow {

@@ -3,8 +3,8 @@
 
 use super::{Root, load_at, schema_of, unpack};
 use crate::{SpecErrors, Specification};
+use pravo_model::{Address, AttributeKind, Data, Number, Schema, Type};
 use pravo_programs::estate::{Estate, estate};
-use pravo_state::{Address, AttributeKind, Data, Number, Schema, Type};
 use std::collections::{BTreeMap, BTreeSet};
 
 const HEAD: &str = r#"package estate

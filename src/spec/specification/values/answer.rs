@@ -9,7 +9,7 @@ use crate::graph::Hit;
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;
-use pravo_state::{Address, AttributePath, Block, Data, PathStep};
+use pravo_model::{Address, AttributePath, Block, Data, PathStep};
 
 impl Specification {
     /// Returns true if the configuration of a node constrains a value and leaves it open, so that

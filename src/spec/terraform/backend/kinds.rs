@@ -7,8 +7,8 @@ use super::server;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
 use pravo_load::path::clean;
-use pravo_state::meta::{Cloud, Purpose, is_account_name, is_endpoint, is_plain_name, is_prefix};
-use pravo_state::{BucketLocation, json};
+use pravo_model::meta::{Cloud, Purpose, is_account_name, is_endpoint, is_plain_name, is_prefix};
+use pravo_model::{BucketLocation, json};
 use std::path::Path;
 
 /// The key under which a place keeps a custom endpoint.

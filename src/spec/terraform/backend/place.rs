@@ -5,8 +5,8 @@
 
 use super::written::{self, Written};
 use super::{Tfstate, kinds};
-use pravo_state::hash::sha256_hex;
-use pravo_state::{BucketLocation, Entries};
+use pravo_model::hash::sha256_hex;
+use pravo_model::{BucketLocation, Entries};
 use pravo_terraform::{Host, RemoteState};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,9 +3,9 @@
 use super::Tfstate;
 use super::place::Names;
 use super::written::{self, Written};
-use pravo_state::hash::sha256_hex;
-use pravo_state::json;
-use pravo_state::meta::{SettingKind, settings_of};
+use pravo_model::hash::sha256_hex;
+use pravo_model::json;
+use pravo_model::meta::{SettingKind, settings_of};
 use pravo_terraform::Host;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

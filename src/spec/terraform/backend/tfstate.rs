@@ -2,9 +2,9 @@
 
 use super::Server;
 use pravo_load::path::clean;
-use pravo_state::hash::sha256_hex;
-use pravo_state::meta::{Cloud, is_prefix};
-use pravo_state::{BucketLocation, StateLocation};
+use pravo_model::hash::sha256_hex;
+use pravo_model::meta::{Cloud, is_prefix};
+use pravo_model::{BucketLocation, StateLocation};
 use pravo_terraform::{FileKind, Host};
 use serde::{Deserialize, Serialize};
 use std::fmt;

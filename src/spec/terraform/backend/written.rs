@@ -1,7 +1,7 @@
-//! Reads the settings of a backend by the table in `pravo_state::meta`. No error quotes a value.
+//! Reads the settings of a backend by the table in `pravo_model::meta`. No error quotes a value.
 
-use pravo_state::meta::{Cloud, CloudSettings, Purpose, Setting, SettingKind, settings_of};
-use pravo_state::{Data, Entries};
+use pravo_model::meta::{Cloud, CloudSettings, Purpose, Setting, SettingKind, settings_of};
+use pravo_model::{Data, Entries};
 use pravo_terraform::Host;
 use serde_json::json;
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use super::{CUE_FILE, SETTINGS_FILE};
 use crate::settings::field::{Field, Value};
 use crate::{Position, Settings, SpecErrors};
-use pravo_state::{Data, Diagnostic, Syntax};
+use pravo_model::{Data, Diagnostic, Syntax};
 use pravo_terraform::{Host, OwnSetting, own_settings};
 
 /// Returns the settings, unless the file is absent or has none.

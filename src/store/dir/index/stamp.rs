@@ -1,6 +1,6 @@
 //! Detects changes to a file from its metadata.
 
-use pravo_state::Time;
+use pravo_model::Time;
 use rustix::fs::Stat;
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@
 use super::*;
 use crate::testing::{TestClock, record};
 use crate::{DirStore, Records, State, block_on};
-use pravo_state::{Attributes, Opaque, TransactionId};
+use pravo_model::{Attributes, Opaque, TransactionId};
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::time::Duration;
 use tempfile::TempDir;

@@ -4,8 +4,8 @@
 
 use super::Moving;
 use crate::{LockError, Locker, Records};
-use pravo_state::record::Moves;
-use pravo_state::{Address, Record, Revision};
+use pravo_model::record::Moves;
+use pravo_model::{Address, Record, Revision};
 use std::collections::BTreeMap;
 
 /// The revision that a saved plan expects at each address.

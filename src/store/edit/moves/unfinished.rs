@@ -2,8 +2,8 @@
 
 use super::{Edit, Moving};
 use crate::{Error, LockError, Locker, Records};
-use pravo_state::record::{Departure, Moves};
-use pravo_state::{Address, Record, TransactionKind};
+use pravo_model::record::{Departure, Moves};
+use pravo_model::{Address, Record, TransactionKind};
 use std::collections::BTreeSet;
 
 /// Returns the records whose move has begun and not ended, each with its mark.

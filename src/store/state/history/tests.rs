@@ -1,7 +1,7 @@
 //! Tests for detecting records that are older than the log.
 
 use super::History;
-use pravo_state::{
+use pravo_model::{
     Action, Address, Holder, Host, Mode, Record, Status, Time, Touched, Transaction, TransactionId,
     TransactionKind,
 };

@@ -5,7 +5,7 @@ use crate::evaluation::tree::Expansion;
 use crate::module::names::Item;
 use crate::module::resource::Category;
 use crate::program::graph::{Need, Reached, Symbol};
-use pravo_state::{Address, Step};
+use pravo_model::{Address, Step};
 use std::ops::Range;
 use std::sync::Arc;
 

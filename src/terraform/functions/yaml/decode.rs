@@ -7,7 +7,7 @@ use crate::limits::{check_depth, check_elements};
 use crate::number::Number;
 use crate::value::{Entries, Value};
 use pravo_cue::decode::yaml::{NodeKind, read_nodes};
-use pravo_state::Type;
+use pravo_model::Type;
 
 pub(super) fn document(text: &str) -> Result<Value> {
     let (nodes, roots) = read_nodes(text)

@@ -255,7 +255,7 @@ fn a_profile_of_aws_login_works() {
         "tokenType": "aws_sigv4", "refreshToken": "r", "idToken": "i", "clientId": "c",
         "dpopKey": "unused until the token expires",
     });
-    let name = pravo_state::hash::sha256_hex(session.as_bytes());
+    let name = pravo_model::hash::sha256_hex(session.as_bytes());
     estate
         .world
         .write(&format!(".aws/login/cache/{name}.json"), token.to_string());

@@ -5,7 +5,7 @@ use super::super::{Root, unpack};
 use super::{IMPORTS, evaluate_plainly, forms};
 use crate::{Answer, LoadOptions, PlainEvaluation, SecondOpinion, testing};
 use pravo_load::Disk;
-use pravo_state::{Address, Block, Data};
+use pravo_model::{Address, Block, Data};
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 use serde_json::Value as Json;
@@ -20,7 +20,7 @@ enum Verdict {
 }
 
 fn block_of(resource: &Json) -> Arc<Block> {
-    static SCHEMA: LazyLock<pravo_state::ProviderSchema> =
+    static SCHEMA: LazyLock<pravo_model::ProviderSchema> =
         LazyLock::new(|| testing::schema("random").1);
     let name = match (resource.get("prefix"), resource.get("input")) {
         (Some(_), _) => "random_pet",

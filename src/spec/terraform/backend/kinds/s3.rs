@@ -2,9 +2,9 @@
 
 use super::{ENDPOINT, Names, Tfstate, Written, endpoint_url, is_key, names, store_name};
 use pravo_load::path::clean;
-use pravo_state::meta::{AssumeRole, Encryption, is_bucket_name};
-use pravo_state::time::{saturating_seconds, seconds_in_go};
-use pravo_state::{BucketLocation, StaticKeys};
+use pravo_model::meta::{AssumeRole, Encryption, is_bucket_name};
+use pravo_model::time::{saturating_seconds, seconds_in_go};
+use pravo_model::{BucketLocation, StaticKeys};
 
 pub(super) fn locate(settings: &Written<'_>) -> Result<(Tfstate, Names), String> {
     let key = settings.required("key", is_key)?;
