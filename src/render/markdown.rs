@@ -9,7 +9,7 @@ pub use estate::{Estate, RootPlan};
 
 use crate::plan::{self, Style};
 use crate::text::counted;
-use pravo_graph::{Graph, Node};
+use pravo_draw::{Graph, Node};
 use pravo_model::text::{one_line, printable};
 use pravo_model::{Address, Spelling};
 use pravo_plan::document::policy_changes;

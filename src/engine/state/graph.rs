@@ -2,7 +2,7 @@
 
 use super::{State, no_record};
 use crate::error::Error;
-use pravo_graph::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
+use pravo_draw::{Graph, MAX_EDGES, MAX_NODES, Node, TooLarge};
 use pravo_model::{Address, Groups, Spelling};
 use pravo_render::text::quote;
 use pravo_store::Records;

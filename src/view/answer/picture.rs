@@ -3,8 +3,8 @@
 use super::fold::{Part, fold, has_type};
 use super::scope::{ALL_PLANS, Scope};
 use crate::snapshot::natural_order;
+use pravo_draw::{Graph, Node};
 use pravo_engine::Address;
-use pravo_graph::{Graph, Node};
 use pravo_render::text::counted;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -67,7 +67,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
             fields
         });
     let edges = edges.iter().zip(&layout.edges).map(|(((from, to), count), points)| {
-        json!({"from": from, "to": to, "count": count, "path": pravo_graph::path(points)})
+        json!({"from": from, "to": to, "count": count, "path": pravo_draw::path(points)})
     });
     Ok(json!({
         "width": layout.size.0,
