@@ -213,7 +213,7 @@ pub(crate) fn read_source(file: &str) -> Option<String> {
     if !about.is_file() || about.len() > MAX_QUOTED_BYTES {
         return None;
     }
-    Some(pravo_load::decode(std::fs::read(file).ok()?).text)
+    Some(pravo_cue_load::decode(std::fs::read(file).ok()?).text)
 }
 
 /// Remembers the first failed write. A closed pipe does not count.

@@ -62,7 +62,7 @@ pub use node::{
     AttributeReads, Counts, Ephemeral, EphemeralDecl, Needs, NodeDecl, NodeExtras, Obstacle,
     OpenContainer, OutputDecl, OutputValue, ProviderDecl, ResourceType, Undecided,
 };
-pub use pravo_load::{decode, misnamed, path};
+pub use pravo_cue_load::{decode, misnamed, path};
 pub use pravo_model::Mode;
 pub use remote::{RemoteRead, RemoteSource};
 pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};

@@ -37,7 +37,7 @@ use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::Sources;
-use pravo_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
+use pravo_cue_load::{Disk, Generated, Head, MemberOf, Request, Set, Shadow};
 use pravo_model::{Diagnostic, Position};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -81,7 +81,7 @@ impl Specification {
         // errors.
         let heads = match &loaded {
             Ok((_, set)) => set.heads(&options.root),
-            Err(_) => pravo_load::heads(disk, &options.root),
+            Err(_) => pravo_cue_load::heads(disk, &options.root),
         };
         require_one_package(&heads)?;
         let (package, set) = loaded?;
@@ -181,7 +181,7 @@ fn package_with(
         ..Request::default()
     };
 
-    let mut set = pravo_load::load_with(ev, &request, generated, disk)
+    let mut set = pravo_cue_load::load_with(ev, &request, generated, disk)
         .map_err(|reports| explain::errors(ev, &reports, Stage::Reading, &invocation))?;
     if set.instances.is_empty() {
         return Err(SpecErrors::under(LOADING, "no CUE files in ."));

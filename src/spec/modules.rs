@@ -11,7 +11,7 @@ use crate::generate::{
 use crate::load::module_sources;
 use crate::terraform::Watched;
 use crate::{LoadOptions, Position, SpecErrors};
-use pravo_load::Disk;
+use pravo_cue_load::Disk;
 use pravo_model::{Commands, Diagnostic};
 use pravo_terraform::{Callable, Configuration, Host, Inputs, Installation, RemoteModule};
 use std::collections::{BTreeMap, BTreeSet};

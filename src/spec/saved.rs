@@ -18,7 +18,7 @@ use crate::{
     Answer, Declarations, Ephemeral, Language, NodeDecl, OpenContainer, PlainEvaluation,
     ProviderDecl, SecondOpinion, Settings, SpecErrors, Specified,
 };
-use pravo_load::{Disk, Seen, Snapshot};
+use pravo_cue_load::{Disk, Seen, Snapshot};
 use pravo_model::{Address, ProviderConfig, Spelling};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

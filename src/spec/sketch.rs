@@ -5,7 +5,7 @@ use crate::generate::module_of_import;
 use crate::settings::{Part, without_comments, words};
 use crate::terraform::CUE_FILE;
 use crate::{LoadOptions, SpecErrors, Specification, modules};
-use pravo_load::{Disk, decode};
+use pravo_cue_load::{Disk, decode};
 use pravo_terraform::{Host, Inputs, MAX_BYTES};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -64,7 +64,7 @@ impl Sketch {
 
         let mut own_code = String::new();
         let cache = options.modules.as_deref();
-        let imports = pravo_load::survey(&Disk::default(), &options.root, cache, &mut |file| {
+        let imports = pravo_cue_load::survey(&Disk::default(), &options.root, cache, &mut |file| {
             let text = code(file.bytes);
             if file.is_imported {
                 sketch.uses.insert(file.directory.to_owned());

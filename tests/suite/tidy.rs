@@ -301,7 +301,7 @@ fn every_package_stays_in_its_home() {
         (
             "pravo-cue",
             &[
-                "src/load",
+                "src/cue-load",
                 "src/spec",
                 "src/terraform",
                 "src/cli",

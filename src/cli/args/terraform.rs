@@ -220,7 +220,7 @@ impl Translator<'_> {
     fn addresses_in(&self, path: &str) -> Result<String, String> {
         let bytes = std::fs::read(self.root.join(path));
         let bytes = bytes.map_err(|error| format!("cannot read {path}: {error}"))?;
-        let text = pravo_load::decode(bytes).text;
+        let text = pravo_cue_load::decode(bytes).text;
 
         let lines = text.lines().map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));

@@ -172,7 +172,7 @@ fn root_and_address<'a>(
     text: &str,
 ) -> Result<(&'a str, Option<Address>), String> {
     let (dir, address) = text.split_once(':').unwrap_or((text, ""));
-    let dir = pravo_load::path::clean(dir);
+    let dir = pravo_cue_load::path::clean(dir);
     let Some((root, project)) = roots.projects().find(|(root, _)| root.dir == dir) else {
         return Err(format!(
             "{text} names no selected root; want DIRECTORY:ADDRESS"

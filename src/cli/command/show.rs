@@ -47,7 +47,7 @@ pub(super) fn run(context: &Context, arguments: &args::Show) -> Result<Code, Fai
 }
 
 fn is_state_file(path: &Path) -> bool {
-    let text = pravo_load::decode(std::fs::read(path).unwrap_or_default()).text;
+    let text = pravo_cue_load::decode(std::fs::read(path).unwrap_or_default()).text;
     let document = serde_json::from_str::<serde_json::Value>(&text);
     document.is_ok_and(|it| it["version"].is_number() && it["serial"].is_number())
 }

@@ -248,7 +248,7 @@ fn from_top(root: &Root, position: &Position) -> Position {
     let path = Path::new(&root.dir).join(&*position.file);
     let mut moved = position.clone();
     if path.is_file() {
-        moved.file = pravo_load::path::clean(&path.to_string_lossy()).into();
+        moved.file = pravo_cue_load::path::clean(&path.to_string_lossy()).into();
     }
     moved
 }

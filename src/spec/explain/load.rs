@@ -10,7 +10,7 @@ use pravo_cue::print::{Report, write_brief, write_reports};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::{FileId, Pos};
-use pravo_load::{Disk, is_damaged_at};
+use pravo_cue_load::{Disk, is_damaged_at};
 use pravo_model::diagnostic::tokens::Kind;
 use pravo_model::{Commands, Diagnostic};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -210,7 +210,7 @@ impl<'a> Failure<'a> {
     fn advice(&self, pos: Pos, code: &str) -> Option<String> {
         let Some((source, offset)) = self.files.text(pos) else {
             let text = "the directory has no .tf or .cue file; -C DIR names the directory of the configuration";
-            return pravo_load::heads(&Disk::default(), self.root)
+            return pravo_cue_load::heads(&Disk::default(), self.root)
                 .is_empty()
                 .then(|| text.to_owned());
         };
@@ -247,7 +247,7 @@ impl<'a> Failure<'a> {
         if path.starts_with('.') {
             return Some("begin the path with the name in cue.mod/module.cue".to_owned());
         }
-        if pravo_load::module_root(&Disk::default(), self.root).is_none() {
+        if pravo_cue_load::module_root(&Disk::default(), self.root).is_none() {
             return Some(format!("run {} to make it", self.commands.quote("init")));
         }
 

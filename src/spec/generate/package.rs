@@ -4,7 +4,7 @@ use super::body::Bodies;
 use super::names::{self, package_name};
 use super::sheet::{Field, Sheet};
 use super::{NULLABLE, PRAVO_IMPORT, types};
-use pravo_load::{Definition, Member};
+use pravo_cue_load::{Definition, Member};
 use pravo_model::schema::Function;
 use pravo_model::{ProviderSchema, Schema, Type};
 

@@ -25,7 +25,7 @@ use crate::view::{Path, View};
 use crate::{SecondOpinion, SpecErrors};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::program::XId;
-use pravo_load::Disk;
+use pravo_cue_load::Disk;
 use pravo_model::{Address, Block, Data};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

@@ -8,7 +8,7 @@ use crate::specification::text_of;
 use crate::view::{Shape, View};
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::eval::vertex::VId;
-use pravo_load::Disk;
+use pravo_cue_load::Disk;
 use pravo_terraform::RemoteModule;
 
 pub(crate) fn module_sources(options: &LoadOptions) -> Result<Vec<Source>, SpecErrors> {

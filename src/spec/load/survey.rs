@@ -3,7 +3,7 @@
 
 use crate::generate::source_of_import;
 use crate::specification::LoadOptions;
-use pravo_load::{Disk, Head};
+use pravo_cue_load::{Disk, Head};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -19,10 +19,10 @@ pub fn provider_imports(options: &LoadOptions) -> BTreeMap<String, String> {
 
 impl LoadOptions {
     /// Returns the CUE modules that the root's module takes from the module cache.
-    pub fn dependencies(&self) -> Vec<pravo_load::CachedModule> {
+    pub fn dependencies(&self) -> Vec<pravo_cue_load::CachedModule> {
         let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
         match &self.modules {
-            Some(cache) => pravo_load::dependencies(&Disk::default(), &root, cache),
+            Some(cache) => pravo_cue_load::dependencies(&Disk::default(), &root, cache),
             None => Vec::new(),
         }
     }
@@ -30,14 +30,14 @@ impl LoadOptions {
     /// Returns the paths that the root imports, directly or not.
     pub(crate) fn imports(&self, disk: &Disk) -> BTreeSet<String> {
         let root = std::path::absolute(&self.root).unwrap_or_else(|_| self.root.clone());
-        pravo_load::imports(disk, &root, self.modules.as_deref())
+        pravo_cue_load::imports(disk, &root, self.modules.as_deref())
     }
 }
 
 /// Returns the directory of the module that a root belongs to, or the root itself if there is none.
 pub fn module_directory(root: &Path) -> PathBuf {
     let absolute = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
-    match pravo_load::module_root(&Disk::default(), &absolute) {
+    match pravo_cue_load::module_root(&Disk::default(), &absolute) {
         Some(directory) if directory != absolute => directory,
         _ => root.to_owned(),
     }
@@ -45,6 +45,6 @@ pub fn module_directory(root: &Path) -> PathBuf {
 
 /// Returns the name of the package in a root, from the first file that has one.
 pub fn root_package(root: &Path) -> Option<String> {
-    let heads = pravo_load::heads(&Disk::default(), root).into_iter();
+    let heads = pravo_cue_load::heads(&Disk::default(), root).into_iter();
     heads.filter(Head::takes_part).find_map(|head| head.package)
 }

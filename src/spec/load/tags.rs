@@ -7,7 +7,7 @@ use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::validate::Config;
 use pravo_cue::print::{Explained, Reason};
 use pravo_cue::syntax::literal::{quote_string, unquote_string};
-use pravo_load::Taken;
+use pravo_cue_load::Taken;
 
 /// Returns an error for each field whose tag value does not fit it.
 pub(super) fn wrong(view: &mut View, taken: &[Taken]) -> SpecErrors {

@@ -3,7 +3,7 @@
 use crate::generate::generate;
 use crate::specification::{LoadOptions, Specification};
 use crate::testing::schema;
-use pravo_load::{Disk, Question};
+use pravo_cue_load::{Disk, Question};
 use std::fs;
 use std::path::Path;
 

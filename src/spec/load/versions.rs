@@ -16,7 +16,7 @@ use crate::{LoadOptions, SpecErrors};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
 use pravo_cue::eval::limit::Limits;
-use pravo_load::{Disk, Generated, heads};
+use pravo_cue_load::{Disk, Generated, heads};
 use pravo_model::Address;
 use std::collections::BTreeMap;
 use std::sync::Arc;

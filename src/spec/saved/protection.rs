@@ -2,7 +2,7 @@
 
 use super::CachedConfig;
 use crate::Specification;
-use pravo_load::{Disk, Question, decode};
+use pravo_cue_load::{Disk, Question, decode};
 use std::path::Path;
 
 /// A protection whose resource is not known.

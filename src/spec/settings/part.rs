@@ -10,7 +10,7 @@ use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, Parsed, parse_file};
 use pravo_cue::syntax::source::{Pos, Sources};
 use pravo_cue::syntax::tree::Decl;
-use pravo_load::{Disk, Head, decode, heads};
+use pravo_cue_load::{Disk, Head, decode, heads};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};

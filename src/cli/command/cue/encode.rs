@@ -9,7 +9,7 @@ use pravo_cue::print::{
     write_yaml,
 };
 use pravo_cue::syntax::format::Style;
-use pravo_load::Encoding;
+use pravo_cue_load::Encoding;
 
 /// The destination and format of the output.
 #[derive(Clone, Debug)]

@@ -5,7 +5,7 @@ use super::flags::{Flags, Word};
 use super::place::wrap;
 use super::plan::{Item, Plan};
 use super::{CueContext, Failed};
-use pravo_load::Encoding;
+use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
 
 /// Prints the values of all instances.

@@ -12,7 +12,7 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::simplify::simplify_labels;
 use pravo_cue::syntax::source::{Pos, Rel};
 use pravo_cue::syntax::tree::Tree;
-use pravo_load::path::{clean, relative};
+use pravo_cue_load::path::{clean, relative};
 use std::io::ErrorKind::{PermissionDenied, ResourceBusy};
 use std::io::Write;
 use std::os::unix::fs::{MetadataExt, fchown};
@@ -78,7 +78,7 @@ pub(crate) fn formatted(directory: &Path, path: &str) -> Option<String> {
 impl Formatter<'_, '_> {
     fn packages(&mut self) -> Result<(), Failed> {
         let dir = self.context.dir.clone();
-        let found = match pravo_load::sources(&mut self.ev, &dir, &self.flags.args) {
+        let found = match pravo_cue_load::sources(&mut self.ev, &dir, &self.flags.args) {
             Ok(found) => found,
             Err(reports) => return Err(self.report(reports)),
         };
@@ -184,7 +184,7 @@ impl Formatter<'_, '_> {
                 }
             }
         };
-        let decoded = pravo_load::decode(&bytes);
+        let decoded = pravo_cue_load::decode(&bytes);
         // Lines end in a line feed alone when they are written back.
         let text = decoded.text.replace("\r\n", "\n");
         let Ok(id) = self.ev.sources.add(name.as_str(), text) else {

@@ -16,7 +16,7 @@ use pravo_cue::regexp::Regexp;
 use pravo_cue::syntax::format::{Node, Style, format};
 use pravo_cue::syntax::parser::{Options, parse_expr};
 use pravo_cue::syntax::tree::Tree;
-use pravo_load::{Encoding, Request, Set};
+use pravo_cue_load::{Encoding, Request, Set};
 use std::sync::Arc;
 
 /// Everything a command works on.
@@ -85,7 +85,7 @@ impl Plan {
             let shown = format(&tree, &ev.names, node, Style::default());
             expressions.push((shown, tree));
         }
-        match pravo_load::load(&mut ev, &request) {
+        match pravo_cue_load::load(&mut ev, &request) {
             Ok(set) => {
                 let mut plan = Plan {
                     ev,

@@ -3,7 +3,7 @@
 use super::flags::{Flags, Word};
 use super::plan::Plan;
 use super::{CueContext, Failed};
-use pravo_load::Encoding;
+use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
 
 const INCOMPLETE: &str = "some instances are incomplete; use the -c flag to show errors or \

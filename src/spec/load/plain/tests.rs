@@ -2,7 +2,7 @@
 
 use super::{Answer, PlainEvaluation};
 use crate::{LoadOptions, SecondOpinion, testing};
-use pravo_load::Disk;
+use pravo_cue_load::Disk;
 use pravo_model::{Address, Block};
 use serde_json::{Value, json};
 use std::sync::Arc;

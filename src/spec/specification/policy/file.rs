@@ -2,7 +2,7 @@
 
 use crate::SpecErrors;
 use crate::specification::{LoadOptions, Specification};
-use pravo_load::{Disk, decode};
+use pravo_cue_load::{Disk, decode};
 use pravo_model::Position;
 use pravo_model::policy::Rules;
 use std::path::Path;

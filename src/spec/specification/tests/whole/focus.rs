@@ -4,7 +4,7 @@ use super::super::laws::load;
 use super::super::{Root, unpack};
 use super::{IMPORTS, evaluate_plainly, forms};
 use crate::{Answer, LoadOptions, PlainEvaluation, SecondOpinion, testing};
-use pravo_load::Disk;
+use pravo_cue_load::Disk;
 use pravo_model::{Address, Block, Data};
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
