@@ -1,8 +1,8 @@
 //! Everything that a root declares, without any values. It has one form for every language, and
 //! the evaluation cache stores it.
 
+use crate::cue::specification::Answers;
 use crate::fingerprint::Fingerprint;
-use crate::specification::Answers;
 use crate::{
     AttributeReads, Conventions, Counts, EphemeralDecl, Needs, NodeDecl, OpenContainer, OutputDecl,
     ProviderDecl, ResourceType, Settings, Undeclared,

@@ -13,51 +13,42 @@
 //! Nothing here calls a provider, reads the state or prints. Unsupported features are reported by
 //! name, never ignored.
 
-mod body;
 pub mod codes;
-mod config;
 mod conventions;
+mod cue;
 mod declarations;
-mod discover;
 pub mod error;
-mod explain;
-mod extract;
-mod fill;
 mod fingerprint;
-pub mod functions;
-pub mod generate;
-mod graph;
 mod language;
-mod lifecycle;
-mod load;
-pub mod modules;
 pub mod node;
-mod reason;
 mod remote;
 mod rounds;
 pub mod saved;
 pub mod settings;
 mod sketch;
-pub mod specification;
 mod specified;
 pub mod suite;
 pub mod terraform;
 #[cfg(test)]
 mod testing;
 mod undeclared;
-mod view;
-mod waits;
 
 pub use conventions::{Conventions, NodeView};
-pub use declarations::Declarations;
-pub use error::{Position, SpecErrors};
-pub use graph::cycles;
-pub use language::{Language, SecondOpinion, load};
-pub use lifecycle::{Ignored, Lifecycle};
-pub use load::{
+pub use cue::graph::cycles;
+pub use cue::lifecycle::{Ignored, Lifecycle};
+pub use cue::load::{
     Answer, PlainEvaluation, Versions, formatted, module_directory, provider_imports,
     provider_versions, root_package, vet,
 };
+pub use cue::specification::{
+    Environment, ExternalValues, FormerName, Given, LoadOptions, Recorded, Reference, RuleResult,
+    SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,
+    function_schema, load_rules, rule_mistakes,
+};
+pub use cue::{functions, generate, modules};
+pub use declarations::Declarations;
+pub use error::{Position, SpecErrors};
+pub use language::{Language, SecondOpinion, load};
 pub use node::{
     AttributeReads, Counts, Ephemeral, EphemeralDecl, Needs, NodeDecl, NodeExtras, Obstacle,
     OpenContainer, OutputDecl, OutputValue, ProviderDecl, ResourceType, Undecided,
@@ -69,10 +60,5 @@ pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};
 pub use saved::{Cache, CachedConfig};
 pub use settings::{Age, Settings, StateLocation};
 pub use sketch::Sketch;
-pub use specification::{
-    Environment, ExternalValues, FormerName, Given, LoadOptions, Recorded, Reference, RuleResult,
-    SensitiveInputs, Showing, Specification, arguments, check_rule, export, foreign_references,
-    function_schema, load_rules, rule_mistakes,
-};
 pub use specified::Specified;
 pub use undeclared::Undeclared;

@@ -11,8 +11,8 @@ mod protection;
 pub use cache::Cache;
 pub use protection::UnreadProtection;
 
-use crate::explain::load::LOADING;
-use crate::specification::{LoadOptions, Recorded, Specification, secrets};
+use crate::cue::explain::load::LOADING;
+use crate::cue::specification::{LoadOptions, Recorded, Specification, secrets};
 use crate::terraform::Folder;
 use crate::{
     Answer, Declarations, Ephemeral, Language, NodeDecl, OpenContainer, PlainEvaluation,

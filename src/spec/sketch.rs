@@ -1,10 +1,11 @@
 //! Finds out what a directory is to the roots around it. Nothing has to be installed for that, and
 //! the directory may have mistakes.
 
-use crate::generate::module_of_import;
+use crate::cue::generate::module_of_import;
+use crate::cue::modules;
 use crate::settings::{Part, without_comments, words};
 use crate::terraform::CUE_FILE;
-use crate::{LoadOptions, SpecErrors, Specification, modules};
+use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue_load::{Disk, decode};
 use pravo_terraform::{Host, Inputs, MAX_BYTES};
 use std::collections::BTreeSet;

@@ -8,7 +8,7 @@ pub use crate::conventions::TestPhase;
 pub use names::UnusedNames;
 pub use read::{Run, Test, read};
 
-use crate::view::View;
+use crate::cue::view::View;
 use crate::{Declarations, Ephemeral, ResourceType};
 use pravo_model::Address;
 use pravo_model::mock::{Mocks, MocksByTarget};

@@ -2,8 +2,8 @@
 
 mod reader;
 
-use crate::body::{Body, Entry, Item, Open};
-use crate::fill::Filling;
+use crate::cue::body::{Body, Entry, Item, Open};
+use crate::cue::fill::Filling;
 use pravo_archive::Archive;
 use pravo_model::{Data, Number, ProviderSchema, Type};
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! The directory of the evaluation cache. Its files may be deleted at any time.
 
-use crate::specification::LoadOptions;
+use crate::cue::specification::LoadOptions;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};

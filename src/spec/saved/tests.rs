@@ -2,7 +2,7 @@
 
 use super::{Cache, CachedConfig, Subject};
 use crate::Specified;
-use crate::specification::{Environment, LoadOptions};
+use crate::cue::specification::{Environment, LoadOptions};
 use std::fs;
 use std::path::Path;
 

@@ -1,6 +1,6 @@
 //! A setting as it is written, in CUE or in `pravo.hcl`. Both are checked and read in this form.
 
-use crate::view::nearest;
+use crate::cue::view::nearest;
 use crate::{Position, SpecErrors};
 use pravo_model::Syntax;
 

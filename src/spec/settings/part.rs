@@ -4,7 +4,7 @@
 //! which preserves lines and columns, and the result is loaded normally. This may keep too much,
 //! and then its errors count. Anything that is needed but unreadable is an error.
 
-use crate::explain::load::LOADING;
+use crate::cue::explain::load::LOADING;
 use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue::syntax::names::Names;
 use pravo_cue::syntax::parser::{Options, Parsed, parse_file};

@@ -2,9 +2,9 @@
 
 use super::values::document;
 use super::{FOLDER_TESTS, Setup, TESTS};
-use crate::specification::policy::{load_file, rule_mistakes, source_of};
+use crate::cue::specification::policy::{load_file, rule_mistakes, source_of};
+use crate::cue::view::View;
 use crate::terraform::CUE_FILE;
-use crate::view::View;
 use crate::{LoadOptions, Position, SpecErrors};
 use pravo_cue::eval::vertex::VId;
 use pravo_model::mock::{Mock, Mocks, Providers, Values};
@@ -91,7 +91,7 @@ pub fn read(options: &LoadOptions, is_folder: bool) -> Result<Vec<Test>, SpecErr
     let mut view = if is_folder {
         load(FOLDER_TESTS)?
     } else {
-        crate::load::evaluated(&options)?
+        crate::cue::load::evaluated(&options)?
     };
     let mut policies = policies_in(&mut view);
     // Each run reports the errors of that file.
@@ -130,11 +130,11 @@ struct Reader {
 
 fn policies_in(view: &mut View) -> BTreeMap<Address, Position> {
     view.has_tests = true;
-    let found = crate::discover::discover_despite_errors(view)
+    let found = crate::cue::discover::discover_despite_errors(view)
         .0
         .found
         .into_iter();
-    let policies = found.filter(|it| it.kind == crate::discover::Kind::Policy);
+    let policies = found.filter(|it| it.kind == crate::cue::discover::Kind::Policy);
     policies
         .filter_map(|it| Some((it.address, it.position?)))
         .collect()

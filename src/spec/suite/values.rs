@@ -4,8 +4,8 @@
 //! is looked up first.
 
 use super::TESTS;
-use crate::specification::policy::{check_rule, source_of};
-use crate::view::{Shape, View};
+use crate::cue::specification::policy::{check_rule, source_of};
+use crate::cue::view::{Shape, View};
 use crate::{Position, Showing, SpecErrors, Specification};
 use pravo_cue::eval::label::Label;
 use pravo_cue::eval::vertex::VId;

@@ -1,10 +1,10 @@
 //! Reads `_pravo.cue`, and finds the fields in it that would be ignored.
 
 use super::{CUE_FILE, SETTINGS_FILE, Written};
+use crate::cue::specification::load_file;
+use crate::cue::view::{View, nearest};
 use crate::settings::read::{OF_CUE, OF_FOLDERS};
 use crate::settings::words;
-use crate::specification::load_file;
-use crate::view::{View, nearest};
 use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue::eval::vertex::VId;
 use pravo_model::diagnostic::tokens::{Kind, tokens};

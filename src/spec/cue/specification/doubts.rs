@@ -1,0 +1,126 @@
+//! Warns of valid CUE that is probably not what its author meant.
+
+use crate::cue::discover::{Found, KIND};
+use crate::cue::view::{Path, Shape, View};
+use pravo_cue::eval::kind::ArcType;
+use pravo_cue::eval::label::Label;
+use pravo_cue::eval::vertex::VId;
+use pravo_model::{Diagnostic, Position};
+use std::collections::HashSet;
+
+/// Returns the warnings about the inputs of modules.
+pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<Diagnostic> {
+    let mut warnings = Vec::new();
+    for thing in found.iter().filter(|thing| thing.kind.is_node()) {
+        inputs_without_value(view, &thing.path, &mut warnings);
+    }
+    undeclared_inputs(view, &mut warnings);
+    warnings
+}
+
+/// Returns a warning for each of `copies` that is only a reference to another node.
+pub(super) fn about_copies(view: &mut View, found: &[Found], copies: &[&Found]) -> Vec<Diagnostic> {
+    let mut warnings = Vec::new();
+    let nodes: HashSet<&Path> = found.iter().map(|thing| &thing.path).collect();
+    for copy in copies {
+        let is_bare = view
+            .vertex(&copy.path)
+            .is_some_and(|v| view.ev.is_only_reference(v));
+        let mut sources = view.taken_from(&copy.path).into_iter();
+        if let Some((original, _)) = sources.find(|(path, _)| is_bare && nodes.contains(path)) {
+            let (name, original) = (&copy.address, view.text(&original));
+            let text = format!(
+                "{name} is a second resource, not another name for {original}; for an alias, use let"
+            );
+            warnings.push(warning(text, copy.position.clone()));
+        }
+    }
+    warnings
+}
+
+/// Finds attributes that are left to the provider because a `#` input has no value.
+fn inputs_without_value(view: &mut View, node: &[Label], warnings: &mut Vec<Diagnostic>) {
+    let mut stack = Vec::from_iter(view.vertex(node).map(|v| (node.to_vec(), v)));
+    while let Some((path, v)) = stack.pop() {
+        for child in view.children(v) {
+            let shape = view.shape(child);
+            let below = || [&path[..], &[view.ev.label(child)]].concat();
+            match shape {
+                Shape::Struct(_) | Shape::List(_) if !view.is_meta_field(child) => {
+                    stack.push((below(), child));
+                }
+                Shape::Open if is_left_open(view, child) => {
+                    let attribute = below();
+                    if let Some(input) = open_input(view, &attribute) {
+                        let (attribute, input) = (view.text(&attribute), view.text(&input));
+                        let text = format!(
+                            "{attribute} is left unset, because the input {input} has no value or \
+                             has two defaults; give it one"
+                        );
+                        warnings.push(warning(text, view.position(child)));
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Returns true if the user wrote a field that is only a type or a choice, and waits for nothing.
+fn is_left_open(view: &View, v: VId) -> bool {
+    view.ev.noted_unknown(v).is_none() && view.unmade(v).is_none() && view.position(v).is_some()
+}
+
+/// Returns the definition inside a module's instance that the value at a path is taken from.
+fn open_input(view: &mut View, path: &[Label]) -> Option<Path> {
+    let sources = view.taken_from(path).into_iter();
+    sources.map(|(source, _)| source).find(|source| {
+        let Some((last, instance)) = source.split_last() else {
+            return false;
+        };
+        let is_instance = !instance.is_empty() && !instance.iter().any(|l| l.is_definition());
+        let value = view.vertex(source).map(|v| view.shape(v));
+        last.is_definition() && is_instance && value == Some(Shape::Open)
+    })
+}
+
+/// Finds `#` fields that are passed to a module which neither declares nor reads them. CUE allows
+/// any definition in a closed struct.
+fn undeclared_inputs(view: &mut View, warnings: &mut Vec<Diagnostic>) {
+    let (kind, mut read) = (view.ev.string_label(KIND), None);
+    let mut stack = view.children(view.root());
+    while let Some(v) = stack.pop() {
+        let inner = view.composite(v);
+        let Some(inner) = inner.filter(|inner| view.ev.field(*inner, kind).is_none()) else {
+            continue;
+        };
+        for arc in view.ev.arcs(inner) {
+            let label = view.ev.label(*arc);
+            if label.is_definition()
+                && view.ev.arc_type(*arc) == ArcType::Member
+                && view.ev.is_closed(inner)
+                && !view.ev.is_from_definition(*arc)
+                && !read
+                    .get_or_insert_with(|| view.ev.program.referenced_labels())
+                    .contains(&label)
+            {
+                let name = view.text(&view.ev.path(*arc));
+                let place = view.position(*arc).map(|at| format!(" ({at})"));
+                let text = format!(
+                    "{name} has no effect, because the module declares no such input{}",
+                    place.unwrap_or_default()
+                );
+                warnings.push(warning(text, view.position(*arc)));
+            }
+        }
+        stack.extend(view.searched(inner));
+    }
+}
+
+fn warning(text: String, position: Option<Position>) -> Diagnostic {
+    let mut warning = Diagnostic::warning(text).with_code(crate::codes::SUSPICIOUS);
+    if let Some(position) = position {
+        warning.add_label(pravo_model::Label::new(position, None));
+    }
+    warning
+}
