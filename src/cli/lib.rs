@@ -18,7 +18,7 @@ mod exit;
 mod interrupt;
 mod logging;
 mod printer;
-mod render;
+mod progress;
 mod report;
 mod system;
 mod ui;

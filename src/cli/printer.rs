@@ -1,8 +1,8 @@
 //! Prints the events of a project as text.
 
-use crate::render::download::Progress;
-use crate::render::live::{self, Live};
-use crate::render::{progress, steps};
+use crate::progress::download::Progress;
+use crate::progress::live::{self, Live};
+use crate::progress::{lines, steps};
 use crate::system;
 use crate::ui::Ui;
 use pravo_engine::Event;
@@ -101,7 +101,7 @@ impl Terminal {
         }
         self.erase();
         if self.ui.verbose
-            && let Some(line) = progress::verbose(event)
+            && let Some(line) = lines::verbose(event)
         {
             self.ui.note(&line);
         }
@@ -115,7 +115,7 @@ impl Terminal {
             Event::StopRequested { running } => {
                 // A second signal ends the process, which would leave the view standing.
                 self.live = None;
-                self.ui.note(&progress::stopping(*running));
+                self.ui.note(&lines::stopping(*running));
             }
             Event::PlanMade => {
                 self.end_progress();
@@ -130,14 +130,14 @@ impl Terminal {
         }
 
         let is_repeated = self.has_shown_plan && matches!(event, Event::StateIsEmpty { .. });
-        if let Some(line) = progress::remark(event).filter(|_| !self.ui.quiet && !is_repeated) {
+        if let Some(line) = lines::remark(event).filter(|_| !self.ui.quiet && !is_repeated) {
             self.ui.note(&line);
         }
         if let Some(text) = steps::text(event) {
             self.ui.say(&text);
         }
         if self.shows_progress
-            && let Some(line) = progress::line(event, &self.spelling)
+            && let Some(line) = lines::line(event, &self.spelling)
         {
             self.ui.progress(&line);
             self.printed = true;

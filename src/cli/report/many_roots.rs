@@ -4,7 +4,7 @@ use super::{applied, events, export};
 use crate::args::{Formatting, Global};
 use crate::context::Context;
 
-use crate::render::{download, progress, steps};
+use crate::progress::{download, lines, steps};
 use crate::ui::Ui;
 use pravo_engine::roots::{Report, Root, RootEvent, RootReport, Roots};
 use pravo_engine::{Diagnostic, Event, PlanDocument, Position};
@@ -207,14 +207,14 @@ impl ManyRoots {
                 *spelling = Spelling::of_folder(types.clone());
                 None
             }
-            Event::StopRequested { running } => Some(progress::stopping(*running)),
+            Event::StopRequested { running } => Some(lines::stopping(*running)),
             _ if self.is_stream => None,
-            _ => progress::line(event, spelling)
+            _ => lines::line(event, spelling)
                 .or_else(|| steps::text(event))
-                .or_else(|| progress::remark(event)),
+                .or_else(|| lines::remark(event)),
         };
 
-        let verbose = progress::verbose(event).filter(|_| self.ui.verbose);
+        let verbose = lines::verbose(event).filter(|_| self.ui.verbose);
         for text in text.iter().chain(&verbose) {
             self.line(root, text);
         }

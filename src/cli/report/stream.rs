@@ -5,7 +5,7 @@ use super::opentofu::{with_plain_operation, words};
 use super::validation::{entry, in_source_order};
 use super::{Outcome, Reporter, TestPlace, TypedOutputs, applied};
 use crate::exit::{Code, Failure};
-use crate::render::{progress, steps};
+use crate::progress::{lines, steps};
 use crate::system;
 use crate::ui::{Ui, read_source};
 use pravo_engine::{Applied, Diagnostic, Event, PlanDocument, PlanRef, Project, Severity};
@@ -69,10 +69,10 @@ impl Reporter for Stream {
         match event {
             Event::FolderLoaded { types } => *spelling = Spelling::of_folder(types.clone()),
             Event::Diagnosed { diagnostic, .. } => self.diagnostic(diagnostic),
-            Event::StopRequested { running } => self.log(&progress::stopping(*running)),
+            Event::StopRequested { running } => self.log(&lines::stopping(*running)),
             Event::PlanSaved { .. } => {}
             _ => {
-                let line = progress::line(&with_plain_operation(event), &spelling);
+                let line = lines::line(&with_plain_operation(event), &spelling);
                 match messages::of_event(event, &spelling, line.clone()) {
                     Some(message) => self.emit("info", message),
                     None => self.log(&line.or_else(|| steps::text(event)).unwrap_or_default()),

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::exit::Failure;
-use crate::render::steps::in_words;
+use crate::progress::steps::in_words;
 use pravo_engine::Time;
 use pravo_engine::stored::{Counts, PlanStatus, Review, StoredPlans};
 use pravo_render::Spelling;

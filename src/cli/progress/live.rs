@@ -3,7 +3,7 @@
 //! It is drawn below the cursor, which stays where it is. So a question of a plugin stays readable,
 //! and a window that changes its width can't make pravo erase lines that it printed for good.
 
-use super::progress;
+use super::lines;
 use pravo_engine::{Address, Event, Operation};
 use pravo_render::Spelling;
 use std::time::{Duration, Instant};
@@ -67,7 +67,7 @@ impl Live {
             // Addresses differ at their ends, so the start is cut off.
             let address = spelling.of(address);
             let address = end_of(&address, columns.saturating_sub(time.len() + 2));
-            format!("{time}{address}: {}", progress::running(*operation))
+            format!("{time}{address}: {}", lines::running(*operation))
         };
         calls
             .map(line)

@@ -1,0 +1,6 @@
+//! Shows the progress of a command. Plans and values are in `pravo_render`.
+
+pub(crate) mod download;
+pub(crate) mod lines;
+pub(crate) mod live;
+pub(crate) mod steps;
