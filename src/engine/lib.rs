@@ -18,6 +18,7 @@ mod import;
 mod init;
 pub mod keys;
 mod kind;
+mod parallel;
 mod plan;
 mod plan_file;
 mod platform;

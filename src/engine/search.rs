@@ -5,7 +5,6 @@
 mod find;
 pub(crate) mod readers;
 mod reads;
-pub(crate) mod schedule;
 
 pub use find::PassedOver;
 pub(crate) use find::{Candidate, Found, below};

@@ -14,8 +14,8 @@ use crate::applied::Applied;
 use crate::context::{Context, NextOutputs};
 use crate::document::PlanDocument;
 use crate::error::Error;
+use crate::parallel::{self, Ending};
 use crate::plan::{Earlier, MOST_ROUNDS, PlanOptions, Planned, Purpose};
-use crate::search::schedule::{self, Ending};
 use pravo_actors::codes;
 use pravo_model::Published;
 use pravo_plan::cover::{self, Unshown};
@@ -159,7 +159,7 @@ impl Applier<'_> {
             Mark::Failed(error) => self.stop(index, error.clone()),
             _ => Ending::Done(self.report(index, Status::Blocked)),
         };
-        let results = schedule::run(&mut awaited, roots.options.parallel, &options.cancel, run);
+        let results = parallel::run(&mut awaited, roots.options.parallel, &options.cancel, run);
         let or_blocked = |(index, result): (usize, Option<RootReport>)| {
             result.unwrap_or_else(|| self.report(index, Status::Blocked))
         };

@@ -8,8 +8,8 @@ use super::report::{RootReport, Status};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::kind::{Access, Variables};
+use crate::parallel::{self, Edges, Ending};
 use crate::plan::Planned;
-use crate::search::schedule::{self, Edges, Ending};
 use pravo_actors::{PreviewedTurn, codes};
 use pravo_model::policy::Rules;
 use pravo_model::{Commands, Diagnostic, StateLocation};
@@ -49,9 +49,9 @@ impl Markable {
 impl Previews<'_> {
     /// Marks all roots that have a preview. One whose reader can't be marked is left as it is.
     pub(super) fn mark_all(&self) -> Vec<Mark> {
-        let mut readers = schedule::reversed(&self.edges);
+        let mut readers = parallel::reversed(&self.edges);
         let parallel = self.roots.options.parallel;
-        let marks = schedule::run(
+        let marks = parallel::run(
             &mut readers,
             parallel,
             &self.options.cancel,
@@ -140,7 +140,7 @@ impl Previews<'_> {
         };
 
         let mut is_cut_off = vec![false; reports.len()];
-        for index in schedule::order(edges) {
+        for index in parallel::order(edges) {
             let first = edges[index].iter().find(|it| is_cut_off[**it]);
             if let Some(first) = first.filter(|_| reports[index].status == Status::Blocked) {
                 match self.number_in_mark(index) {

@@ -13,11 +13,11 @@ use super::report::{Report, RootReport, Status};
 use super::survey::{Writers, Written};
 use crate::context::Context;
 use crate::error::Error;
+use crate::parallel::{self, Edges};
 use crate::plan::{Earlier, PlanOptions};
 use crate::platform::git::checkout_of;
 use crate::search::Reads;
 use crate::search::readers::{self, AtRisk};
-use crate::search::schedule::{self, Edges};
 use one::Previewer;
 use pravo_plan::saved::Selection;
 use pravo_plan::{Plan, cover};
@@ -80,7 +80,7 @@ impl Roots {
         }
 
         let exchange = Exchange::new(&writers, self.members.len(), options.destroy);
-        let results = schedule::run(
+        let results = parallel::run(
             &mut edges,
             self.options.parallel,
             &options.cancel,
@@ -163,7 +163,7 @@ impl Previews<'_> {
         edges: &Edges,
         mut of_root: impl FnMut(usize) -> RootReport,
     ) -> Report {
-        let order = schedule::order(&self.awaited(edges));
+        let order = parallel::order(&self.awaited(edges));
         let roots = order.into_iter().map(|index| RootReport {
             reads: edges[index]
                 .iter()
@@ -181,7 +181,7 @@ impl Previews<'_> {
     /// Returns the roots that each one is applied after. A destroy turns all edges around.
     pub(super) fn awaited(&self, edges: &Edges) -> Edges {
         if self.options.destroy {
-            schedule::reversed(edges)
+            parallel::reversed(edges)
         } else {
             edges
                 .iter()

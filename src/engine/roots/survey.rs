@@ -3,8 +3,8 @@
 use super::{Member, Roots};
 use crate::context::{Context, StateId};
 use crate::error::Error;
+use crate::parallel::{self, Edges};
 use crate::search::Reads;
-use crate::search::schedule::{self, Edges};
 use pravo_model::{Diagnostic, StateLocation};
 use pravo_spec::Settings;
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,7 +88,7 @@ impl Roots {
             let written = Written::of(member);
             (written, Reads::of(&member.project, member.may_read_states))
         };
-        schedule::each(&self.members, self.options.parallel, survey)
+        parallel::each(&self.members, self.options.parallel, survey)
             .into_iter()
             .unzip()
     }

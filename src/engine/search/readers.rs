@@ -3,9 +3,10 @@
 //! Only a plan that does so looks for readers. It reads the text of each root in the git checkout,
 //! and opens none of their states.
 
-use super::{Candidate, PARALLEL, Reads, find, relative, schedule};
+use super::{Candidate, PARALLEL, Reads, find, relative};
 use crate::context::StateId;
 use crate::error::Error;
+use crate::parallel;
 use crate::plan::Planned;
 use crate::platform::git::checkout_of;
 use crate::project::Project;
@@ -76,7 +77,7 @@ pub(crate) fn search(
         let reads = Reads::of(&project, candidate.sketch.may_read_states);
         (relative(root, base), reads)
     };
-    Ok(Readers::from_iter(schedule::each(&roots, PARALLEL, read)))
+    Ok(Readers::from_iter(parallel::each(&roots, PARALLEL, read)))
 }
 
 impl AtRisk {
