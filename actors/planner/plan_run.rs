@@ -34,7 +34,7 @@ pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
 
 use super::findings::Findings;
-use super::removed::{Follows, Removal};
+use super::removed::{Removal, RemovalDecision};
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
@@ -458,9 +458,11 @@ impl<'a> PlanRun<'a> {
             };
 
             match removed::plan(self.context, &gate, removal).await {
-                Follows::Entry(entry) => self.findings.removed(&record.addr, Planned::Entry(entry)),
+                RemovalDecision::Entry(entry) => {
+                    self.findings.removed(&record.addr, Planned::Entry(entry))
+                }
                 // The record goes, and its object stays.
-                Follows::Left(entry, why) => {
+                RemovalDecision::Left(entry, why) => {
                     self.warn_of_forgotten(record, &why);
                     if let Err(error) = self.pass_on_protection(&gate, record, &why) {
                         self.errors.push((LAST, error));
@@ -468,18 +470,18 @@ impl<'a> PlanRun<'a> {
                     self.findings.removed(&record.addr, Planned::Entry(entry));
                 }
                 // The provider has to be asked, which a node does.
-                Follows::Work(work) => {
+                RemovalDecision::Work(work) => {
                     self.active.plan_record(Role::Record, work);
                     self.receive_records(ActiveNodes::has_capacity).await?;
                 }
-                Follows::Missing => {
+                RemovalDecision::Missing => {
                     let instance = (&record.origin.provider_key, &record.origin.provider);
                     by_missing_provider
                         .entry(instance)
                         .or_default()
                         .push(record.addr.clone());
                 }
-                Follows::Failed(error) => self.errors.push((LAST, error)),
+                RemovalDecision::Failed(error) => self.errors.push((LAST, error)),
             }
         }
 

@@ -18,7 +18,7 @@ use pravo_store::Versioned;
 use std::sync::Arc;
 
 /// The decision for a record that is to be removed.
-pub(super) enum Follows {
+pub(super) enum RemovalDecision {
     /// Its provider has to be called.
     Work(Box<PlanWork>),
     /// No call is needed, and this is the entry.
@@ -45,7 +45,11 @@ pub(super) struct Removal<'a> {
 }
 
 /// Decides what to do with a record that is undeclared, or is part of a destroy.
-pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>) -> Follows {
+pub(super) async fn plan(
+    context: &RunContext,
+    gate: &Gate,
+    removal: Removal<'_>,
+) -> RemovalDecision {
     let stored = removal.record;
     let causes = if removal.destroy {
         Vec::new()
@@ -53,7 +57,7 @@ pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>
         vec![Reason::NotInSpecification]
     };
     if stored.mode == Mode::Data {
-        return Follows::Entry(Box::new(bare(
+        return RemovalDecision::Entry(Box::new(bare(
             Action::NoOp,
             causes,
             PlannedState::default(),
@@ -62,23 +66,23 @@ pub(super) async fn plan(context: &RunContext, gate: &Gate, removal: Removal<'_>
     match gate.removal(stored) {
         DestroyDecision::Destroy => {}
         DestroyDecision::Leave(why) => {
-            return Follows::Left(
+            return RemovalDecision::Left(
                 Box::new(bare(Action::Forget, causes, PlannedState::default())),
                 why,
             );
         }
-        DestroyDecision::Refuse(why) => return Follows::Failed(gate.refusal(stored, &why)),
+        DestroyDecision::Refuse(why) => return RemovalDecision::Failed(gate.refusal(stored, &why)),
     }
     let provider = match instance_of(&context.nodes, stored).await {
         Ok(provider) => provider,
-        Err(None) => return Follows::Missing,
-        Err(Some(error)) => return Follows::Failed(error),
+        Err(None) => return RemovalDecision::Missing,
+        Err(Some(error)) => return RemovalDecision::Failed(error),
     };
     let typed = match usable_type(context, stored, &provider) {
         Ok(typed) => typed,
-        Err(error) => return Follows::Failed(error),
+        Err(error) => return RemovalDecision::Failed(error),
     };
-    Follows::Work(Box::new(work(context, removal, typed, provider, causes)))
+    RemovalDecision::Work(Box::new(work(context, removal, typed, provider, causes)))
 }
 
 /// Returns the schema of a record's type, if its provider can be called now.
