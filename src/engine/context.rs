@@ -10,7 +10,6 @@
 //! `run.rs` starts the actors on both.
 
 mod commands;
-mod door;
 mod events;
 mod external;
 mod files;
@@ -19,14 +18,15 @@ mod planned;
 mod seen;
 mod specification;
 mod state;
+mod state_edit;
 mod state_id;
 mod terraform;
 mod trust;
 mod upstream;
 
-pub(crate) use door::Door;
 pub(crate) use external::Unreadable;
 pub(crate) use planned::{Next, NextOutput, NextOutputs, OtherRoots};
+pub(crate) use state_edit::StateEdit;
 pub(crate) use state_id::StateId;
 pub(crate) use upstream::Upstream;
 

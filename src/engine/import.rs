@@ -3,7 +3,7 @@
 mod declaration;
 
 use crate::cancel::CancelToken;
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::document::Change;
 use crate::error::Error;
 use crate::kind::Opened;
@@ -73,7 +73,7 @@ impl Project {
         if id.trim().is_empty() {
             return Err(Error::failed("the ID of the object is empty"));
         }
-        context.admit(Door::Import)?;
+        context.admit(StateEdit::Import)?;
 
         let state_file = StateFile::open(context)?;
         let run = match (file, &state_file) {

@@ -2,7 +2,7 @@
 
 use super::StateEditor;
 use crate::cancel::CancelToken;
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
 use pravo_model::meta::TakeOver;
@@ -77,7 +77,7 @@ impl StateEditor {
         }
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
-            context.admit(Door::Push)?;
+            context.admit(StateEdit::Push)?;
             let state = context.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(

@@ -1,8 +1,8 @@
-//! Edits records by hand. Each edit goes through its door in `context/door.rs`.
+//! Edits records by hand. Each edit first checks the caller's role.
 
 use super::exchange::records_for_file;
 use super::{RecordedResource, StateFile, no_record};
-use crate::context::{Context, ContextGuard, Door};
+use crate::context::{Context, ContextGuard, StateEdit};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
 use crate::project::Project;
@@ -81,7 +81,7 @@ impl Removal {
     /// Fails if one of them is locked or has changed.
     pub fn run(self) -> Result<(), Error> {
         let context = &*self.context;
-        context.edit(Door::Remove, |edited| {
+        context.edit(StateEdit::Remove, |edited| {
             let mut records = self.records.clone();
             if !self.are_stored {
                 for it in &mut records {
@@ -100,7 +100,7 @@ impl StateEditor {
     /// Fails if an address has no record, or if only an admin may remove records.
     pub fn prepare_removal(&self, addresses: &[Address]) -> Result<Removal, Error> {
         let context = Context::begin(&self.project);
-        let edited = context.open_for_edit(Door::Remove)?;
+        let edited = context.open_for_edit(StateEdit::Remove)?;
         let (are_stored, state) = (edited.is_stored(), edited.state);
 
         let wanted = BTreeSet::from_iter(context.kind.records_in(&context, &state, addresses));
@@ -125,7 +125,7 @@ impl StateEditor {
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let context = &Context::begin(&self.project);
-        context.edit(Door::Move, |edited| {
+        context.edit(StateEdit::Move, |edited| {
             let moves = prepare_moves(context, &edited.state, from, to)?;
             context.wait(edited.locker()?.move_records(&moves))?;
             Ok(addresses_of(moves))
@@ -164,11 +164,11 @@ impl StateEditor {
             Ok::<_, Error>((target, moves))
         };
         if dry_run {
-            let (_, moves) = prepare(&context.open_for_edit(Door::Move)?.state)?;
+            let (_, moves) = prepare(&context.open_for_edit(StateEdit::Move)?.state)?;
             return Ok(addresses_of(moves));
         }
 
-        context.edit(Door::Move, |edited| {
+        context.edit(StateEdit::Move, |edited| {
             let (mut target, moves) = prepare(&edited.state)?;
             let locker = edited.locker()?;
 
@@ -201,7 +201,7 @@ impl StateEditor {
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
         let context = &Context::begin(&self.project);
-        let state = context.open_for_edit(Door::Move)?.state;
+        let state = context.open_for_edit(StateEdit::Move)?.state;
         prepare_moves(context, &state, from, to).map(addresses_of)
     }
 
@@ -211,7 +211,7 @@ impl StateEditor {
     /// Fails if the file belongs to another state.
     pub fn recover(&self, file: &Path) -> Result<Vec<(Address, Recovered)>, Error> {
         let context = &Context::begin(&self.project);
-        context.admit(Door::Recover)?;
+        context.admit(StateEdit::Recover)?;
 
         let shown = file.display();
         let bytes = std::fs::read(context.root.join(file))
@@ -255,7 +255,7 @@ impl StateEditor {
     /// Fails if the record is missing, locked, or that of a data source.
     pub fn taint(&self, address: &Address) -> Result<(), Error> {
         let context = &Context::begin(&self.project);
-        context.edit(Door::Taint, |edited| {
+        context.edit(StateEdit::Taint, |edited| {
             let stored = record(context, &edited.state, address)?;
             if stored.mode == Mode::Data {
                 return Err(Error::failed(format!(
@@ -273,7 +273,7 @@ impl StateEditor {
     /// Fails if the record is missing, locked or not tainted.
     pub fn untaint(&self, address: &Address) -> Result<(), Error> {
         let context = &Context::begin(&self.project);
-        context.edit(Door::Untaint, |edited| {
+        context.edit(StateEdit::Untaint, |edited| {
             let stored = record(context, &edited.state, address)?;
             if !stored.tainted {
                 let spelling = context.spelling();
@@ -303,7 +303,7 @@ impl StateEditor {
             )));
         }
 
-        let records = context.edit(Door::ReplaceProvider, |edited| {
+        let records = context.edit(StateEdit::ReplaceProvider, |edited| {
             let chosen = records_of_provider(&context.wait(edited.state.records())?, &from)?;
             warn_of_other_declarations(context, &chosen, &to);
             context.wait(edited.locker()?.replace_provider(&chosen, &to))?;

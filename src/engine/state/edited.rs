@@ -2,7 +2,7 @@
 
 use super::StateFile;
 use crate::cancel::CancelToken;
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Access;
 use pravo_store::{Locker, State, moves};
@@ -29,10 +29,10 @@ impl Context {
     /// a command that is refused writes nothing.
     pub(super) fn edit<T>(
         &self,
-        door: Door,
+        command: StateEdit,
         edit: impl Fn(&Edited<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
-        let edited = self.open_for_edit(door)?;
+        let edited = self.open_for_edit(command)?;
         let result = edit(&edited);
 
         match edited.home {
@@ -51,8 +51,8 @@ impl Context {
     }
 
     /// Checks the caller, and opens the state as an edit would find it.
-    pub(super) fn open_for_edit(&self, door: Door) -> Result<Edited<'_>, Error> {
-        self.admit(door)?;
+    pub(super) fn open_for_edit(&self, command: StateEdit) -> Result<Edited<'_>, Error> {
+        self.admit(command)?;
         let edited = |state, home| Edited {
             context: self,
             state,

@@ -11,7 +11,7 @@ pub use export::TfstateExport;
 use super::{Prefer, StateEditor};
 pub(super) use export::{lacks_type, records_for_file};
 
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::tfstate::{self, LeftOut, Tfstate};
 use pravo_model::{Address, Mode, OutputChanges, Record};
@@ -85,7 +85,7 @@ impl StateEditor {
     ) -> Result<TfstateImport, Error> {
         let context = &Context::begin(&self.project);
         if !dry_run {
-            context.admit(Door::ImportTfstate)?;
+            context.admit(StateEdit::ImportTfstate)?;
         }
         let file = Tfstate::parse(&context.read_text(path)?)
             .map_err(|problem| format!("{} {problem}", path.display()))?;

@@ -1,7 +1,7 @@
 //! Lists the locks, and releases them by hand.
 
 use super::{Caller, Listing, State, StateEditor};
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use pravo_model::{
     Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
@@ -112,7 +112,7 @@ impl StateEditor {
         force: bool,
     ) -> Result<Vec<ReleasedLock>, Error> {
         let context = &Context::begin(&self.project);
-        context.admit(Door::Unlock)?;
+        context.admit(StateEdit::Unlock)?;
         let locker = context.writing_locker()?;
         let released = match address {
             Some(address) => vec![one(context, &locker, address, force)?],

@@ -9,7 +9,7 @@ use super::compare::{Found, compare, conflict, missing, needs_file, read_if_chan
 use super::digest::DigestItem;
 use super::initialised::Initialised;
 use super::lock::refuse_if_locked;
-use crate::context::Door;
+use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
 use crate::tfstate::Whole;
@@ -101,7 +101,7 @@ impl Folder<'_> {
             self.require_choice_to_publish(backend, settings)?;
         }
         if file.is_some() {
-            self.admit(Door::TakeOver)?;
+            self.admit(StateEdit::TakeOver)?;
         }
         let locker = self.claim(backend, stored.state)?;
         if let Some(file) = file {
@@ -413,7 +413,7 @@ impl Folder<'_> {
         if path.is_none() && link.workspace.is_empty() {
             self.require_choice_to_publish(backend, settings)?;
         }
-        self.admit(Door::ImportTfstate)?;
+        self.admit(StateEdit::ImportTfstate)?;
         // A team that leaves a server may have locked it for good.
         let place = backend.place.tfstate.as_ref();
         refuse_if_locked(

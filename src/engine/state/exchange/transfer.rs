@@ -6,7 +6,7 @@
 
 use super::confirmed::Confirmed;
 use super::export::Contents;
-use crate::context::{Context, Door};
+use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::kind::folder::take_over::{edges, last_version, link};
@@ -80,7 +80,7 @@ impl StateEditor {
         let edges = edges(declared.map(|it| it.declarations()).as_ref());
         file.link(&edges);
 
-        context.edit(Door::Push, |edited| {
+        context.edit(StateEdit::Push, |edited| {
             // The state takes the same way as the file, so that only real differences are left.
             let stamp = stamp(context, &edited.state)?;
             let mut present =

@@ -9,7 +9,7 @@ use pravo_model::policy::{Demand, Role};
 
 /// A command that changes records, outputs or locks without a plan.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Door {
+pub(crate) enum StateEdit {
     Import,
     ImportTfstate,
     Move,
@@ -23,7 +23,7 @@ pub(crate) enum Door {
     Untaint,
 }
 
-impl Door {
+impl StateEdit {
     fn name(self) -> &'static str {
         match self {
             Self::Import => "import",
@@ -56,12 +56,12 @@ impl Door {
 
 impl Context {
     /// Fails if the caller may not run a command on the state of the root.
-    pub(crate) fn admit(&self, door: Door) -> Result<(), Error> {
+    pub(crate) fn admit(&self, edit: StateEdit) -> Result<(), Error> {
         let (state, Some(seal)) = self.open_with_seal(&self.settings()?.state)? else {
             return Ok(());
         };
-        let member = seal.acting_as(door.least_role())?;
-        if member.role == Role::Admin || door.follows_apply() {
+        let member = seal.acting_as(edit.least_role())?;
+        if member.role == Role::Admin || edit.follows_apply() {
             return Ok(());
         }
 
@@ -71,7 +71,7 @@ impl Context {
         Err(Error::refused(format!(
             "{} needs the role admin while a policy asks for approvals ({}), and {} is a writer; \
              ask an admin, or make the change in the {} and store a plan",
-            door.name(),
+            edit.name(),
             demand.by.join(", "),
             member.name,
             self.kind.syntax().noun()
