@@ -20,7 +20,7 @@ mod provision;
 mod report;
 mod work;
 
-pub(crate) use report::{Outcome, Report};
+pub(crate) use report::{Outcome, StepReport};
 pub(crate) use work::{ApplyWork, Part, Subject};
 
 use crate::cancellation::Cancellation;
@@ -42,7 +42,7 @@ pub(super) async fn run(
     address: &Address,
     work: &mut ApplyWork,
     part: Part,
-) -> Report {
+) -> StepReport {
     let mut run = Run {
         context,
         address,
@@ -51,7 +51,7 @@ pub(super) async fn run(
         written_record: None,
         triggers: Triggers::default(),
         applied_at: None,
-        report: Report::new(Outcome::Done),
+        report: StepReport::new(Outcome::Done),
         permit: None,
         applying: None,
     };
@@ -108,7 +108,7 @@ struct Run<'a> {
     triggers: Triggers,
     /// The time of the object's last change, from the record that this step wrote.
     applied_at: Option<Time>,
-    report: Report,
+    report: StepReport,
     /// The permit to call the provider. Except in a create, it is released as soon as there is only
     /// a record left to write.
     permit: Option<SemaphorePermit<'a>>,

@@ -37,5 +37,5 @@ pub(crate) struct ApplyStep(pub(crate) apply::Part);
 #[rtype(result = "()")]
 pub(crate) enum NodeReport {
     Planned(ActorId, Box<visit::Report>),
-    Applied(ActorId, Box<apply::Report>),
+    Applied(ActorId, Box<apply::StepReport>),
 }

@@ -18,7 +18,7 @@ pub(crate) enum Outcome {
 }
 
 /// The report of a step.
-pub(crate) struct Report {
+pub(crate) struct StepReport {
     pub(crate) outcome: Outcome,
     /// True if an object was created.
     pub(crate) added: bool,
@@ -45,7 +45,7 @@ pub(crate) struct Report {
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
-impl Report {
+impl StepReport {
     pub(crate) fn new(outcome: Outcome) -> Self {
         Self {
             outcome,

@@ -1,7 +1,7 @@
 //! Keeps track of one node of an apply.
 
 use crate::node::Node;
-use crate::node::apply::{Part, Report, Subject};
+use crate::node::apply::{Part, StepReport, Subject};
 use actix::Addr;
 use pravo_model::Address;
 use pravo_plan::Plan;
@@ -16,7 +16,7 @@ pub(super) struct Job {
     pub(super) first_part: Option<Part>,
     /// The actor, between the two parts.
     pub(super) node: Option<Addr<Node>>,
-    pub(super) report: Option<Report>,
+    pub(super) report: Option<StepReport>,
     /// The value of `ApplyRun::losses` when the job began to create or update its object.
     pub(super) made_at: usize,
     /// The value of `ApplyRun::losses` once its old object was destroyed, or 0 if that was gone.
@@ -25,7 +25,7 @@ pub(super) struct Job {
 
 impl Job {
     pub(super) fn is_done(&self) -> bool {
-        self.report.as_ref().is_some_and(Report::is_done)
+        self.report.as_ref().is_some_and(StepReport::is_done)
     }
 
     /// Returns true if its provider has created or updated its object.

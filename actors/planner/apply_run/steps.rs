@@ -4,7 +4,7 @@
 //! and a step that has started is always waited for, also after an interrupt.
 
 use super::{ApplyRun, actor_ended};
-use crate::node::apply::{ApplyWork, Outcome, Part, Report};
+use crate::node::apply::{ApplyWork, Outcome, Part, StepReport};
 use crate::node::messages::{ApplyStep, NodeReport};
 use crate::node::{Node, NodeState};
 use crate::planner::PhaseMessage;
@@ -77,7 +77,7 @@ impl ApplyRun<'_> {
             return None;
         }
         if is_blocked {
-            self.add_report(index, Report::new(Outcome::NotStarted))
+            self.add_report(index, StepReport::new(Outcome::NotStarted))
                 .await;
             return None;
         }
@@ -114,7 +114,7 @@ impl ApplyRun<'_> {
     }
 
     /// Waits until a node ends a step. Returns the index of its job, and its report if it left one.
-    async fn next_report(&mut self) -> Option<(usize, Option<Report>)> {
+    async fn next_report(&mut self) -> Option<(usize, Option<StepReport>)> {
         let cancellation = &self.context.cancellation;
         loop {
             let (id, report) = match self.inbox.recv().await? {
@@ -142,7 +142,7 @@ impl ApplyRun<'_> {
     }
 
     /// Tells the transaction that a step has ended, and the user if that finishes its job.
-    fn announce_end(&mut self, index: usize, report: &Report) {
+    fn announce_end(&mut self, index: usize, report: &StepReport) {
         let job = &self.jobs[index];
         let advance = match report.outcome {
             Outcome::Failed(_) => Advance::Failed(job.address.clone()),
@@ -161,7 +161,7 @@ impl ApplyRun<'_> {
     }
 
     /// Adds the report of a step to that of its job.
-    async fn add_report(&mut self, index: usize, report: Report) {
+    async fn add_report(&mut self, index: usize, report: StepReport) {
         let job = &mut self.jobs[index];
         for diagnostic in &report.warnings {
             self.context.progress.emit(Event::Diagnosed {
@@ -193,9 +193,9 @@ impl ApplyRun<'_> {
 }
 
 /// Returns the report for a node that ended without one, so that its outcome is unknown.
-fn missing_report(address: &str) -> Report {
+fn missing_report(address: &str) -> StepReport {
     let text = format!("{address}: its work ended without a result; this is a bug");
-    let mut report = Report::new(Outcome::Failed(RunError::failed(text)));
+    let mut report = StepReport::new(Outcome::Failed(RunError::failed(text)));
     report.keep_lock = true;
     report
 }
