@@ -16,7 +16,7 @@ mod read;
 mod work;
 mod write_back;
 
-pub(crate) use work::{Aim, Entry, NodeInput, PlanWork, Planned, Report};
+pub(crate) use work::{Aim, Entry, NodeInput, PlanWork, Planned, WorkReport};
 
 use super::ask::{Object, Proposal, ResourceClient};
 use super::stored;
@@ -39,7 +39,7 @@ use read::Prior;
 use std::sync::Arc;
 
 /// Does the provider's part in planning one node.
-pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> Report {
+pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport {
     let mut refreshed = Refreshed::default();
     let mut result = match context.permits.acquire().await {
         Ok(_permit) if !context.cancellation.is_set() => {
@@ -63,7 +63,7 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> Report {
         matches!(&work.aim, Aim::Declared(task) if has_drifted || !task.causes.is_empty());
     let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
 
-    Report {
+    WorkReport {
         address: work.address,
         read: refreshed.found.map(|found| (read_cause, found)),
         planned: refreshed.plans_change || had_cause,

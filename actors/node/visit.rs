@@ -75,7 +75,7 @@ async fn compare_with_record(
 
 /// Turns the error of a data source in a Terraform `check` block into a warning and an unknown
 /// value.
-fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::Report) {
+fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::WorkReport) {
     if let Err(error) = &report.result
         && context.graph.nodes[index].decl.extras.may_fail
     {
@@ -111,7 +111,7 @@ pub(crate) enum Finding {
     /// Its provider was not needed.
     Decided(NodeDecision),
     /// Its provider was asked.
-    Asked(Box<plan::Report>),
+    Asked(Box<plan::WorkReport>),
     /// The node failed before its provider was called.
     Failed(RunError),
 }

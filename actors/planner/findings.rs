@@ -5,7 +5,7 @@ mod by_index;
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
 use crate::known::Known;
-use crate::node::plan::{Entry, Planned, Report};
+use crate::node::plan::{Entry, Planned, WorkReport};
 use crate::run::RunError;
 use by_index::ByIndex;
 use pravo_model::{Address, Data, Lock, Mode, Outputs, Rare, Time};
@@ -177,7 +177,7 @@ impl Findings {
     }
 
     /// Records the refresh in a node's report, even if the node failed.
-    pub(super) fn note_read(&mut self, report: &Report) {
+    pub(super) fn note_read(&mut self, report: &WorkReport) {
         if let Some(read) = &report.read
             && self.records.get(&report.address).is_some()
         {

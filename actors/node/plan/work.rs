@@ -146,7 +146,7 @@ impl Aim {
 }
 
 /// The result of the work.
-pub(crate) struct Report {
+pub(crate) struct WorkReport {
     pub(crate) address: Address,
     /// The reason and the result, if the record was refreshed.
     pub(crate) read: Option<(ReadCause, Found)>,
