@@ -87,7 +87,7 @@ impl Node {
     /// Runs the work of a plan, and reports its result.
     fn spawn_visit(
         &self,
-        visit: impl Future<Output = visit::Report> + 'static,
+        visit: impl Future<Output = visit::VisitReport> + 'static,
         ctx: &mut Context<Self>,
     ) {
         let visit = Box::pin(visit).into_actor(self);

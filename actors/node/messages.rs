@@ -36,6 +36,6 @@ pub(crate) struct ApplyStep(pub(crate) apply::Part);
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(crate) enum NodeReport {
-    Planned(ActorId, Box<visit::Report>),
+    Planned(ActorId, Box<visit::VisitReport>),
     Applied(ActorId, Box<apply::StepReport>),
 }

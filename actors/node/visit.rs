@@ -19,7 +19,11 @@ use pravo_plan::propagation::Outcome;
 use std::sync::Arc;
 
 /// Plans a declared node. `reached` is true if something that it reads has changed.
-pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: bool) -> Report {
+pub(super) async fn declared(
+    context: &NodeContext,
+    input: NodeInput,
+    reached: bool,
+) -> VisitReport {
     let index = input.index;
 
     let finding = match compare_with_record(context, index).await {
@@ -42,14 +46,14 @@ pub(super) async fn declared(context: &NodeContext, input: NodeInput, reached: b
         reached,
     };
     match context.evaluator.ask(publish).await {
-        Ok(outcome) => Report { finding, outcome },
-        Err(error) => Report::failed(error),
+        Ok(outcome) => VisitReport { finding, outcome },
+        Err(error) => VisitReport::failed(error),
     }
 }
 
 /// Reads a record or plans its delete.
-pub(super) async fn record(context: &NodeContext, work: PlanWork) -> Report {
-    Report {
+pub(super) async fn record(context: &NodeContext, work: PlanWork) -> VisitReport {
+    VisitReport {
         finding: Finding::Asked(Box::new(plan::run(context, work).await)),
         outcome: Outcome::Same,
     }
@@ -117,13 +121,13 @@ pub(crate) enum Finding {
 }
 
 /// The report of a node.
-pub(crate) struct Report {
+pub(crate) struct VisitReport {
     pub(crate) finding: Finding,
     /// The outcome for its dependents.
     pub(crate) outcome: Outcome,
 }
 
-impl Report {
+impl VisitReport {
     pub(crate) fn failed(error: RunError) -> Self {
         Self {
             finding: Finding::Failed(error),

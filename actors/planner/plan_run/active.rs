@@ -2,7 +2,7 @@
 
 use crate::node::messages::{ActorId, DependencyChanged, NodeReport, PlanNode, PlanRecord};
 use crate::node::plan::{NodeInput, PlanWork};
-use crate::node::visit::Report;
+use crate::node::visit::VisitReport;
 use crate::node::{Node, NodeState};
 use crate::planner::context::RunContext;
 use crate::planner::{Inbox, PhaseMessage};
@@ -133,7 +133,7 @@ impl<'a> ActiveNodes<'a> {
     }
 
     /// Waits for the next report. A node that ends without one has failed.
-    pub(super) async fn next_report(&mut self) -> Result<(Role, Report), RunError> {
+    pub(super) async fn next_report(&mut self) -> Result<(Role, VisitReport), RunError> {
         loop {
             let (id, report) = match self.inbox.recv().await {
                 Some(PhaseMessage::Report(NodeReport::Planned(id, report))) => (id, *report),
@@ -143,7 +143,7 @@ impl<'a> ActiveNodes<'a> {
                             "{}: its work ended without a result; this is a bug",
                             self.context.graph.spell(&address)
                         );
-                        (id, Report::failed(RunError::failed(text)))
+                        (id, VisitReport::failed(RunError::failed(text)))
                     }
                     Who::Evaluator => return Err(RunError::failed("the evaluator ended")),
                     Who::Transaction => return Err(RunError::failed("the transaction ended")),
