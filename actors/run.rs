@@ -202,7 +202,7 @@ impl std::error::Error for RunError {}
 #[derive(Clone, Debug)]
 pub struct Drift {
     /// The resources that changed outside pravo.
-    pub report: pravo_plan::drift::Report,
+    pub report: pravo_plan::drift::DriftReport,
     /// Warnings, one line each.
     pub warnings: Vec<String>,
     /// The error that prevented the remaining resources from being checked, if there was one.

@@ -4,7 +4,7 @@ use super::{actions, chain};
 use crate::testing::World;
 use crate::testing::estate::{Sketch, Sketched, address, text};
 use pravo_model::Data;
-use pravo_plan::drift::Report;
+use pravo_plan::drift::DriftReport;
 use pravo_plan::{Action, Reason, Refresh};
 
 /// Returns the reads and lookups since the last call, sorted.
@@ -140,7 +140,7 @@ fn drift_is_reported_until_an_apply_ends_it() {
     sketch.nodes.push(Sketched::lookup("found", text("k")));
     world.apply(&sketch).unwrap();
     world.drift = true;
-    let report = |world: &World| Report::of(&world.plan(&sketch).unwrap());
+    let report = |world: &World| DriftReport::of(&world.plan(&sketch).unwrap());
     let found = report(&world);
     assert!(!found.is_drift());
     assert_eq!((found.total, found.read), (3, 3));

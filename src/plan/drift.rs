@@ -170,7 +170,7 @@ pub fn read_back(
 
 /// The result of a drift check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct DriftReport {
     /// The number of recorded resources.
     pub total: usize,
     /// The number of them that were read.
@@ -197,7 +197,7 @@ pub struct Drifted {
     pub needs_change: bool,
 }
 
-impl Report {
+impl DriftReport {
     /// Builds the report from a plan that read every record and whose `needs` are filled.
     pub fn of(plan: &Plan) -> Self {
         // Drift reaches a dependent only through the values that it reads.

@@ -11,7 +11,7 @@ use crate::planner::context::RunContext;
 use crate::planner::{FindDrift, Inbox, gather, removed};
 use crate::run::{Drift, RunError};
 use pravo_model::{Mode, Record, TransactionKind};
-use pravo_plan::drift::{Drifted, Report};
+use pravo_plan::drift::{DriftReport, Drifted};
 use pravo_plan::{Reason, reach};
 use pravo_store::Versioned;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub(in crate::planner) async fn find_drift(
         Some(limit) => run.logged_refresh_expired(limit).await,
         None => {
             let planned = run.logged_plan().await;
-            planned.map(|plan| (Report::of(&plan), plan.warnings))
+            planned.map(|plan| (DriftReport::of(&plan), plan.warnings))
         }
     };
     let (report, warnings, error) = match found {
@@ -49,9 +49,9 @@ impl PlanRun<'_> {
     async fn logged_refresh_expired(
         &mut self,
         limit: usize,
-    ) -> Result<(Report, Vec<String>), RunError> {
+    ) -> Result<(DriftReport, Vec<String>), RunError> {
         let report = self.refresh_expired(limit).await;
-        let summary = |report: &Report| {
+        let summary = |report: &DriftReport| {
             format!(
                 "{} of {} records read, {} drifted",
                 report.read,
@@ -69,7 +69,7 @@ impl PlanRun<'_> {
     }
 
     /// Reports the records that a read has marked, in this run or an earlier one.
-    pub(super) fn marks(&self, due: usize) -> Report {
+    pub(super) fn marks(&self, due: usize) -> DriftReport {
         let (records, reads) = (&self.findings.records, &self.findings.reads);
         let resources = Vec::from_iter(
             records
@@ -96,7 +96,7 @@ impl PlanRun<'_> {
             .iter()
             .filter(|stored| reads.contains_key(&stored.addr));
         let marked = resources.iter().filter(|stored| stored.is_marked());
-        Report {
+        DriftReport {
             total: resources.len(),
             read: read.count(),
             due,
@@ -104,7 +104,7 @@ impl PlanRun<'_> {
         }
     }
 
-    async fn refresh_expired(&mut self, limit: usize) -> Result<Report, RunError> {
+    async fn refresh_expired(&mut self, limit: usize) -> Result<DriftReport, RunError> {
         self.context
             .evaluator
             .ask(Load(self.evaluator_input()))
