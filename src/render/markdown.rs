@@ -30,7 +30,7 @@ const MOST_NODES: usize = 30;
 
 /// The facts about a plan that are not in the plan itself.
 #[derive(Clone, Debug, Default)]
-pub struct Report {
+pub struct PlanFacts {
     /// The policies that refuse it, a message each.
     pub refusals: Vec<String>,
     /// All warnings about it, including its own.
@@ -111,7 +111,7 @@ impl Page {
 }
 
 /// Renders a plan in at most `max_bytes`, or [`MIN_BYTES`] if that is more.
-pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) -> Markdown {
+pub fn markdown(plan: &Plan, report: &PlanFacts, style: Style, max_bytes: usize) -> Markdown {
     let shown = plan.changes.iter().filter(|change| change.is_shown());
     let (destroys, others): (Vec<_>, Vec<_>) = shown.partition(|change| change.destroys());
     let mut page = Page {
@@ -176,7 +176,7 @@ pub fn markdown(plan: &Plan, report: &Report, style: Style, max_bytes: usize) ->
 }
 
 /// Adds the refusals of policies, the facts for reviewers and the warnings.
-fn push_review(page: &mut Page, plan: &Plan, report: &Report) {
+fn push_review(page: &mut Page, plan: &Plan, report: &PlanFacts) {
     let refusals = report.refusals.iter().map(|text| fenced("text", text));
     page.section("#### Refused by policies\n\n", "refusal", refusals);
     let header = &plan.header;
@@ -203,7 +203,7 @@ fn push_review(page: &mut Page, plan: &Plan, report: &Report) {
     });
 }
 
-fn heading(plan: &Plan, report: &Report) -> String {
+fn heading(plan: &Plan, report: &PlanFacts) -> String {
     let line = plan::conclusion(plan).replacen(". ", ".\n\n", 1);
     let refused = if report.refusals.is_empty() {
         ""

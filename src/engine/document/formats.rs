@@ -4,7 +4,7 @@ use super::{PlanDocument, Verdict};
 use crate::project::Project;
 use crate::surroundings::surroundings;
 use pravo_plan::document::{Document, Secrets, Shown};
-use pravo_render::markdown::{Markdown, Report, markdown};
+use pravo_render::markdown::{Markdown, PlanFacts, markdown};
 use pravo_render::paint::Paint;
 use pravo_render::plan::{self, Style};
 use pravo_render::{terraform_json, terraform_text};
@@ -102,8 +102,8 @@ impl PlanDocument {
         )
     }
 
-    pub(crate) fn for_reviewers(&self) -> Report {
-        Report {
+    pub(crate) fn for_reviewers(&self) -> PlanFacts {
+        PlanFacts {
             refusals: self.verdict.refusals.clone(),
             warnings: self.warnings(),
             drift: plan::drift(&self.saved, plan::Style::default()),

@@ -3,7 +3,8 @@
 //! The bytes go first to the destroys, then to the list of roots, and the rest to the plans.
 
 use super::{
-    Destroy, MIN_BYTES, Markdown, NOTE_BYTES, Page, Report, code, fenced, markdown, push_destroys,
+    Destroy, MIN_BYTES, Markdown, NOTE_BYTES, Page, PlanFacts, code, fenced, markdown,
+    push_destroys,
 };
 use crate::plan::Style;
 use pravo_plan::Plan;
@@ -31,7 +32,7 @@ pub struct RootPlan<'a> {
     /// The reasons why it has failed.
     pub errors: Vec<String>,
     /// Its plan, if it has one.
-    pub plan: Option<(&'a Plan, Report)>,
+    pub plan: Option<(&'a Plan, PlanFacts)>,
 }
 
 impl Estate<'_> {

@@ -1,6 +1,6 @@
 //! Markdown of plans that are far larger than a comment.
 
-use super::{Report, markdown};
+use super::{PlanFacts, markdown};
 use crate::plan::Style;
 use pravo_plan::{Change, Plan};
 use serde_json::{from_value, json};
@@ -35,7 +35,7 @@ fn plan(destroys: usize) -> Plan {
 
 #[test]
 fn destroys_come_first_and_everything_else_is_counted() {
-    let report = Report {
+    let report = PlanFacts {
         warnings: plan(0).warnings,
         refusals: vec!["no".repeat(50)],
         facts: vec![("Needs", "1 approval".to_owned())],
@@ -61,7 +61,12 @@ fn destroys_come_first_and_everything_else_is_counted() {
 #[test]
 fn a_list_of_destroys_that_cannot_fit_says_so() {
     for limit in [1000, 65_000] {
-        let found = markdown(&plan(10_000), &Report::default(), Style::default(), limit);
+        let found = markdown(
+            &plan(10_000),
+            &PlanFacts::default(),
+            Style::default(),
+            limit,
+        );
         assert!(found.text.len() <= limit);
         let named = found.text.matches("zone.vm_").count();
         assert_eq!(named + found.unnamed_destroys, 10_000);
