@@ -21,7 +21,7 @@ mod report;
 mod work;
 
 pub(crate) use report::{Outcome, StepReport};
-pub(crate) use work::{ApplyWork, Part, Subject};
+pub(crate) use work::{ApplyWork, ChangePart, Subject};
 
 use crate::cancellation::Cancellation;
 use crate::graph::Declared;
@@ -41,7 +41,7 @@ pub(super) async fn run(
     context: &NodeContext,
     address: &Address,
     work: &mut ApplyWork,
-    part: Part,
+    part: ChangePart,
 ) -> StepReport {
     let mut run = Run {
         context,
@@ -101,7 +101,7 @@ struct Run<'a> {
     context: &'a NodeContext,
     address: &'a Address,
     work: ApplyWork,
-    part: Part,
+    part: ChangePart,
     /// The record that this step wrote, if the next step of the node needs it.
     written_record: Option<Box<Versioned<Record>>>,
     /// The current values of `replace_triggered_by`.
@@ -138,7 +138,7 @@ impl Run<'_> {
         // With `create_before_destroy` the old object is deposed by now, so nothing else is left to
         // do.
         let leaves_objects = change.action == Action::Forget && !change.gone;
-        if self.part == Part::End && !leaves_objects {
+        if self.part == ChangePart::End && !leaves_objects {
             self.destroy_deposed_objects().await?;
             if self.work.subject.creates_first() {
                 return Ok(());
@@ -151,7 +151,7 @@ impl Run<'_> {
             (Action::Delete, _) => self.delete(None).await,
             (Action::NoOp, Some(node)) => self.rewrite_record(node).await,
             (Action::Read, Some(node)) => self.read_or_warn(node).await,
-            (Action::Replace, Some(node)) if self.part == Part::End => {
+            (Action::Replace, Some(node)) if self.part == ChangePart::End => {
                 self.delete(Some(node)).await
             }
             (Action::Create | Action::Update | Action::Replace, Some(node)) => {

@@ -30,7 +30,7 @@ pub(crate) struct PlanRecord(pub(crate) Box<PlanWork>);
 /// Applies one part of the node's change. It is sent once the steps before it are recorded.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct ApplyStep(pub(crate) apply::Part);
+pub(crate) struct ApplyStep(pub(crate) apply::ChangePart);
 
 /// Reports the result of a node's work to the planner.
 #[derive(Message)]

@@ -3,7 +3,7 @@
 //!
 //! The record is updated in memory only. The first write of the step saves it to the state.
 
-use super::{Part, Run, Stopped};
+use super::{ChangePart, Run, Stopped};
 use crate::evaluator::state::ProviderNow;
 use crate::graph::{Declared, is_foreign};
 use crate::node::ask::{Object, ResourceClient, kept_identity};
@@ -98,7 +98,7 @@ impl Run<'_> {
     /// Replaces a foreign record with one that holds the object which the plan started from.
     async fn convert_record(&mut self, node: &Declared) -> Result<(), Stopped> {
         let subject = &self.work.subject;
-        let is_destroyed = subject.ends_first() && self.part == Part::Make;
+        let is_destroyed = subject.ends_first() && self.part == ChangePart::Make;
         let has_object = !subject.planned_state.prior.is_null() && !is_destroyed;
         let foreign = subject
             .record

@@ -31,11 +31,11 @@ impl Subject {
     }
 
     /// Returns the first part of a change that has two.
-    pub(crate) fn first_of_two_parts(&self) -> Option<Part> {
+    pub(crate) fn first_of_two_parts(&self) -> Option<ChangePart> {
         if self.ends_first() {
-            Some(Part::End)
+            Some(ChangePart::End)
         } else if self.creates_first() {
-            Some(Part::Make)
+            Some(ChangePart::Make)
         } else {
             None
         }
@@ -54,7 +54,7 @@ impl Subject {
 /// The part of a node's change that a step applies. Most changes have one part, and replacements
 /// have both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
+pub(crate) enum ChangePart {
     /// Destroys the object or its deposed objects, or removes the record.
     End,
     /// Creates or updates the object.

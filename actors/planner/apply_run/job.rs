@@ -1,7 +1,7 @@
 //! Keeps track of one node of an apply.
 
 use crate::node::Node;
-use crate::node::apply::{Part, StepReport, Subject};
+use crate::node::apply::{ChangePart, StepReport, Subject};
 use actix::Addr;
 use pravo_model::Address;
 use pravo_plan::Plan;
@@ -13,7 +13,7 @@ pub(super) struct Job {
     /// The change and the record, until the node's actor takes them.
     pub(super) subject: Option<Subject>,
     /// The first part of a change that has two.
-    pub(super) first_part: Option<Part>,
+    pub(super) first_part: Option<ChangePart>,
     /// The actor, between the two parts.
     pub(super) node: Option<Addr<Node>>,
     pub(super) report: Option<StepReport>,

@@ -4,7 +4,7 @@
 //! and a step that has started is always waited for, also after an interrupt.
 
 use super::{ApplyRun, actor_ended};
-use crate::node::apply::{ApplyWork, Outcome, Part, StepReport};
+use crate::node::apply::{ApplyWork, ChangePart, Outcome, StepReport};
 use crate::node::messages::{ApplyStep, NodeReport};
 use crate::node::{Node, NodeState};
 use crate::planner::PhaseMessage;
@@ -67,13 +67,13 @@ impl ApplyRun<'_> {
     async fn start_step(&mut self, step: Step, is_blocked: bool) -> Option<usize> {
         let (index, part) = match step {
             Step::Pass => return None,
-            Step::End(index) => (index, Part::End),
-            Step::Make(index) => (index, Part::Make),
+            Step::End(index) => (index, ChangePart::End),
+            Step::Make(index) => (index, ChangePart::Make),
         };
 
         let job = &mut self.jobs[index];
         let waiting_node = job.node.take();
-        if job.needs_no_change() && part == Part::Make {
+        if job.needs_no_change() && part == ChangePart::Make {
             return None;
         }
         if is_blocked {
@@ -81,7 +81,7 @@ impl ApplyRun<'_> {
                 .await;
             return None;
         }
-        if part == Part::Make {
+        if part == ChangePart::Make {
             job.made_at = self.losses;
         }
 
