@@ -48,7 +48,7 @@ use pravo_model::{
     TransactionKind,
 };
 use pravo_plan::order::Order;
-use pravo_plan::saved::Part;
+use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
 use pravo_store::{Intent, Records, Versioned};
@@ -85,7 +85,7 @@ pub(super) async fn apply_plan(
     let turn = turn::take(context, &plan, later.as_deref(), lock_timeout).await?;
 
     let is_last = matches!(turn, Turn::Whole) && later.as_ref().is_none_or(Vec::is_empty);
-    let apply = |part: Part| {
+    let apply = |part: PlanPart| {
         let work = Work {
             part,
             is_last,
@@ -98,7 +98,7 @@ pub(super) async fn apply_plan(
     };
     let Turn::Again(awaited) = turn else {
         let later = later.unwrap_or_default();
-        return apply(Part { plan: *plan, later }).await;
+        return apply(PlanPart { plan: *plan, later }).await;
     };
 
     let mut applied = Applied::default();
@@ -117,7 +117,7 @@ pub(super) async fn apply_plan(
 
 /// The changes of one transaction, and its options.
 struct Work {
-    part: Part,
+    part: PlanPart,
     /// True if no other part of the plan follows, and no job is awaited.
     is_last: bool,
     /// The data sources whose answers are not recorded, with their revisions.
@@ -134,7 +134,7 @@ async fn apply_part(
     work: Work,
 ) -> Result<Applied, RunError> {
     let Work {
-        part: Part { mut plan, later },
+        part: PlanPart { mut plan, later },
         is_last,
         unused,
         is_saved,

@@ -30,7 +30,7 @@ use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
 use pravo_model::policy::Approved;
 use pravo_model::{Commands, Diagnostic, Event, Spelling};
-use pravo_plan::saved::{Part, Saved, Unselectable};
+use pravo_plan::saved::{PlanPart, Saved, Unselectable};
 use pravo_plan::{Header, Plan};
 use pravo_store::{Locker, State};
 use std::cell::Cell;
@@ -160,7 +160,7 @@ trait Source {
     fn command(&self) -> String;
 
     /// Returns the changes and reads that must not be stale when a part is applied.
-    fn current(&self, context: &Context, saved: &Saved, part: &Part) -> Plan;
+    fn current(&self, context: &Context, saved: &Saved, part: &PlanPart) -> Plan;
 
     /// Returns the approvals of the plan.
     fn approved(&self) -> Approved {
@@ -171,7 +171,7 @@ trait Source {
     fn add_to(&self, _options: &mut pravo_actors::ApplyOptions) {}
 
     /// Tells other applies of the plan that this part is about to write its records.
-    fn begin(&mut self, _context: &Context, _locker: &Locker, _saved: &Saved, _part: &Part) {}
+    fn begin(&mut self, _context: &Context, _locker: &Locker, _saved: &Saved, _part: &PlanPart) {}
 
     /// Marks what was applied. Returns how many changes remain.
     fn mark(
@@ -235,7 +235,7 @@ impl Request {
         }
     }
 
-    fn announce(&self, context: &Context, name: &str, saved: &Saved, part: &Part) {
+    fn announce(&self, context: &Context, name: &str, saved: &Saved, part: &PlanPart) {
         let mut described = SavedPart::default();
         described.plan = name.to_owned();
         described.is_whole = part.plan.changes.len() == saved.plan.changes.len();
@@ -305,7 +305,7 @@ fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::Cached
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &Saved, part: &Part, commands: &Commands) -> Applied {
+fn expected_of(saved: &Saved, part: &PlanPart, commands: &Commands) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),

@@ -6,7 +6,7 @@ mod overview;
 mod part;
 mod running;
 
-pub use part::{Part, Selection, Unselectable, closure, reversed};
+pub use part::{PlanPart, Selection, Unselectable, closure, reversed};
 pub use running::RunningPart;
 
 use crate::{Change, Plan};

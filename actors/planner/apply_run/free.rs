@@ -10,7 +10,7 @@ use crate::planner::others;
 use crate::run::RunError;
 use pravo_model::transaction::Scope;
 use pravo_model::{Address, Event, Mode};
-use pravo_plan::saved::Part;
+use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale;
 use pravo_plan::{Change, Plan};
 use pravo_store::RunningApply;
@@ -24,7 +24,7 @@ pub(super) async fn part(
     context: &RunContext,
     plan: &Plan,
     awaited: &[RunningApply],
-) -> Result<Option<Part>, RunError> {
+) -> Result<Option<PlanPart>, RunError> {
     let Some(first) = awaited.first() else {
         return Ok(None);
     };

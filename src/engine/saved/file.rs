@@ -7,7 +7,7 @@ use crate::document::commands::tag_flags;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::stored::listed_tags;
-use pravo_plan::saved::{Part, RunningPart, Saved};
+use pravo_plan::saved::{PlanPart, RunningPart, Saved};
 use pravo_plan::{Header, Plan};
 use pravo_store::{Locker, State};
 
@@ -82,7 +82,7 @@ impl Source for FileSource {
         self.file.command()
     }
 
-    fn current(&self, context: &Context, saved: &Saved, part: &Part) -> Plan {
+    fn current(&self, context: &Context, saved: &Saved, part: &PlanPart) -> Plan {
         if part.later.is_empty() {
             return part.plan.clone();
         }
@@ -94,7 +94,7 @@ impl Source for FileSource {
         }
     }
 
-    fn begin(&mut self, context: &Context, locker: &Locker, saved: &Saved, part: &Part) {
+    fn begin(&mut self, context: &Context, locker: &Locker, saved: &Saved, part: &PlanPart) {
         if part.later.is_empty() {
             return;
         }

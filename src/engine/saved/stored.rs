@@ -11,7 +11,7 @@ use pravo_actors::ApplyOptions;
 use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, Approved, Role};
 use pravo_plan::Plan;
-use pravo_plan::saved::{Part, Saved, Selection};
+use pravo_plan::saved::{PlanPart, Saved, Selection};
 use pravo_store::plans::{Claim, PlanStatus, Summary, Unclaimed};
 use pravo_store::{RENEW_EVERY, State};
 use std::collections::{BTreeMap, BTreeSet};
@@ -159,7 +159,7 @@ impl Source for Claimed<'_> {
         apply_command(self.summary)
     }
 
-    fn current(&self, _: &Context, saved: &Saved, part: &Part) -> Plan {
+    fn current(&self, _: &Context, saved: &Saved, part: &PlanPart) -> Plan {
         let mut plan = part.plan.clone();
         plan.reads.extend(saved.plan.reads.clone());
         plan

@@ -33,7 +33,7 @@ pub enum Unselectable {
 
 /// The part of a plan that one apply carries out.
 #[derive(Clone, Debug)]
-pub struct Part {
+pub struct PlanPart {
     /// The plan, with the chosen changes alone.
     pub plan: Plan,
     /// The nodes whose changes wait for a later apply.
@@ -80,7 +80,7 @@ pub fn closure<'a>(mut found: Nodes<'a>, edges: &'a BTreeMap<Address, Vec<Addres
     found
 }
 
-impl Part {
+impl PlanPart {
     /// Returns the number of its changes.
     pub fn count(&self) -> usize {
         self.plan
@@ -106,7 +106,7 @@ impl Saved {
     ///
     /// # Errors
     /// Fails if a name is not a change, or a selected change depends on one that is not selected.
-    pub fn select(&self, selection: &Selection) -> Result<Part, Unselectable> {
+    pub fn select(&self, selection: &Selection) -> Result<PlanPart, Unselectable> {
         match selection {
             Selection::All => Ok(self.rest()),
             Selection::Only(names) => self.only(self.named(names)?),
@@ -115,7 +115,7 @@ impl Saved {
     }
 
     /// Returns everything that is not applied yet.
-    pub fn rest(&self) -> Part {
+    pub fn rest(&self) -> PlanPart {
         self.plan.part(|_| true)
     }
 
@@ -131,7 +131,7 @@ impl Saved {
         Ok(names.iter().filter(|name| pending.contains(name)).collect())
     }
 
-    fn only(&self, named: Nodes<'_>) -> Result<Part, Unselectable> {
+    fn only(&self, named: Nodes<'_>) -> Result<PlanPart, Unselectable> {
         let needed = closure(named.clone(), &self.plan.needs);
         let counted = self.pending().filter(|change| counts(change));
         let counted: Nodes<'_> = counted.map(|change| &change.address).collect();
@@ -160,7 +160,7 @@ impl Plan {
         blocked: Nodes<'a>,
         uses: &'a Uses,
         awaits_destroy: bool,
-    ) -> Part {
+    ) -> PlanPart {
         let needed_by = reversed(&self.needs);
         let changes = self.changes.iter().filter(|it| it.needs_consent());
         let those = |is_meant: fn(&&Change) -> bool| -> Nodes<'_> {
@@ -200,13 +200,13 @@ impl Plan {
         self.changes.iter().filter(|it| it.extras.applied.is_none())
     }
 
-    fn except(&self, named: Nodes<'_>) -> Part {
+    fn except(&self, named: Nodes<'_>) -> PlanPart {
         let needed_by = reversed(&self.needs);
         let left = closure(named, &needed_by);
         self.part(|address| !left.contains(address))
     }
 
-    fn part(&self, is_chosen: impl Fn(&Address) -> bool) -> Part {
+    fn part(&self, is_chosen: impl Fn(&Address) -> bool) -> PlanPart {
         let pending = self.pending().map(|change| &change.address);
         let (chosen, later): (Nodes<'_>, Nodes<'_>) = pending.partition(|node| is_chosen(node));
         let needed = closure(chosen.clone(), &self.needs);
@@ -225,7 +225,7 @@ impl Plan {
             // Every part is checked against the old policies.
             plan.policies.clear();
         }
-        Part {
+        PlanPart {
             plan,
             later: later.into_iter().cloned().collect(),
         }

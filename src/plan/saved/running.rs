@@ -3,7 +3,7 @@
 //! A part writes its records one by one, and marks its changes only at its end. In between, the
 //! file lists it as running, so that other parts can start.
 
-use super::{Part, Saved};
+use super::{PlanPart, Saved};
 use crate::Plan;
 use pravo_model::{Address, Holder, Host};
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ pub struct RunningPart {
 
 impl RunningPart {
     /// Describes a part that this command is about to apply.
-    pub fn new(holder: &Holder, part: &Part) -> Self {
+    pub fn new(holder: &Holder, part: &PlanPart) -> Self {
         Self {
             host: holder.host.clone(),
             pid: holder.pid,
@@ -44,7 +44,7 @@ impl Saved {
     /// Like [`Saved::rest`], but expects nothing of the records that other parts are writing or
     /// have written, according to the `latest` content of the file. Every record that `part` itself
     /// changes or reads is still expected.
-    pub fn rest_beside_others(&self, part: &Part, latest: &Self) -> Plan {
+    pub fn rest_beside_others(&self, part: &PlanPart, latest: &Self) -> Plan {
         let running = latest.running.iter().flat_map(|other| &other.addresses);
         let applied = latest
             .plan
