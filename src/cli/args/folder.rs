@@ -1,6 +1,6 @@
 //! The grammar of the commands that come from OpenTofu, and that a root in CUE does not have.
 
-use super::plans::{Part, Planning};
+use super::plans::{Planning, SelectionFlags};
 use clap::{Args, Subcommand};
 
 /// The first words of those commands.
@@ -58,7 +58,7 @@ pub(crate) struct Refresh {
     pub(crate) planning: Planning,
     /// The flags that select a part.
     #[command(flatten)]
-    pub(crate) part: Part,
+    pub(crate) part: SelectionFlags,
 }
 
 /// Commands below `providers`.

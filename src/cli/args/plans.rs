@@ -60,12 +60,12 @@ pub(crate) struct Scope {
     base: Option<String>,
     /// The flags that select a part.
     #[command(flatten)]
-    part: Part,
+    part: SelectionFlags,
 }
 
 /// The flags that select a part of the resources.
 #[derive(Debug, Args)]
-pub(crate) struct Part {
+pub(crate) struct SelectionFlags {
     /// Take only these resources or the fields that hold them; may be repeated
     #[arg(long, value_name = "ADDRESS,…", value_parser = addresses, help_heading = SELECTING)]
     only: Vec<Addresses>,
@@ -299,7 +299,7 @@ pub(crate) struct Destroy {
     pub(crate) doing: Applying,
     /// The flags that select a part.
     #[command(flatten)]
-    pub(crate) part: Part,
+    pub(crate) part: SelectionFlags,
     /// The flags for many roots.
     #[command(flatten)]
     pub(crate) roots: AllRoots,
@@ -354,7 +354,7 @@ impl Scope {
     }
 }
 
-impl Part {
+impl SelectionFlags {
     /// Returns the selection of the engine.
     pub(crate) fn selection(&self) -> Selection {
         match (&self.only[..], &self.except[..]) {
