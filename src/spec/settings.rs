@@ -5,7 +5,7 @@ mod part;
 pub(crate) mod read;
 pub(crate) mod state;
 
-pub use part::Part;
+pub use part::LoadScope;
 pub(crate) use part::{without_comments, words};
 pub use pravo_model::StateLocation;
 

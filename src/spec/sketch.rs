@@ -3,7 +3,7 @@
 
 use crate::cue::generate::module_of_import;
 use crate::cue::modules;
-use crate::settings::{Part, without_comments, words};
+use crate::settings::{LoadScope, without_comments, words};
 use crate::terraform::CUE_FILE;
 use crate::{LoadOptions, SpecErrors, Specification};
 use pravo_cue_load::{Disk, decode};
@@ -92,7 +92,7 @@ impl Sketch {
         }
 
         sketch.names_state = may_set_state(&own_code)
-            && Specification::load_part(options, Part::Settings)
+            && Specification::load_part(options, LoadScope::Settings)
                 .map_or(true, |it| it.settings().is_state_named);
         sketch
     }

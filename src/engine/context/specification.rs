@@ -9,7 +9,7 @@ use crate::kind::Variables;
 use crate::platform;
 use pravo_model::Diagnostic;
 use pravo_plan::saved::Inputs;
-use pravo_spec::settings::Part;
+use pravo_spec::settings::LoadScope;
 use pravo_spec::{
     Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
     Specification, root_package,
@@ -86,7 +86,7 @@ impl Context {
             Ok(specification) => Ok(specification),
             Err(broken) => {
                 let reasons = broken.diagnostics().to_vec();
-                let part = self.load_part(Part::Providers, broken)?;
+                let part = self.load_part(LoadScope::Providers, broken)?;
                 let noun = self.kind.syntax().noun();
                 self.warn_of_errors(
                     &format!(
@@ -101,15 +101,19 @@ impl Context {
     }
 
     /// Loads a part of a specification that does not load as a whole.
-    pub(crate) fn load_part(&self, part: Part, broken: Error) -> Result<Specification, Error> {
+    pub(crate) fn load_part(&self, part: LoadScope, broken: Error) -> Result<Specification, Error> {
         if root_package(&self.root).is_none() {
             return Err(broken);
         }
 
         Specification::load_part(&self.load_options(), part).map_err(|mut errors| {
             let needed = match part {
-                Part::Settings => "where the state is kept is not known while $settings has errors",
-                Part::Providers => "a destroy needs $settings and the providers, which have errors",
+                LoadScope::Settings => {
+                    "where the state is kept is not known while $settings has errors"
+                }
+                LoadScope::Providers => {
+                    "a destroy needs $settings and the providers, which have errors"
+                }
             };
             errors.0.insert(0, Diagnostic::error(needed));
             errors.into()

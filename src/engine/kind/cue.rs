@@ -11,7 +11,7 @@ use crate::{surroundings, validate};
 use pravo_model::{Diagnostic, Severity, Syntax};
 use pravo_plan::Plan;
 use pravo_render::terraform_json::Surroundings;
-use pravo_spec::settings::Part;
+use pravo_spec::settings::LoadScope;
 use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE};
 use pravo_spec::{
     CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
@@ -79,7 +79,7 @@ impl RootKind for Cue {
         match self.load(context) {
             Ok(root) => Ok((root.settings().clone(), None)),
             Err(broken) => {
-                let part = context.load_part(Part::Settings, broken.clone())?;
+                let part = context.load_part(LoadScope::Settings, broken.clone())?;
                 Ok((part.settings().clone(), Some(broken)))
             }
         }
@@ -92,7 +92,7 @@ impl RootKind for Cue {
     }
 
     fn early_settings(&self, context: &Context) -> Result<Settings, Error> {
-        let part = Specification::load_part(&context.load_options(), Part::Settings);
+        let part = Specification::load_part(&context.load_options(), LoadScope::Settings);
         Ok(part.or_else(|_| context.load())?.settings().clone())
     }
 

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 /// The part of a specification to load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum LoadScope {
     /// `$settings`: where the state is.
     Settings,
     /// `$settings` and the instances of providers: enough to destroy what the state records.
@@ -29,13 +29,13 @@ impl Specification {
     ///
     /// # Errors
     /// Fails if the part has errors, or a file that may contain it does.
-    pub fn load_part(options: &LoadOptions, part: Part) -> Result<Self, SpecErrors> {
+    pub fn load_part(options: &LoadOptions, part: LoadScope) -> Result<Self, SpecErrors> {
         let (disk, options) = part.cut_out(options)?;
         Self::load_from(&disk, &options)
     }
 }
 
-impl Part {
+impl LoadScope {
     /// Returns a disk whose files hold only this part, and the options to load them with.
     pub(crate) fn cut_out(self, options: &LoadOptions) -> Result<(Disk, LoadOptions), SpecErrors> {
         let directories = directories(&options.root);
@@ -206,15 +206,15 @@ impl Piece {
     }
 
     /// Returns true if the piece may contain the part itself.
-    fn holds(&self, part: Part) -> bool {
-        let provider = part == Part::Providers && self.words.contains("#Provider");
+    fn holds(&self, part: LoadScope) -> bool {
+        let provider = part == LoadScope::Providers && self.words.contains("#Provider");
         self.embeds || provider || self.words.contains("$settings")
     }
 }
 
 /// Marks the pieces that may contain the part, even through a definition, and everything that they
 /// name.
-fn keep(files: &mut [File], part: Part) {
+fn keep(files: &mut [File], part: LoadScope) {
     let mut needed: BTreeSet<String> = BTreeSet::new();
     let mut holding: BTreeSet<String> = BTreeSet::new();
     loop {

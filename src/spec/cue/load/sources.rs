@@ -5,7 +5,7 @@ use crate::cue::generate::module_of_import;
 use crate::cue::modules::Source;
 use crate::cue::specification::text_of;
 use crate::cue::view::{Shape, View};
-use crate::settings::Part;
+use crate::settings::LoadScope;
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::eval::vertex::VId;
 use pravo_cue_load::Disk;
@@ -39,7 +39,7 @@ pub(crate) fn module_sources(options: &LoadOptions) -> Result<Vec<Source>, SpecE
 }
 
 fn settings(options: &LoadOptions) -> Result<View, SpecErrors> {
-    let (disk, options) = Part::Settings.cut_out(options)?;
+    let (disk, options) = LoadScope::Settings.cut_out(options)?;
     match evaluate_early(&disk, &options, &placeholders(&options))? {
         Some((view, _)) => Ok(view),
         None => Err(SpecErrors::one(

@@ -11,7 +11,7 @@ use crate::cue::functions::package::Builtins;
 use crate::cue::generate::{built_in_packages, module_import, module_of_import, package_name};
 use crate::cue::specification::{Answers, text_of};
 use crate::cue::view::View;
-use crate::settings::Part;
+use crate::settings::LoadScope;
 use crate::{LoadOptions, SpecErrors};
 use pravo_cue::eval::Evaluator;
 use pravo_cue::eval::error::ErrId;
@@ -43,7 +43,7 @@ pub fn provider_versions(options: &LoadOptions) -> Result<Versions, SpecErrors> 
     if let Ok(Some(versions)) = evaluate(&Disk::default(), options, &generated) {
         return Ok(versions);
     }
-    let part = Part::Providers.cut_out(options);
+    let part = LoadScope::Providers.cut_out(options);
     let read = part.and_then(|(disk, options)| evaluate(&disk, &options, &generated));
     // If even that is too much work, the load with the real packages checks the versions.
     let read = read.map(Option::unwrap_or_default);

@@ -46,7 +46,7 @@ const FORMS: [&str; 7] = [
 fn load(
     files: &[(&str, &str)],
     tags: &[&str],
-    part: Part,
+    part: LoadScope,
 ) -> (tempfile::TempDir, Result<Specification, SpecErrors>) {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path().canonicalize().unwrap();
@@ -89,7 +89,8 @@ fn settings_are_read_whatever_is_wrong_elsewhere() {
                 let text = format!("package root\n{import}{text}");
                 let mut files = vec![("root.cue", text.as_str()), ("x.cue", "package root\nx: 1")];
                 files.extend(others);
-                let (_directory, loaded) = load(&files, &["env=kept", "size=3"], Part::Settings);
+                let (_directory, loaded) =
+                    load(&files, &["env=kept", "size=3"], LoadScope::Settings);
                 assert_eq!(place(loaded), Ok("kept".to_owned()), "{text}\n{others:?}");
             }
         }
@@ -112,7 +113,7 @@ fn settings_are_read_however_the_imports_of_the_rest_are_written() {
             .replace("PRAVO", "\"pravo.dev/pravo\"");
         let (form, rest) = (FORMS[2], "net: list.Sum([m.Pi]) & 1");
         let text = format!("package root\n{imports}\n{form}\n{rest}\n");
-        let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+        let (_directory, loaded) = load(&[("root.cue", &text)], &[], LoadScope::Settings);
         assert_eq!(place(loaded), Ok("kept".to_owned()), "{text}");
     }
 }
@@ -127,7 +128,7 @@ fn a_fault_in_what_settings_need_is_an_error_and_never_another_place() {
         "<<<<<<< HEAD\n$settings: state: path: \"a\"\n=======\n$settings: state: path: \"b\"\n>>>>>>> x",
     ] {
         let text = format!("package root\n{text}\n");
-        let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+        let (_directory, loaded) = load(&[("root.cue", &text)], &[], LoadScope::Settings);
         assert!(loaded.is_err(), "{text}: {:?}", place(loaded));
     }
 }
@@ -166,7 +167,7 @@ fn what_settings_do_not_take_is_refused_with_its_line() {
             };
             let text =
                 format!("package root\n{import}\n$settings: {definition}{{}} &\n{settings}\n");
-            let (_directory, loaded) = load(&[("root.cue", &text)], &[], Part::Settings);
+            let (_directory, loaded) = load(&[("root.cue", &text)], &[], LoadScope::Settings);
             let error = loaded.map(|_| ()).unwrap_err().to_string();
             for part in parts.iter().chain(&["root.cue:4:"]) {
                 assert!(error.contains(part), "{text}\nwants {part}:\n{error}");
@@ -184,20 +185,20 @@ fn a_file_that_is_no_text_counts_only_where_it_is_needed() {
         ..LoadOptions::default()
     };
     fs::write(root.join("a.cue"), b"package root\nname: \"caf\xe9\"\n").unwrap();
-    let loaded = Specification::load_part(&options, Part::Settings);
+    let loaded = Specification::load_part(&options, LoadScope::Settings);
     assert_eq!(place(loaded), Ok("pravo.state".to_owned()));
     let text = b"package root\n$settings: state: path: \"caf\xe9\"\n";
     fs::write(root.join("a.cue"), text).unwrap();
-    assert!(Specification::load_part(&options, Part::Settings).is_err());
+    assert!(Specification::load_part(&options, LoadScope::Settings).is_err());
     std::os::unix::fs::symlink("/nowhere/at/all", root.join("b.cue")).unwrap();
     fs::write(root.join("a.cue"), "package root\n").unwrap();
-    assert!(Specification::load_part(&options, Part::Settings).is_err());
+    assert!(Specification::load_part(&options, LoadScope::Settings).is_err());
 }
 
 #[test]
 fn a_root_without_settings_keeps_its_state_in_the_usual_place() {
     let text = "package root\nnet: }{";
-    let (_directory, loaded) = load(&[("root.cue", text)], &[], Part::Settings);
+    let (_directory, loaded) = load(&[("root.cue", text)], &[], LoadScope::Settings);
     assert_eq!(loaded.unwrap().settings(), &Settings::default());
 }
 
@@ -222,7 +223,7 @@ fn files_of_the_directories_above_count_as_in_a_whole_load() {
         root: top.join("prod"),
         ..LoadOptions::default()
     };
-    let loaded = Specification::load_part(&options, Part::Settings);
+    let loaded = Specification::load_part(&options, LoadScope::Settings);
     assert_eq!(place(loaded), Ok("kept".to_owned()));
 }
 
@@ -241,7 +242,7 @@ fn providers_are_found_without_what_they_build() {
         ),
         ("root.cue", text),
     ];
-    let (_directory, loaded) = load(&files, &[], Part::Providers);
+    let (_directory, loaded) = load(&files, &[], LoadScope::Providers);
     let loaded = loaded.unwrap_or_else(|errors| panic!("{:?}", errors.0));
     let keys: Vec<&str> = loaded.providers().iter().map(|p| p.key.as_str()).collect();
     assert_eq!((keys, loaded.nodes().len()), (vec!["east"], 0));
