@@ -36,13 +36,13 @@ pub struct Installer {
 
 /// The result of [`Installer::one`] for each source, constraint and set of types.
 #[derive(Debug, Default)]
-pub struct FoundPlugins(std::sync::Mutex<BTreeMap<Wanted, Found>>);
+pub struct FoundPlugins(std::sync::Mutex<BTreeMap<Wanted, FoundProvider>>);
 
 type Wanted = (String, Option<String>, Option<BTreeSet<String>>);
 
 /// A provider whose plugin was asked for its schema.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct FoundProvider {
     /// The location of the plugin.
     pub located: Located,
     /// Its version and schema.
@@ -69,14 +69,14 @@ impl Installer {
     ///
     /// # Errors
     /// Fails if the plugin is not found, does not start, or has no usable schema.
-    pub fn ask_schema(&self, source: &str) -> Result<Found, RunError> {
+    pub fn ask_schema(&self, source: &str) -> Result<FoundProvider, RunError> {
         let located = self.locate(source)?;
         let schema = schema_of(&located, &self.launch).map_err(RunError::failed)?;
         let installed = Installed {
             version: located.version.clone(),
             schema: Arc::new(schema),
         };
-        Ok(Found { located, installed })
+        Ok(FoundProvider { located, installed })
     }
 
     /// Finds the plugins for these sources, and returns their schemas and a launcher. A schema that
@@ -93,7 +93,7 @@ impl Installer {
         let mut indexes = BTreeMap::new();
         for (source, needed) in sources {
             match self.one(&source) {
-                Ok(Found { located, installed }) => {
+                Ok(FoundProvider { located, installed }) => {
                     indexes.insert(source.clone(), located);
                     all.insert(source, installed);
                 }
@@ -110,7 +110,7 @@ impl Installer {
     ///
     /// # Errors
     /// See [`Installer::ask_schema`].
-    pub fn one(&self, source: &str) -> Result<Found, RunError> {
+    pub fn one(&self, source: &str) -> Result<FoundProvider, RunError> {
         let Some(mut known) = self.found.as_ref().and_then(|it| it.0.lock().ok()) else {
             return self.read_or_ask(source);
         };
@@ -126,7 +126,7 @@ impl Installer {
         Ok(known[&wanted].clone())
     }
 
-    fn read_or_ask(&self, source: &str) -> Result<Found, RunError> {
+    fn read_or_ask(&self, source: &str) -> Result<FoundProvider, RunError> {
         let mut located = self.locate(source)?;
         let kept = schema_path(&self.schemas, source).ok();
         let read = |path: PathBuf| match &self.types {
@@ -141,7 +141,7 @@ impl Installer {
                 };
                 // A plugin that is not a package may change without a new version.
                 located.known = located.package.as_ref().map(|_| installed.schema.clone());
-                Ok(Found { located, installed })
+                Ok(FoundProvider { located, installed })
             }
             _ => self.ask_schema(source),
         }

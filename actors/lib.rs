@@ -44,7 +44,7 @@ mod writes;
 pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
 pub use graph::{Gap, Installed, Skipped, applied_records};
-pub use install::{Found, FoundPlugins, Functions, Installer};
+pub use install::{FoundPlugins, FoundProvider, Functions, Installer};
 pub use loaded::{Loaded, LocksAndOutputs, Reading};
 pub use local_exec::LocalExec;
 pub use options::{ApplyOptions, Goal, Imported, LastCheck, Options};

@@ -1,6 +1,6 @@
 //! Calls the functions of a provider for an evaluator, which can't wait for an actor.
 
-use super::{Found, Installer};
+use super::{FoundProvider, Installer};
 use crossbeam_channel::{Sender, bounded};
 use pravo_model::Data;
 use pravo_provider::{CallError, Client, LaunchOptions, Located};
@@ -23,7 +23,7 @@ struct Call {
 
 impl Installer {
     /// Starts a plugin for its functions.
-    pub fn functions(&self, found: &Found) -> Functions {
+    pub fn functions(&self, found: &FoundProvider) -> Functions {
         let (calls, received) = unbounded_channel();
         let located = found.located.clone();
         let options = self.launch.clone();

@@ -1,6 +1,6 @@
 //! Asks plugins to validate configurations. No plugin is configured, so no credentials are needed.
 
-use super::{Found, Installer};
+use super::{FoundProvider, Installer};
 use crate::diagnostics::about;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
@@ -64,7 +64,7 @@ impl Installer {
     /// Starts a plugin and returns its diagnostics for each check.
     async fn ask(
         &self,
-        found: &Found,
+        found: &FoundProvider,
         checks: &[Check],
         spelling: &Spelling,
     ) -> Result<Vec<Vec<Diagnostic>>, RunError> {

@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::providers::installer_for;
 use buckets::ModuleBuckets;
-use pravo_actors::Found;
+use pravo_actors::FoundProvider;
 use pravo_install::{Options, Taken};
 use pravo_model::Event;
 use pravo_model::meta::Dialect;
@@ -65,7 +65,7 @@ pub struct InstalledProvider {
 }
 
 impl InstalledProvider {
-    pub(crate) fn new((found, origin): (Found, String)) -> Self {
+    pub(crate) fn new((found, origin): (FoundProvider, String)) -> Self {
         Self {
             source: found.located.source.to_string(),
             version: found.located.version.to_string(),
@@ -159,7 +159,7 @@ pub(crate) fn options(context: &Context, arguments: &InitOptions) -> Options {
 }
 
 /// Returns the word for the place that a plugin was taken from.
-pub(crate) fn origin(taken: Taken, found: &Found) -> String {
+pub(crate) fn origin(taken: Taken, found: &FoundProvider) -> String {
     match taken {
         Taken::Found => found.located.origin.to_string(),
         taken => taken.to_string(),

@@ -9,7 +9,7 @@ use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, ori
 use crate::kind::folder::init::install_called;
 use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
 use packages::Module;
-use pravo_actors::Found;
+use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_spec::generate::{built_in_files, generate};
@@ -121,7 +121,7 @@ struct Work<'a> {
     context: &'a Context,
     installer: Installer<'a>,
     /// The plugins that answered, and where each was taken from.
-    done: BTreeMap<String, (Found, String)>,
+    done: BTreeMap<String, (FoundProvider, String)>,
     module: Module,
     /// The directories of the packages that were written.
     wrote: Vec<String>,

@@ -12,7 +12,7 @@ use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, ori
 use crate::kind::Access;
 use crate::project::Project;
 use crate::providers::{installer_for, warn_of_missing_configuration};
-use pravo_actors::Found;
+use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, Located, Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
 use pravo_install::modules::Modules;
@@ -120,7 +120,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         }
     }
 
-    for (Found { located, .. }, _) in &providers {
+    for (FoundProvider { located, .. }, _) in &providers {
         if let Some(theirs) = terraform_lock.get(&located.source)
             && theirs.version.to_string() != located.version
         {
@@ -258,7 +258,7 @@ fn install(
     installer: &mut Installer<'_>,
     source: &str,
     constraint: String,
-) -> Result<(Found, String), Error> {
+) -> Result<(FoundProvider, String), Error> {
     // The two public registries build their packages apart, so the locked checksums fit only one of
     // them.
     let lock = read_lock(context)?;
@@ -271,7 +271,11 @@ fn install(
 
 /// Stores the schema of an installed provider in the root. Its plugin is started only if no package
 /// with the same checksum has given the schema on this machine before.
-fn store_schema(context: &Context, source: &str, constraint: String) -> Result<Found, Error> {
+fn store_schema(
+    context: &Context,
+    source: &str,
+    constraint: String,
+) -> Result<FoundProvider, Error> {
     let mut plugins = installer_for(context, BTreeMap::from([(source.to_owned(), constraint)]));
     let own = schema_path(&context.schema_directory(), source)?;
     let shared = shared_schema(context, &plugins.locate(source)?);

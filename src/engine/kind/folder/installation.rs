@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::init::InitOptions;
 use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
-use pravo_actors::{Found, Functions, Installer};
+use pravo_actors::{FoundProvider, Functions, Installer};
 use pravo_install::modules::{Modules, Wanted};
 use pravo_model::{Data, OutputNames, ProviderSchema};
 use pravo_terraform::{
@@ -22,7 +22,7 @@ pub(crate) struct Installed {
 }
 
 struct Plugin {
-    found: Found,
+    found: FoundProvider,
     /// Its process, from the first call of a function on.
     functions: Option<Functions>,
     /// The result of each call so far, by the function and its arguments.
