@@ -29,7 +29,7 @@ use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Spelling};
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
@@ -58,7 +58,8 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
         context.evaluator.add_positions(&work.address, error).await;
     }
 
-    let has_drifted = work.mode == Mode::Managed && refreshed.found.is_some_and(Found::is_drift);
+    let has_drifted =
+        work.mode == Mode::Managed && refreshed.found.is_some_and(ReadResult::is_drift);
     let had_cause =
         matches!(&work.aim, Aim::Declared(task) if has_drifted || !task.causes.is_empty());
     let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
@@ -81,7 +82,7 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
 #[derive(Default)]
 struct Refreshed {
     /// The difference between the object and its record, if the object was read.
-    found: Option<Found>,
+    found: Option<ReadResult>,
     /// The object, where it was imported.
     imported: Option<Object>,
     /// The configuration that was generated from it.
@@ -203,7 +204,7 @@ async fn plan_declared(
         || work.has_other_secret_origins()
         || refreshed
             .found
-            .is_some_and(|found| found.is_drift() || found == Found::UnderOtherConfig);
+            .is_some_and(|found| found.is_drift() || found == ReadResult::UnderOtherConfig);
     if !has_cause && !must_record {
         proposal = no_change(&prior);
     }
@@ -217,7 +218,7 @@ async fn plan_declared(
         if task.causes.is_empty() {
             reasons.push(Reason::Skipped);
         }
-        let is_news = refreshed.found.is_some_and(Found::is_news);
+        let is_news = refreshed.found.is_some_and(ReadResult::is_news);
         let news = is_news.then(|| Arc::new(prior.data));
         return Ok(Planned::Same { reasons, news });
     }
@@ -262,7 +263,7 @@ async fn plan_delete(
         extras: Rare::default(),
         read: None,
         gone,
-        drifted: refreshed.found.is_some_and(Found::is_drift),
+        drifted: refreshed.found.is_some_and(ReadResult::is_drift),
         planned_state: Box::new(PlannedState {
             prior: before,
             private: prior.private.into(),
@@ -287,7 +288,7 @@ async fn read_only(
     let mut proposed = Ok(None);
     // If the read found drift, the next pass plans the node anyway.
     if let Some(config) = config
-        && !prior.found().is_some_and(Found::is_drift)
+        && !prior.found().is_some_and(ReadResult::is_drift)
     {
         let wanted = Wanted {
             config,
@@ -421,12 +422,14 @@ fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Rea
 
     // Drift that this plan has found replaces the drift in the record.
     if let Some(kept) = &refreshed.kept
-        && refreshed.found.is_some_and(Found::is_drift)
+        && refreshed.found.is_some_and(ReadResult::is_drift)
     {
         reasons.retain(|reason| !matches!(reason, Reason::DriftIn(_)));
         reasons.extend(drift_in(kept));
     }
-    let drift = work.found(refreshed.found).is_some_and(Found::is_drift);
+    let drift = work
+        .found(refreshed.found)
+        .is_some_and(ReadResult::is_drift);
     if drift {
         reasons.retain(|reason| !matches!(reason, Reason::DriftEarlier(_)));
         reasons.push(Reason::Drift);
@@ -473,7 +476,7 @@ fn entry(
     prior: &Object,
     proposal: Proposal,
     mut reasons: Vec<Reason>,
-    found: Option<Found>,
+    found: Option<ReadResult>,
 ) -> Entry {
     let record = work.record.as_ref();
     let tainted = record.is_some_and(|record| record.tainted);
@@ -514,7 +517,7 @@ fn entry(
         }),
         read: None,
         gone,
-        drifted: drifted_earlier || found.is_some_and(Found::is_drift),
+        drifted: drifted_earlier || found.is_some_and(ReadResult::is_drift),
         planned_state: Box::new(PlannedState {
             prior: before.unwrap_or_default(),
             planned,

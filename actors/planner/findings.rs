@@ -9,7 +9,7 @@ use crate::node::plan::{Entry, Planned, WorkReport};
 use crate::run::RunError;
 use by_index::ByIndex;
 use pravo_model::{Address, Data, Lock, Mode, Outputs, Rare, Time};
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, PlannedState, ReadKind, Reason};
 use pravo_store::Versioned;
@@ -23,7 +23,7 @@ pub(super) struct Findings {
     pub(super) locks: Vec<Versioned<Lock>>,
     pub(super) outputs: Option<Outputs>,
     /// The records that this plan refreshed, each with the reason and the result.
-    pub(super) reads: HashMap<Address, (ReadCause, Found)>,
+    pub(super) reads: HashMap<Address, (ReadCause, ReadResult)>,
     /// The nodes whose objects were imported in this plan.
     pub(super) imported: BTreeSet<Address>,
     /// The entries of declared nodes, by index.

@@ -9,7 +9,7 @@ use pravo_model::{
 
 /// The result of comparing a read with the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum ReadResult {
     /// The object is as recorded.
     Same,
     /// The object differs.
@@ -27,7 +27,7 @@ pub enum Found {
     UnderOtherConfig,
 }
 
-impl Found {
+impl ReadResult {
     /// Compares a read with the record. `recorded` and `read` must be in canonical form, and a null
     /// `read` means that the object is gone. Older providers return an empty string, list or map
     /// for values that were null after the apply, which does not count as a difference.
@@ -111,7 +111,7 @@ fn is_empty(value: &Data) -> bool {
 #[derive(Clone, Debug)]
 pub struct ReadBack<'a> {
     /// The result of the comparison.
-    pub found: Found,
+    pub found: ReadResult,
     /// The object as read; null when it is gone.
     pub object: &'a Data,
     /// The provider's private data after the read.

@@ -14,7 +14,7 @@ use pravo_model::{
     Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched, syntax,
 };
 use pravo_plan::decide::same;
-use pravo_plan::drift::{Found, ReadBack, read_back};
+use pravo_plan::drift::{ReadBack, ReadResult, read_back};
 use pravo_provider::ApplyRequest;
 use pravo_store::Versioned;
 use std::sync::Arc;
@@ -194,7 +194,7 @@ impl Run<'_> {
             return Ok(());
         }
         let read = ReadBack {
-            found: Found::Gone,
+            found: ReadResult::Gone,
             object: &Data::Null,
             private: &[],
             provider_config: &within.provider.summary,

@@ -9,7 +9,7 @@ use crate::plugin::Problem;
 use crate::provider::Question;
 use crate::transaction::ClearLock;
 use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, PlannedState, ReadKind, Reason};
 use std::sync::Arc;
@@ -49,7 +49,11 @@ pub(super) async fn look_up(
         None => None,
     };
     let same = recorded.as_ref() == Some(&answer);
-    refreshed.found = Some(if same { Found::Same } else { Found::Differs });
+    refreshed.found = Some(if same {
+        ReadResult::Same
+    } else {
+        ReadResult::Differs
+    });
     let mut reasons = task.causes.clone();
     if same && task.causes.is_empty() {
         note_read(work, task, refreshed);

@@ -6,7 +6,7 @@ use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use pravo_model::{Action as Done, Data, Operation, Record, Spelling};
 use pravo_plan::Action;
-use pravo_plan::drift::{Found, ReadBack, is_put_back, note_attributes, read_back};
+use pravo_plan::drift::{ReadBack, ReadResult, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
 
 /// The object that the plan of a resource starts from.
@@ -15,7 +15,7 @@ pub(super) struct Prior {
     /// Its data is null if there is no object.
     pub(super) object: Object,
     /// The recorded values and how the object compares with them, if it was read just now.
-    read: Option<(Data, Found)>,
+    read: Option<(Data, ReadResult)>,
 }
 
 impl From<Object> for Prior {
@@ -78,9 +78,11 @@ impl Prior {
             Aim::Read(_) | Aim::Input(_) | Aim::Delete { .. } => None,
         };
         let block = &work.typed.schema.block;
-        let found = match Found::classify(record, &stored.data, &object.data) {
-            found if found.is_news() && work.has_other_provider_config() => Found::UnderOtherConfig,
-            Found::Differs
+        let found = match ReadResult::classify(record, &stored.data, &object.data) {
+            found if found.is_news() && work.has_other_provider_config() => {
+                ReadResult::UnderOtherConfig
+            }
+            ReadResult::Differs
                 if differs_only_there(
                     block,
                     &stored.data,
@@ -89,7 +91,7 @@ impl Prior {
                     ignored(context, work),
                 ) =>
             {
-                Found::Ignored
+                ReadResult::Ignored
             }
             found => found,
         };
@@ -100,7 +102,7 @@ impl Prior {
     }
 
     /// Returns what the read found, or `None` if the object was not read.
-    pub(super) fn found(&self) -> Option<Found> {
+    pub(super) fn found(&self) -> Option<ReadResult> {
         self.read.as_ref().map(|(_, found)| *found)
     }
 
@@ -127,7 +129,7 @@ impl Prior {
             refreshed.found = Some(if object.data.is_null() {
                 found
             } else {
-                Found::Same
+                ReadResult::Same
             });
             refreshed
                 .warnings
@@ -143,19 +145,19 @@ impl Prior {
         }
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
-            if found == Found::Same && matches!(work.aim, Aim::Read(_)) {
+            if found == ReadResult::Same && matches!(work.aim, Aim::Read(_)) {
                 provider_config = stored.extras.provider_config.clone();
-            } else if found != Found::Same || !is_no_op || work.has_other_secret_origins() {
+            } else if found != ReadResult::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
                 refreshed
                     .warnings
                     .extend(self.warning(work, &context.graph.spelling));
                 return Ok(());
             }
-        } else if found == Found::Same
+        } else if found == ReadResult::Same
             && proposal.is_some_and(|plan| is_put_back(recorded, &object.data, &plan.planned))
         {
-            found = Found::Differs;
+            found = ReadResult::Differs;
         }
         refreshed.found = Some(found);
         let read = ReadBack {
@@ -172,7 +174,7 @@ impl Prior {
                 "could not record the object that was read: {error}"
             ))
         })?;
-        if found == Found::Differs {
+        if found == ReadResult::Differs {
             note_attributes(&mut next, recorded, &object.data);
         }
         context.evaluator.note_read_secrets(&mut next, stored).await;
@@ -187,7 +189,8 @@ impl Prior {
 
     /// Warns of a resource that is not found under a changed provider configuration.
     fn warning(&self, work: &PlanWork, spelling: &Spelling) -> Option<String> {
-        let is_lost = self.found() == Some(Found::UnderOtherConfig) && self.object.data.is_null();
+        let is_lost =
+            self.found() == Some(ReadResult::UnderOtherConfig) && self.object.data.is_null();
         is_lost.then(|| {
             format!(
                 "{} is not found with the changed configuration of the provider {}; the recorded \

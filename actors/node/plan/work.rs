@@ -8,7 +8,7 @@ use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_model::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::{ReadCause, has_other_provider_config};
 use pravo_plan::{Action, Age, ChangeExtras, PlannedState, ReadKind, Reason};
 use pravo_spec::NodeDecl;
@@ -27,7 +27,7 @@ pub(crate) struct PlanWork {
     pub(crate) age: Arc<Age>,
     pub(crate) record: Option<Arc<Versioned<Record>>>,
     /// The reason and the result, if an earlier pass of this plan has read the record.
-    pub(crate) earlier: Option<(ReadCause, Found)>,
+    pub(crate) earlier: Option<(ReadCause, ReadResult)>,
     pub(crate) aim: Aim,
     pub(crate) provider: ProviderRef,
     pub(crate) transaction: Addr<Transaction>,
@@ -68,7 +68,7 @@ impl PlanWork {
     }
 
     /// Returns what this plan's read of the object found: the one just now, else an earlier one.
-    pub(super) fn found(&self, now: Option<Found>) -> Option<Found> {
+    pub(super) fn found(&self, now: Option<ReadResult>) -> Option<ReadResult> {
         now.or(self.earlier.as_ref().map(|(_, found)| *found))
     }
 }
@@ -77,7 +77,7 @@ impl PlanWork {
 pub(crate) struct NodeInput {
     pub(crate) index: usize,
     pub(crate) record: Option<Arc<Versioned<Record>>>,
-    pub(crate) earlier: Option<(ReadCause, Found)>,
+    pub(crate) earlier: Option<(ReadCause, ReadResult)>,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
     pub(crate) now: Time,
@@ -149,7 +149,7 @@ impl Aim {
 pub(crate) struct WorkReport {
     pub(crate) address: Address,
     /// The reason and the result, if the record was refreshed.
-    pub(crate) read: Option<(ReadCause, Found)>,
+    pub(crate) read: Option<(ReadCause, ReadResult)>,
     /// The node has a cause or its provider plans a change, so the plan looks at its inputs too.
     pub(crate) planned: bool,
     /// True if its object was imported.

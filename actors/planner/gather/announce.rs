@@ -5,7 +5,7 @@ use crate::options::Options;
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use pravo_model::{Address, Lock, Term};
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, Order, reach};
 use std::collections::{HashMap, HashSet};
 
@@ -78,7 +78,7 @@ pub(in crate::planner) fn under_other_config(
     findings: &Findings,
 ) -> Option<String> {
     let reads = findings.reads.iter();
-    let differing = reads.filter(|(_, (_, found))| *found == Found::UnderOtherConfig);
+    let differing = reads.filter(|(_, (_, found))| *found == ReadResult::UnderOtherConfig);
     let mut names = Vec::from_iter(differing.map(|(address, _)| address));
     names.sort_unstable_by_key(|it| it.as_str());
     (!names.is_empty()).then(|| {

@@ -4,7 +4,7 @@ use crate::graph::ResourceGraph;
 use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Goal, Options};
 use crate::planner::findings::Findings;
-use pravo_plan::drift::Found;
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
 use std::time::Duration;
 
@@ -54,8 +54,8 @@ pub(super) fn count(
         if let Some((_, found)) = findings.reads.get(&record.addr) {
             summary.refreshed += 1;
             summary.resources_read += usize::from(managed);
-            let marked =
-                managed && (record.is_marked() || matches!(found, Found::Differs | Found::Gone));
+            let marked = managed
+                && (record.is_marked() || matches!(found, ReadResult::Differs | ReadResult::Gone));
             summary.drifted += usize::from(marked);
             continue;
         }

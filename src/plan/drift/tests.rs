@@ -1,6 +1,6 @@
 //! Tests for updating a record after a read.
 
-use super::{Found, ReadBack, read_back};
+use super::{ReadBack, ReadResult, read_back};
 use crate::schema_for_tests::{block, object, text};
 use pravo_model::schema::Schema;
 use pravo_model::{Address, Attributes, Data, Mode, Record, Time, TransactionId};
@@ -28,7 +28,7 @@ fn read(record: &Record, object: Data) -> Record {
     let recorded = record.attributes.data(&kind).unwrap();
     let txn = TransactionId::parse("T1").unwrap();
     let back = ReadBack {
-        found: Found::classify(record, &recorded, &object),
+        found: ReadResult::classify(record, &recorded, &object),
         object: &object,
         private: b"p",
         provider_config: &pravo_model::ProviderConfig {
@@ -69,8 +69,8 @@ fn empty_and_null_are_no_difference() {
     ];
     for (recorded, read, same) in cases {
         let (was, is) = (map(&[("a", recorded)]), map(&[("a", read)]));
-        let found = Found::classify(&record(), &was, &is);
-        assert_eq!(found == Found::Same, same, "{was:?} {is:?}");
+        let found = ReadResult::classify(&record(), &was, &is);
+        assert_eq!(found == ReadResult::Same, same, "{was:?} {is:?}");
     }
 }
 
