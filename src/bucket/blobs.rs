@@ -18,7 +18,7 @@ pub use login::Logins;
 use crate::Options;
 use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
-use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Page, Tag};
+use crate::service::{Deleted, Fetched, Guard, IfMatch, Listed, Page, Tag};
 use bytes::Bytes;
 use http::{Method, Response};
 use opendal_core::options::{DeleteOptions, ListOptions, WriteOptions};
@@ -74,7 +74,7 @@ impl Blobs {
         &self.transport.endpoint
     }
 
-    pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Failure> {
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Failure> {
         let is_plain = is_prefix(key) && key.trim().trim_matches('/') == key;
         if !is_plain && !self.transport.is_google() {
             return self.get_exactly(key).await;
@@ -94,7 +94,7 @@ impl Blobs {
         };
 
         let tag = Tag::answered(reader.metadata().and_then(|metadata| self.tag(metadata)))?;
-        Ok(Some(Found {
+        Ok(Some(Fetched {
             bytes: body.to_vec(),
             tag,
             nonce: None,
@@ -102,11 +102,11 @@ impl Blobs {
     }
 
     /// Reads a blob on Azure whose name OpenDAL would change, such as `/a` or `a//b`.
-    async fn get_exactly(&self, key: &str) -> Result<Option<Found>, Failure> {
+    async fn get_exactly(&self, key: &str) -> Result<Option<Fetched>, Failure> {
         let Some(blob) = self.transport.ask_for_blob(Method::GET, key).await? else {
             return Ok(None);
         };
-        Ok(Some(Found {
+        Ok(Some(Fetched {
             tag: Tag::answered(header(&blob, "etag"))?,
             bytes: blob.into_body().to_vec(),
             nonce: None,

@@ -7,7 +7,7 @@
 //! A folder that publishes its state rewrites `meta.json` in every apply. Such a write changes only
 //! the link to Terraform's file, so it passes the secret on, as the start of its own nonce.
 
-use crate::service::{Found, Tag};
+use crate::service::{Fetched, Tag};
 use pravo_model::Meta;
 use pravo_store::cache::{Key, write_file};
 use pravo_store::{Listed, Object, PLANS, RECORDS, Version};
@@ -98,7 +98,7 @@ impl LocalCopy {
     }
 
     /// Takes the metadata that was read, and its nonce.
-    pub(crate) fn set_head(&mut self, found: &Found, nonce: Option<&str>) {
+    pub(crate) fn set_head(&mut self, found: &Fetched, nonce: Option<&str>) {
         let meta = Meta::parse(&found.bytes).ok().filter(|it| !it.sealed);
         self.head = meta.zip(nonce).map(|(meta, nonce)| ClearHead {
             tag: found.tag.clone(),

@@ -11,7 +11,7 @@ use crate::failure::{Cause, Failure};
 use crate::meter::Meter;
 use crate::s3::{JsonCall, S3, Surroundings};
 use crate::secrets::Secrets;
-use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Service, Tag};
+use crate::service::{Deleted, Fetched, Guard, IfMatch, Listed, Service, Tag};
 use pravo_model::meta::Cloud;
 use pravo_model::{BucketLocation, ClockAndRng, hash};
 use pravo_store::Error;
@@ -88,7 +88,7 @@ impl Requests {
         hash::sha256_hex(format!("{what} {:?}", self.service.endpoint()).as_bytes())
     }
 
-    pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Error> {
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Error> {
         let full_key = self.full_key(key);
         self.repeat("read", key, |_| self.service.get(&full_key))
             .await
@@ -96,7 +96,7 @@ impl Requests {
 
     /// Returns the nonce of an object that was read. Outside S3 that takes a request, which finds
     /// none if the object has changed since.
-    pub(crate) async fn nonce(&self, key: &str, found: &Found) -> Result<Option<String>, Error> {
+    pub(crate) async fn nonce(&self, key: &str, found: &Fetched) -> Result<Option<String>, Error> {
         let Service::Blobs(blobs) = &self.service else {
             return Ok(found.nonce.clone());
         };

@@ -11,7 +11,7 @@ use crate::failure::{Failure, in_time};
 use crate::lock;
 use crate::meter::Meter;
 use crate::secrets::Secrets;
-use crate::service::{Deleted, Found, Guard, IfMatch, Listed, Page, Tag};
+use crate::service::{Deleted, Fetched, Guard, IfMatch, Listed, Page, Tag};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::error::{BuildError, ProvideErrorMetadata};
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
@@ -54,7 +54,7 @@ impl S3 {
         }
     }
 
-    pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Failure> {
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Failure> {
         let request = self
             .client()?
             .get_object()
@@ -81,7 +81,7 @@ impl S3 {
         let bytes = body
             .map_err(|error| Failure::unreachable(&error, "AWS_CA_BUNDLE"))?
             .to_vec();
-        Ok(Some(Found { bytes, tag, nonce }))
+        Ok(Some(Fetched { bytes, tag, nonce }))
     }
 
     pub(crate) async fn call(&self, call: &JsonCall) -> Result<serde_json::Value, Failure> {

@@ -21,7 +21,7 @@ impl Service {
         }
     }
 
-    pub(crate) async fn get(&self, key: &str) -> Result<Option<Found>, Failure> {
+    pub(crate) async fn get(&self, key: &str) -> Result<Option<Fetched>, Failure> {
         match self {
             Self::S3(s3) => s3.get(key).await,
             Self::Blobs(blobs) => blobs.get(key).await,
@@ -133,7 +133,7 @@ impl IfMatch<'_> {
 }
 
 /// An object that was read.
-pub(crate) struct Found {
+pub(crate) struct Fetched {
     pub(crate) bytes: Vec<u8>,
     pub(crate) tag: Tag,
     /// The nonce, if it came with the body. `Requests::nonce` finds it on any store.

@@ -7,7 +7,7 @@
 //! which every reader treats as absent.
 
 use crate::freed::LOCKS;
-use crate::service::{Deleted, Found, IfMatch, Listed, Tag};
+use crate::service::{Deleted, Fetched, IfMatch, Listed, Tag};
 use crate::{AT_ONCE, Store, lock};
 use pravo_store::{Error, META, PLANS, RECORDS, Version, Written};
 use uuid::Uuid;
@@ -24,7 +24,7 @@ const ROUNDS: u32 = 8;
 /// The maximum number of objects that one request deletes.
 const MOST_IN_BULK: usize = 1000;
 
-impl Found {
+impl Fetched {
     pub(crate) fn is_free(&self) -> bool {
         self.bytes == FREE
     }
@@ -101,7 +101,7 @@ impl Store {
     async fn is_own_write(
         &self,
         key: &str,
-        found: &Found,
+        found: &Fetched,
         bytes: &[u8],
         nonce: &str,
     ) -> Result<bool, Error> {
@@ -128,7 +128,7 @@ impl Store {
             .requests
             .get(key)
             .await?
-            .filter(Found::is_free)
+            .filter(Fetched::is_free)
             .map(|found| found.tag))
     }
 
@@ -250,9 +250,9 @@ impl Store {
 }
 
 /// Returns true if the condition of a write holds for what was found.
-fn holds(over: Option<&Tag>, found: Option<&Found>) -> bool {
+fn holds(over: Option<&Tag>, found: Option<&Fetched>) -> bool {
     match over {
         Some(tag) => found.is_some_and(|found| found.tag == *tag),
-        None => found.is_none_or(Found::is_free),
+        None => found.is_none_or(Fetched::is_free),
     }
 }
