@@ -24,7 +24,7 @@ pub(crate) use kind::Kind;
 
 /// A struct with `$kind`.
 #[derive(Clone, Debug)]
-pub(crate) struct Found {
+pub(crate) struct KindStruct {
     /// Its path; every step is a regular field or an element.
     pub path: Path,
     /// The same as an address.
@@ -47,7 +47,7 @@ const SETTINGS: &str = "$settings";
 #[derive(Default)]
 pub(crate) struct Discovery {
     /// Every struct with `$kind`.
-    pub found: Vec<Found>,
+    pub found: Vec<KindStruct>,
     /// The paths at which the content is undecided.
     pub gaps: Vec<Gap>,
     /// The paths of plain values that are not concrete.
@@ -208,7 +208,7 @@ fn read_declaration(
     path: Path,
     value: VId,
     kind: Kind,
-) -> Result<Found, SpecErrors> {
+) -> Result<KindStruct, SpecErrors> {
     let position = view.position(value);
 
     let mut errors = SpecErrors::default();
@@ -221,7 +221,7 @@ fn read_declaration(
     let address = view
         .address(&path)
         .expect("only regular fields and elements are walked");
-    Ok(Found {
+    Ok(KindStruct {
         path,
         address,
         kind,

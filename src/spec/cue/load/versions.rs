@@ -5,7 +5,7 @@
 //! written.
 
 use super::{package_with, provider_imports};
-use crate::cue::discover::{Found, Kind, discover_despite_errors};
+use crate::cue::discover::{KindStruct, Kind, discover_despite_errors};
 use crate::cue::explain::Invocation;
 use crate::cue::functions::package::Builtins;
 use crate::cue::generate::{built_in_packages, module_import, module_of_import, package_name};
@@ -104,7 +104,7 @@ pub(super) fn evaluate_early(
     disk: &Disk,
     options: &LoadOptions,
     generated: &Generated,
-) -> Result<Option<(View, Vec<Found>)>, SpecErrors> {
+) -> Result<Option<(View, Vec<KindStruct>)>, SpecErrors> {
     let mut ev = Evaluator::new(Arc::new(Builtins));
     ev.set_limits(Limits {
         steps: MAX_STEPS,
@@ -133,7 +133,7 @@ pub(super) fn evaluate_early(
 }
 
 impl Versions {
-    fn add(&mut self, view: &mut View, instance: &Found) -> Option<()> {
+    fn add(&mut self, view: &mut View, instance: &KindStruct) -> Option<()> {
         let v = view.composite(view.vertex(&instance.path)?)?;
         view.named(v, "$version")?;
         let Some(version) = text_of(view, v, &["$version"]) else {

@@ -22,7 +22,7 @@ use super::environment::{
 use super::undecided::OpenContainers;
 use super::{Links, Specification, check, doubts, ephemeral, policy, settings};
 use crate::cue::config::{missing_field, missing_fields};
-use crate::cue::discover::{Discovery, Found, Kind, discover};
+use crate::cue::discover::{Discovery, Kind, KindStruct, discover};
 use crate::cue::graph::{Graph, Target};
 use crate::cue::lifecycle::IMPORT;
 use crate::cue::modules::Library;
@@ -236,7 +236,7 @@ fn assume_new_labels(view: &mut View, discovery: &Discovery) -> bool {
 /// evaluation failed.
 fn check_own_names(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     edges: &Edges,
     failed: bool,
 ) -> Result<(), SpecErrors> {
@@ -275,7 +275,7 @@ pub(super) fn has_value(kind: Kind) -> bool {
 
 /// Returns the graph in which references are looked up. Nodes and providers are numbered
 /// separately.
-fn graph_of(found: &[Found]) -> Graph<Label> {
+fn graph_of(found: &[KindStruct]) -> Graph<Label> {
     let mut targets = Vec::new();
     let mut next_node = 0;
     let mut next_provider = 0;
@@ -297,7 +297,7 @@ fn graph_of(found: &[Found]) -> Graph<Label> {
     Graph::new(&targets)
 }
 
-fn paths_of(found: &[Found], kind: Kind) -> Vec<Path> {
+fn paths_of(found: &[KindStruct], kind: Kind) -> Vec<Path> {
     found
         .iter()
         .filter(|it| it.kind == kind)
@@ -306,7 +306,7 @@ fn paths_of(found: &[Found], kind: Kind) -> Vec<Path> {
 }
 
 /// Returns the nodes that are built from other nodes.
-fn copies<'a>(found: &'a [Found], nodes: &[Node]) -> Vec<&'a Found> {
+fn copies<'a>(found: &'a [KindStruct], nodes: &[Node]) -> Vec<&'a KindStruct> {
     found
         .iter()
         .filter(|it| it.kind.is_node())
@@ -316,7 +316,7 @@ fn copies<'a>(found: &'a [Found], nodes: &[Node]) -> Vec<&'a Found> {
         .collect()
 }
 
-fn counts(found: &[Found], nodes: &[Node], providers: usize) -> Counts {
+fn counts(found: &[KindStruct], nodes: &[Node], providers: usize) -> Counts {
     let mut counts = Counts {
         providers,
         imports: nodes.iter().filter(|it| it.decl.imports).count(),
@@ -344,7 +344,7 @@ fn counts(found: &[Found], nodes: &[Node], providers: usize) -> Counts {
     counts
 }
 
-fn links(found: &[Found], edges: &Edges, nodes: &[Node]) -> Vec<Links> {
+fn links(found: &[KindStruct], edges: &Edges, nodes: &[Node]) -> Vec<Links> {
     let numbered = found
         .iter()
         .filter(|it| has_value(it.kind))
@@ -363,7 +363,7 @@ fn links(found: &[Found], edges: &Edges, nodes: &[Node]) -> Vec<Links> {
 }
 
 /// Checks that the declarations have all their required fields, at any depth.
-fn check_required_fields(view: &View, found: &[Found]) -> Result<(), SpecErrors> {
+fn check_required_fields(view: &View, found: &[KindStruct]) -> Result<(), SpecErrors> {
     let mut errors = Vec::new();
     for declared in found {
         // The fields that a rule requires are those of a plan, and a module checks its own.
@@ -427,7 +427,7 @@ pub(crate) fn text_of(view: &mut View, mut value: VId, names: &[&str]) -> Option
 }
 
 /// Returns the value of a declaration.
-pub(super) fn vertex(view: &View, declared: &Found) -> Result<VId, SpecErrors> {
+pub(super) fn vertex(view: &View, declared: &KindStruct) -> Result<VId, SpecErrors> {
     let lost = || SpecErrors::one(format!("{}: not found again", declared.address));
     view.vertex(&declared.path).ok_or_else(lost)
 }

@@ -23,7 +23,7 @@ mod nodes;
 mod providers;
 
 use super::build::{has_value, text_of, vertex};
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::fill::{self, Filling};
 use crate::cue::modules::{Library, inside};
 use crate::cue::view::{Path, View};
@@ -85,7 +85,7 @@ pub(super) struct Member {
 }
 
 struct Call {
-    found: Found,
+    found: KindStruct,
     module: Arc<Callable>,
     evaluation: Evaluation,
     outline: Outline,
@@ -133,7 +133,11 @@ impl Calls {
 
     /// Keeps the calls that a discovery has found, and starts the new ones with unknown outputs.
     /// Returns true if any is new.
-    pub(super) fn update(&mut self, view: &mut View, found: &[Found]) -> Result<bool, SpecErrors> {
+    pub(super) fn update(
+        &mut self,
+        view: &mut View,
+        found: &[KindStruct],
+    ) -> Result<bool, SpecErrors> {
         let mut earlier = FxHashMap::from_iter(
             self.list
                 .drain(..)
@@ -158,7 +162,7 @@ impl Calls {
 
     /// Adds the parts of all calls to the declarations of CUE, and puts all in the order of their
     /// numbers: nodes, then ephemeral values, then the other parts.
-    pub(super) fn add_parts(&mut self, view: &mut View, found: &mut Vec<Found>) {
+    pub(super) fn add_parts(&mut self, view: &mut View, found: &mut Vec<KindStruct>) {
         for (index, call) in self.list.iter().enumerate() {
             found.extend(
                 call.roles()
@@ -264,7 +268,7 @@ impl Part {
 }
 
 impl Call {
-    fn start(library: &Library, view: &mut View, thing: &Found) -> Result<Self, SpecErrors> {
+    fn start(library: &Library, view: &mut View, thing: &KindStruct) -> Result<Self, SpecErrors> {
         let name = text_of(view, vertex(view, thing)?, &["$type"]);
         let Some(module) = name.and_then(|name| library.modules.get(&name)) else {
             let problem = format!(
@@ -301,7 +305,7 @@ impl Call {
     }
 
     /// Describes a part as if discovery had found it. Only inputs and outputs exist in CUE.
-    fn describe(&self, view: &mut View, part: Part) -> Found {
+    fn describe(&self, view: &mut View, part: Part) -> KindStruct {
         let field = |names: &[&str]| {
             Address::from_steps(&Vec::from_iter(
                 names.iter().map(|it| Step::Field((*it).to_owned())),
@@ -339,7 +343,7 @@ impl Call {
 
         let address = self.found.address.join(&inner);
         let path = view.path_of(&address);
-        Found {
+        KindStruct {
             position: self.position_of(view, &path),
             path,
             address,
@@ -391,7 +395,7 @@ impl Call {
 }
 
 /// Adds the call to the messages about its module.
-fn errors_in(call: &Found, errors: Vec<Diagnostic>) -> SpecErrors {
+fn errors_in(call: &KindStruct, errors: Vec<Diagnostic>) -> SpecErrors {
     SpecErrors::from(
         errors
             .into_iter()

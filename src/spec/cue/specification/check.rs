@@ -2,7 +2,7 @@
 
 use crate::SpecErrors;
 use crate::codes;
-use crate::cue::discover::Found;
+use crate::cue::discover::KindStruct;
 use crate::cue::explain::{EVALUATING, as_cue_prints};
 use crate::cue::graph::{Graph, References};
 use crate::cue::view::{Path, Shape, View, meant};
@@ -14,7 +14,7 @@ use std::collections::HashSet;
 pub(super) fn depends_on(
     view: &mut View,
     graph: &mut Graph<Label>,
-    thing: &Found,
+    thing: &KindStruct,
 ) -> Result<(), SpecErrors> {
     let field = view.vertex(&thing.path);
     let Some(list) = field.and_then(|v| view.named(v, "$depends_on")) else {
@@ -106,7 +106,7 @@ pub(super) fn wrong_names(
 
 /// Checks for fields of a node that refer to themselves and so have no value. Labels that shadow
 /// another name are reported before evaluation.
-pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
+pub(super) fn own_names(view: &mut View, thing: &KindStruct) -> SpecErrors {
     let mut errors = SpecErrors::default();
     let Some(v) = view.vertex(&thing.path) else {
         return errors;
@@ -147,7 +147,7 @@ pub(super) fn own_names(view: &mut View, thing: &Found) -> SpecErrors {
 pub(super) fn copied_containers(
     view: &mut View,
     graph: &Graph<Label>,
-    found: &[Found],
+    found: &[KindStruct],
 ) -> SpecErrors {
     let mut errors = SpecErrors::default();
     let mut seen: HashSet<&[Label]> = HashSet::new();
@@ -180,7 +180,7 @@ pub(super) fn copied_containers(
 pub(super) fn handed_over(
     view: &mut View,
     graph: &Graph<Label>,
-    thing: &Found,
+    thing: &KindStruct,
 ) -> Result<(), SpecErrors> {
     let Some((last, parent)) = thing.path.split_last() else {
         return Ok(());

@@ -1,6 +1,6 @@
 //! Warns of valid CUE that is probably not what its author meant.
 
-use crate::cue::discover::{Found, KIND};
+use crate::cue::discover::{KIND, KindStruct};
 use crate::cue::view::{Path, Shape, View};
 use pravo_cue::eval::kind::ArcType;
 use pravo_cue::eval::label::Label;
@@ -9,7 +9,7 @@ use pravo_model::{Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Returns the warnings about the inputs of modules.
-pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<Diagnostic> {
+pub(super) fn about_inputs(view: &mut View, found: &[KindStruct]) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     for thing in found.iter().filter(|thing| thing.kind.is_node()) {
         inputs_without_value(view, &thing.path, &mut warnings);
@@ -19,7 +19,11 @@ pub(super) fn about_inputs(view: &mut View, found: &[Found]) -> Vec<Diagnostic> 
 }
 
 /// Returns a warning for each of `copies` that is only a reference to another node.
-pub(super) fn about_copies(view: &mut View, found: &[Found], copies: &[&Found]) -> Vec<Diagnostic> {
+pub(super) fn about_copies(
+    view: &mut View,
+    found: &[KindStruct],
+    copies: &[&KindStruct],
+) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     let nodes: HashSet<&Path> = found.iter().map(|thing| &thing.path).collect();
     for copy in copies {

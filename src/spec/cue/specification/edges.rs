@@ -15,7 +15,7 @@ mod gaps;
 use super::build::has_value;
 use super::calls::Part;
 use super::containers::Containers;
-use crate::cue::discover::{Found, Gap, Kind};
+use crate::cue::discover::{Gap, Kind, KindStruct};
 use crate::cue::graph::{Graph, Hit, Reference, References, cycles};
 use crate::cue::reason::Reasons;
 use crate::cue::view::{Path, View};
@@ -86,7 +86,7 @@ pub(super) struct Edges {
 impl Edges {
     /// Follows all references, and all that unknowns wait for.
     pub(super) fn new(
-        found: &[Found],
+        found: &[KindStruct],
         gaps: Vec<Gap>,
         graph: &mut Graph<Label>,
         view: &mut View,
@@ -121,7 +121,7 @@ impl Edges {
     /// Tells the graph what each provider waits for beyond its references. Its nodes inherit that.
     fn add_seen_reads_of_providers(
         &mut self,
-        found: &[Found],
+        found: &[KindStruct],
         graph: &mut Graph<Label>,
         view: &mut View,
     ) {
@@ -137,7 +137,7 @@ impl Edges {
     /// nodes.
     fn add_node(
         &mut self,
-        declared: &Found,
+        declared: &KindStruct,
         node_count: usize,
         graph: &mut Graph<Label>,
         view: &mut View,
@@ -167,7 +167,7 @@ impl Edges {
     /// Adds the edges that CUE has for the next part of a call.
     fn add_part(
         &mut self,
-        declared: &Found,
+        declared: &KindStruct,
         part: Part,
         graph: &mut Graph<Label>,
         view: &mut View,
@@ -179,7 +179,7 @@ impl Edges {
         self.nodes.push(dependencies);
     }
 
-    fn add_output(&mut self, output: &Found, graph: &mut Graph<Label>, view: &mut View) {
+    fn add_output(&mut self, output: &KindStruct, graph: &mut Graph<Label>, view: &mut View) {
         let references = view.references(&output.path);
         let (_, dependencies) = self.follow(output, references, graph, view);
         self.add_output_to_gaps(&output.address, &dependencies);
@@ -188,7 +188,7 @@ impl Edges {
         self.outputs.push(dependencies.into_keys().collect());
     }
 
-    fn add_provider(&mut self, provider: &Found, graph: &mut Graph<Label>, view: &mut View) {
+    fn add_provider(&mut self, provider: &KindStruct, graph: &mut Graph<Label>, view: &mut View) {
         let references = view.references(&provider.path);
         let (_, dependencies) = self.follow(provider, references, graph, view);
 
@@ -200,7 +200,7 @@ impl Edges {
     /// the position of its first reference.
     fn follow(
         &mut self,
-        declared: &Found,
+        declared: &KindStruct,
         references: Vec<Reference<Label>>,
         graph: &mut Graph<Label>,
         view: &mut View,
@@ -226,7 +226,7 @@ impl Edges {
     /// Returns what the evaluator waits for in a declaration, beyond what its references lead to.
     fn seen_reads(
         &mut self,
-        declared: &Found,
+        declared: &KindStruct,
         hits: &[Hit<Label>],
         graph: &Graph<Label>,
         view: &mut View,
@@ -270,7 +270,7 @@ impl Edges {
     /// Notes a declaration that refers to an attribute which no node has.
     fn note_unknown_attributes(
         &mut self,
-        declared: &Found,
+        declared: &KindStruct,
         hits: &[Hit<Label>],
         graph: &Graph<Label>,
         view: &View,

@@ -7,7 +7,7 @@ pub(super) use readers::RemoteBlocks;
 pub(super) use remote::mark_planned_outputs;
 
 use super::build::text_of;
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::fill::Filling;
 use crate::cue::view::View;
 use crate::{Position, RemoteRead, SpecErrors};
@@ -152,7 +152,7 @@ impl Environment {
     pub(crate) fn fill(
         &self,
         view: &mut View,
-        found: &[Found],
+        found: &[KindStruct],
         answers: &mut Answers,
     ) -> Result<bool, SpecErrors> {
         let mut errors = SpecErrors::default();
@@ -203,9 +203,13 @@ pub(super) fn unset(
 }
 
 /// Fails if the name of any variable is not known.
-pub(super) fn check_variable_names(view: &mut View, found: &[Found]) -> Result<(), SpecErrors> {
+pub(super) fn check_variable_names(
+    view: &mut View,
+    found: &[KindStruct],
+) -> Result<(), SpecErrors> {
     let mut errors = SpecErrors::default();
-    let variables = |f: &&Found| matches!(f.kind, Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv);
+    let variables =
+        |f: &&KindStruct| matches!(f.kind, Kind::Env | Kind::SecretEnv | Kind::SensitiveEnv);
     for thing in found.iter().filter(variables) {
         let v = view.vertex(&thing.path);
         if v.and_then(|v| text_of(view, v, &["name"])).is_none() {

@@ -8,7 +8,7 @@ use super::build::{built, has_value, text_of, vertex};
 use super::calls::Calls;
 use super::edges::{Edges, Passage};
 use super::environment::{Environment, unset};
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::fill::Filling;
 use crate::cue::generate::parameter_name;
 use crate::cue::graph::Graph;
@@ -28,9 +28,9 @@ impl Edges {
     ///
     /// # Errors
     /// Fails if an ephemeral value decides which nodes exist.
-    pub(super) fn look_past(&mut self, found: &[Found]) -> Result<(), SpecErrors> {
+    pub(super) fn look_past(&mut self, found: &[KindStruct]) -> Result<(), SpecErrors> {
         let first = found.iter().filter(|f| f.kind.is_node()).count();
-        let valued: Vec<&Found> = found.iter().filter(|f| has_value(f.kind)).collect();
+        let valued: Vec<&KindStruct> = found.iter().filter(|f| has_value(f.kind)).collect();
         let mut errors = SpecErrors::default();
         for waiting in &self.gaps {
             let mut things = waiting.nodes.range(first..).map(|number| valued[*number]);
@@ -72,7 +72,7 @@ impl Edges {
     }
 
     /// Takes the parts of calls out of the needs and the gaps, and notes the ends of their edges.
-    fn find_passages(&mut self, found: &[Found], valued: &[&Found], first: usize) {
+    fn find_passages(&mut self, found: &[KindStruct], valued: &[&KindStruct], first: usize) {
         for number in (first..valued.len()).filter(|it| valued[*it].kind == Kind::OfCall) {
             let needed = self.needs.nodes[number].iter().map(|index| first + index);
             let unread = needed.filter(|it| valued[*it].kind.is_remote());
@@ -240,7 +240,7 @@ pub(crate) fn secrets(
 /// Returns the declarations of the ephemeral values, in the order of their numbers.
 pub(super) fn declared(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     graph: &Graph<Label>,
     edges: &Edges,
     providers: &[ProviderDecl],
@@ -266,7 +266,7 @@ pub(super) fn declared(
 
 fn describe(
     view: &mut View,
-    thing: &Found,
+    thing: &KindStruct,
     graph: &Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Result<Ephemeral, SpecErrors> {

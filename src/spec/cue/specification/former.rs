@@ -2,7 +2,7 @@
 
 use super::Specification;
 use crate::SpecErrors;
-use crate::cue::discover::Found;
+use crate::cue::discover::KindStruct;
 use crate::cue::lifecycle::IMPORT;
 use crate::cue::view::{Shape, View};
 use pravo_cue::eval::label::Label;
@@ -84,7 +84,7 @@ fn former_name(view: &View, x: XId) -> FormerName {
 
 /// Returns the former addresses of a node: by its own `$from`, then by that of each struct around
 /// it.
-pub(super) fn addresses(view: &mut View, node: &Found) -> Result<Vec<Address>, SpecErrors> {
+pub(super) fn addresses(view: &mut View, node: &KindStruct) -> Result<Vec<Address>, SpecErrors> {
     let mut all = Vec::new();
     for length in (1..=node.path.len()).rev() {
         for former in named_at(view, &node.path[..length])? {

@@ -15,7 +15,7 @@ pub use file::load_rules;
 
 use super::build::{has_value, text_of, vertex};
 use crate::SpecErrors;
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::graph::Graph;
 use crate::cue::view::View;
 use pravo_cue::eval::label::Label;
@@ -25,7 +25,7 @@ use pravo_model::policy::{Rule, Rules};
 
 pub(super) fn declared(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     graph: &mut Graph<Label>,
 ) -> Result<Rules, SpecErrors> {
     let mut rules = Rules::new();
@@ -36,7 +36,7 @@ pub(super) fn declared(
                 thing.position.as_ref(),
             )
         };
-        let valued: Vec<&Found> = found.iter().filter(|thing| has_value(thing.kind)).collect();
+        let valued: Vec<&KindStruct> = found.iter().filter(|thing| has_value(thing.kind)).collect();
         let mut read = graph
             .sources(&thing.path, view)
             .into_iter()

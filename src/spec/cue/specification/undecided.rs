@@ -7,7 +7,7 @@ use super::build::has_value;
 use super::containers::Containers;
 use super::edges::Edges;
 use crate::cue::body::Open;
-use crate::cue::discover::{Found, Gap, Kind};
+use crate::cue::discover::{Gap, Kind, KindStruct};
 use crate::cue::graph::Graph;
 use crate::cue::lifecycle::IMPORT;
 use crate::cue::reason::{Reasons, depends};
@@ -30,7 +30,7 @@ pub(super) struct OpenContainers<'a> {
     reasons: Reasons<'a>,
     edges: &'a Edges,
     /// The nodes and ephemeral values, by number.
-    things: Vec<&'a Found>,
+    things: Vec<&'a KindStruct>,
     containers: Containers,
 }
 
@@ -54,7 +54,7 @@ impl<'a> OpenContainers<'a> {
     pub(super) fn new(
         view: &'a mut View,
         graph: &'a mut Graph<Label>,
-        found: &'a [Found],
+        found: &'a [KindStruct],
         edges: &'a Edges,
     ) -> Self {
         Self {

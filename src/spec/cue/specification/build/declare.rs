@@ -2,7 +2,7 @@
 //! found.
 
 use super::{text_of, vertex};
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::graph::Graph;
 use crate::cue::lifecycle::{self, IMPORT};
 use crate::cue::specification::calls::{Calls, Part};
@@ -16,7 +16,10 @@ use rustc_hash::FxHashMap;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-pub(super) fn providers(view: &mut View, found: &[Found]) -> Result<Vec<ProviderDecl>, SpecErrors> {
+pub(super) fn providers(
+    view: &mut View,
+    found: &[KindStruct],
+) -> Result<Vec<ProviderDecl>, SpecErrors> {
     let mut providers: Vec<ProviderDecl> = Vec::new();
     let mut keys: HashMap<String, usize> = HashMap::new();
 
@@ -64,7 +67,7 @@ pub(super) struct Node {
 /// Returns the declarations of the nodes, or the errors of all that are wrong.
 pub(super) fn nodes(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     graph: &mut Graph<Label>,
     providers: &[ProviderDecl],
     calls: &Calls,
@@ -112,7 +115,7 @@ pub(super) fn nodes(
 
 fn node(
     view: &mut View,
-    declared: &Found,
+    declared: &KindStruct,
     graph: &Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Result<Node, SpecErrors> {
@@ -159,7 +162,7 @@ fn node(
 /// Returns the type and provider of a node, and true if it is built from another one.
 pub(crate) fn built(
     view: &mut View,
-    declared: &Found,
+    declared: &KindStruct,
     graph: &Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Result<(ResourceType, bool), SpecErrors> {
@@ -216,7 +219,7 @@ fn without_provider(address: &Address, source: &str) -> String {
 
 pub(super) fn outputs(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     edges: &Edges,
 ) -> Result<Vec<OutputDecl>, SpecErrors> {
     let mut outputs = Vec::new();

@@ -4,7 +4,7 @@
 //! destroyed after the field is gone. A field that adds anything is an instance of its own.
 
 use crate::ProviderDecl;
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::graph::{Graph, References};
 use crate::cue::view::{Path, Shape, View};
 use pravo_cue::eval::label::Label;
@@ -13,7 +13,7 @@ use pravo_cue::eval::vertex::VId;
 /// Returns the instance that each of `providers` stands for.
 pub(super) fn instances(
     view: &mut View,
-    found: &[Found],
+    found: &[KindStruct],
     graph: &Graph<Label>,
     providers: &[ProviderDecl],
 ) -> Vec<ProviderDecl> {

@@ -4,7 +4,7 @@
 use super::flow::Flow;
 use super::{Calls, Part, Role};
 use crate::Undeclared;
-use crate::cue::discover::Found;
+use crate::cue::discover::KindStruct;
 use crate::cue::graph::{Graph, Reference, References};
 use crate::cue::specification::edges::Edges;
 use crate::cue::specification::{Specification, check, former};
@@ -20,7 +20,7 @@ impl Part {
     /// Returns the references that CUE has for a part, or `None` if its edges come from the module.
     pub(crate) fn references(
         self,
-        thing: &Found,
+        thing: &KindStruct,
         graph: &Graph<Label>,
         view: &mut View,
     ) -> Option<Vec<Reference<Label>>> {

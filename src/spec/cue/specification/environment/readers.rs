@@ -1,7 +1,7 @@
 //! Lists the states of other roots that a package reads, and the outputs that reach one node.
 
 use super::remote::{all_hits, location_of, names_in, outputs_path};
-use crate::cue::discover::Found;
+use crate::cue::discover::KindStruct;
 use crate::cue::graph::{Graph, Hit, Target};
 use crate::cue::view::View;
 use crate::{RemoteRead, RemoteSource, Specification};
@@ -10,13 +10,13 @@ use pravo_model::Address;
 
 /// The `#RemoteOutputs` of a package.
 pub(crate) struct RemoteBlocks {
-    list: Vec<Found>,
+    list: Vec<KindStruct>,
     /// A graph of their `outputs`, followed by the nodes. It is built at its first use.
     graph: Option<Graph<Label>>,
 }
 
 impl RemoteBlocks {
-    pub(crate) fn among(found: &[Found]) -> Self {
+    pub(crate) fn among(found: &[KindStruct]) -> Self {
         let own = found
             .iter()
             .filter(|it| it.kind.is_remote() && it.part.is_none());
@@ -72,7 +72,7 @@ impl Specification {
     }
 }
 
-fn describe(view: &mut View, block: &Found, hits: &[Hit<Label>]) -> RemoteRead {
+fn describe(view: &mut View, block: &KindStruct, hits: &[Hit<Label>]) -> RemoteRead {
     let location = view
         .current(&block.path)
         .and_then(|_| location_of(view, block));

@@ -2,7 +2,7 @@
 
 use super::{Answers, Environment};
 use crate::SpecErrors;
-use crate::cue::discover::{Found, Kind};
+use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::fill::{self, Filling};
 use crate::cue::graph::{Graph, Hit, Target};
 use crate::cue::specification::build::vertex;
@@ -26,7 +26,7 @@ impl Environment {
     pub(crate) fn fill_remote(
         &self,
         view: &mut View,
-        found: &[Found],
+        found: &[KindStruct],
         answers: &mut Answers,
     ) -> Result<bool, SpecErrors> {
         let mut is_new = false;
@@ -62,7 +62,7 @@ impl Environment {
     pub(crate) fn check_remote(
         &self,
         view: &mut View,
-        found: &[Found],
+        found: &[KindStruct],
         answers: &mut Answers,
     ) -> Result<(), SpecErrors> {
         answers.outputs_read.clear();
@@ -113,16 +113,20 @@ impl Environment {
         }
     }
 
-    fn published(&self, thing: &Found, location: &StateLocation) -> Result<Published, SpecErrors> {
+    fn published(
+        &self,
+        thing: &KindStruct,
+        location: &StateLocation,
+    ) -> Result<Published, SpecErrors> {
         self.outputs(location)
             .map_err(|problem| refused(thing, problem))
     }
 }
 
 /// Marks the remote outputs that have unknown values, and those whose location may wait for one.
-pub(crate) fn mark_planned_outputs(view: &View, found: &mut [Found]) {
+pub(crate) fn mark_planned_outputs(view: &View, found: &mut [KindStruct]) {
     let is_open =
-        |it: &Found| it.kind == Kind::RemoteOutputs && view.answer_at(&it.path).has_unknown();
+        |it: &KindStruct| it.kind == Kind::RemoteOutputs && view.answer_at(&it.path).has_unknown();
     if found
         .iter()
         .any(|it| is_open(it) && view.is_answered(&it.path))
@@ -133,12 +137,12 @@ pub(crate) fn mark_planned_outputs(view: &View, found: &mut [Found]) {
     }
 }
 
-pub(super) fn outputs_path(view: &mut View, thing: &Found) -> Path {
+pub(super) fn outputs_path(view: &mut View, thing: &KindStruct) -> Path {
     [&thing.path[..], &[view.ev.string_label("outputs")]].concat()
 }
 
 /// Returns all references in the package to the `outputs` of a `#RemoteOutputs`.
-pub(super) fn all_hits(view: &mut View, thing: &Found) -> Vec<Hit<Label>> {
+pub(super) fn all_hits(view: &mut View, thing: &KindStruct) -> Vec<Hit<Label>> {
     Graph::new(&[(outputs_path(view, thing), Target::Node(0))])
         .reads(&[], view)
         .0
@@ -153,7 +157,10 @@ pub(super) fn names_in(view: &View, hits: &[Hit<Label>]) -> OutputNames {
     names
 }
 
-pub(super) fn location_of(view: &mut View, thing: &Found) -> Result<StateLocation, SpecErrors> {
+pub(super) fn location_of(
+    view: &mut View,
+    thing: &KindStruct,
+) -> Result<StateLocation, SpecErrors> {
     let name = format!("{}.state", thing.address);
     let inner = view.composite(vertex(view, thing)?);
     if inner.and_then(|inner| view.named(inner, "state")).is_none() {
@@ -165,7 +172,7 @@ pub(super) fn location_of(view: &mut View, thing: &Found) -> Result<StateLocatio
     state_location(view, &thing.path)
 }
 
-fn refused(thing: &Found, problem: String) -> SpecErrors {
+fn refused(thing: &KindStruct, problem: String) -> SpecErrors {
     SpecErrors::outside(
         format!("{}: {problem}", thing.address),
         thing.position.as_ref(),
