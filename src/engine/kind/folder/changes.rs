@@ -1,6 +1,6 @@
 //! The checks before pravo changes the objects or the records of a folder.
 
-use super::compare::{Found, compare, needs_file};
+use super::compare::{Comparison, compare, needs_file};
 use super::hold::Hold;
 use super::lock::refuse_if_locked;
 use super::take_over::{link, name_of};
@@ -103,9 +103,9 @@ impl Folder<'_> {
         let mut before = self.present_link(state)?;
         loop {
             match compare(self, place, &before)? {
-                Found::Known => return Ok(false),
-                Found::Missing => return Ok(needs_file(backend, place, &before)),
-                Found::New(_) => {}
+                Comparison::Known => return Ok(false),
+                Comparison::Missing => return Ok(needs_file(backend, place, &before)),
+                Comparison::New(_) => {}
             }
 
             let after = self.present_link(state)?;

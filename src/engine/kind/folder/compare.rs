@@ -21,7 +21,7 @@ use std::sync::atomic::Ordering;
 const MAX_NAMED: usize = 20;
 
 /// The state file, compared with a link.
-pub(super) enum Found {
+pub(super) enum Comparison {
     /// The last version that pravo has imported or written.
     Known,
     /// No file, or one without bytes.
@@ -58,16 +58,20 @@ pub(super) fn read_if_changed(
     link: &TakeOver,
 ) -> Result<Option<Whole>, Error> {
     Ok(match compare(context, place, link)? {
-        Found::New(file) => Some(*file),
-        Found::Known | Found::Missing => None,
+        Comparison::New(file) => Some(*file),
+        Comparison::Known | Comparison::Missing => None,
     })
 }
 
 /// Reads the state file, and parses it unless the link knows its version.
-pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Result<Found, Error> {
+pub(super) fn compare(
+    context: &Context,
+    place: &Tfstate,
+    link: &TakeOver,
+) -> Result<Comparison, Error> {
     let text = if server::is_of_copy(place, link) {
         let Some(text) = read_from_old_server(context, place, link) else {
-            return Ok(Found::Known);
+            return Ok(Comparison::Known);
         };
         Some(text)
     } else {
@@ -79,11 +83,11 @@ pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Re
                 "{place} is missing, and its import was not finished; put it back"
             )));
         }
-        return Ok(Found::Missing);
+        return Ok(Comparison::Missing);
     };
 
     if is_known(place, &text, link) {
-        return Ok(Found::Known);
+        return Ok(Comparison::Known);
     }
 
     let decrypted = Folder::of(context).decrypt(place, &text, Encrypted::OwnState)?;
@@ -95,7 +99,7 @@ pub(super) fn compare(context: &Context, place: &Tfstate, link: &TakeOver) -> Re
     }
     file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
-    Ok(Found::New(file.into()))
+    Ok(Comparison::New(file.into()))
 }
 
 /// Reads the file on a server that the team may have left. After one failure, which is a warning,

@@ -5,7 +5,9 @@
 //! has changed, it is imported again, unless pravo has changed something too.
 
 use super::Folder;
-use super::compare::{Found, compare, conflict, missing, needs_file, read_if_changed, read_named};
+use super::compare::{
+    Comparison, compare, conflict, missing, needs_file, read_if_changed, read_named,
+};
 use super::digest::DigestItem;
 use super::initialised::Initialised;
 use super::lock::refuse_if_locked;
@@ -181,14 +183,14 @@ impl Folder<'_> {
             _ => Ok(()),
         };
         let file = match compare(self, place, &link)? {
-            Found::New(file) => *file,
-            Found::Missing if needs_file(backend, place, &link) => {
+            Comparison::New(file) => *file,
+            Comparison::Missing if needs_file(backend, place, &link) => {
                 return Err(Error::Stale(vec![missing(place, &self.commands())]));
             }
-            Found::Missing if link.tfstate.is_none() && !link.has_changes => {
+            Comparison::Missing if link.tfstate.is_none() && !link.has_changes => {
                 return check_digest().map(|()| None);
             }
-            Found::Missing | Found::Known => return Ok(None),
+            Comparison::Missing | Comparison::Known => return Ok(None),
         };
 
         if !file.is_encrypted {
