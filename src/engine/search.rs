@@ -7,7 +7,7 @@ pub(crate) mod readers;
 mod reads;
 
 pub use find::PassedOver;
-pub(crate) use find::{Candidate, Found, below};
+pub(crate) use find::{Candidate, FoundRoots, below};
 pub(crate) use readers::warnings_about_readers;
 pub(crate) use reads::Reads;
 

@@ -3,11 +3,11 @@
 use super::RootsOptions;
 use crate::error::Error;
 use crate::project::Project;
-use crate::search::{Found, PassedOver};
+use crate::search::{FoundRoots, PassedOver};
 use pravo_terraform::Assignment;
 use std::path::{Path, PathBuf};
 
-impl Found {
+impl FoundRoots {
     /// Keeps the directories that `-only` and `-except` select.
     pub(super) fn select(&mut self, top: &Path, options: &RootsOptions) -> Result<(), Error> {
         let only = self.resolve("-only", &options.only, top)?;

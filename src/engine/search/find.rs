@@ -44,7 +44,7 @@ pub(crate) struct Candidate {
 }
 
 #[derive(Default)]
-pub(crate) struct Found {
+pub(crate) struct FoundRoots {
     /// The roots, sorted by directory.
     pub(crate) roots: Vec<Candidate>,
     pub(crate) passed_over: Vec<PassedOver>,
@@ -53,7 +53,7 @@ pub(crate) struct Found {
 type Candidates = BTreeMap<PathBuf, Candidate>;
 
 /// Finds the roots at and below `top`. They get the environment and the options of `caller`.
-pub(crate) fn below(caller: &Project, top: &Path) -> Result<Found, Error> {
+pub(crate) fn below(caller: &Project, top: &Path) -> Result<FoundRoots, Error> {
     let mut candidates = Candidates::new();
     let mut passed_over = BTreeMap::new();
 
@@ -83,7 +83,7 @@ pub(crate) fn below(caller: &Project, top: &Path) -> Result<Found, Error> {
             dir: relative(&directory, top),
             reason,
         });
-    Ok(Found {
+    Ok(FoundRoots {
         roots,
         passed_over: passed_over.collect(),
     })
