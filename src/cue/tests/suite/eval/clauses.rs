@@ -94,7 +94,7 @@ fn export(text: &str, has_fast_paths: bool) -> Option<Fields> {
     let root = ev.root(package);
     ev.finalize(root);
 
-    let data = to_data(&mut ev, Val::bare(Data::Vertex(root)), DataStyle::default()).ok()?;
+    let data = to_data(&ev, Val::bare(Data::Vertex(root)), DataStyle::default()).ok()?;
     let members = |data| match data {
         Json::Struct(members) => members,
         other => panic!("{other:?} is no struct"),
