@@ -88,8 +88,8 @@ impl Store {
         Ok(None)
     }
 
-    /// Returns the nonce for a write. That of the metadata holds the key of the local copy, so it
-    /// needs more bits than one UUID has.
+    /// Returns the nonce for a write. The encryption key of the local copy is derived from the
+    /// nonce of `meta.json`, so that nonce needs more bits than one UUID has.
     fn nonce_for(&self, key: &str, bytes: &[u8], over: Option<&Tag>) -> String {
         let fresh = format!("{}{}", Uuid::new_v4().simple(), Uuid::new_v4().simple());
         over.filter(|_| key == META)

@@ -1,4 +1,4 @@
-//! Finds out what a directory is to the roots around it. Nothing has to be installed for that, and
+//! Decides whether a directory is a root or a module. Nothing has to be installed for that, and
 //! the directory may have mistakes.
 
 use crate::cue::generate::module_of_import;

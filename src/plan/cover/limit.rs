@@ -1,7 +1,7 @@
 //! Compares the plan of a job with a plan that was saved for the same commit.
 //!
 //! Older jobs have done a part of the saved plan since, so the new plan starts from other records.
-//! That plan may give up only the objects that were shown, and set only the values that were shown.
+//! The new plan may give up only objects, and set only values, that the saved plan has shown.
 
 use super::{covers_loss, is_work, keeps_all_known, loses_object};
 use crate::saved::Saved;

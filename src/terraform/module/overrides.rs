@@ -78,7 +78,7 @@ fn merge_locals(blocks: &mut [Block], new: Block) -> Result<()> {
 fn merge_settings(blocks: &mut Vec<Block>, mut new: Block) -> Result<()> {
     let required = new.body.take_blocks("required_providers", 0)?;
     let backends = take_backends(&mut new.body)?;
-    // Whoever needs a key merges these blocks.
+    // The `encryption` blocks are kept apart, and merged only when a key is needed.
     let encryption = new.body.take_block("encryption")?;
 
     for old in blocks.iter_mut().filter(|it| it.name == "terraform") {

@@ -57,7 +57,7 @@ pub(crate) fn read(
     place: &Tfstate,
 ) -> Result<Option<Vec<u8>>, pravo_store::Error> {
     let path = real_path(context, place);
-    // Where the directory can't be locked, pravo does not write either.
+    // A failure to lock is harmless: pravo writes only into a directory that it can lock.
     let _turn = File::open(directory_of(&path)).inspect(|it| drop(it.lock_shared()));
 
     let bytes = context.read_optional(&place.path)?;

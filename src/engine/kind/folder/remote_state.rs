@@ -118,7 +118,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
     let stamp = text.as_deref().map(version_of);
 
     let manager = match manager_of(context, place, stamp.as_ref()) {
-        // That root may have published in between.
+        // The other root may have published a new file since this file was read.
         Err(_) if context.foreign_file(place)? != bytes => return read(context, place),
         other => other?,
     };

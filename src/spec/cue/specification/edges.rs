@@ -7,8 +7,8 @@
 //! Whoever reads into a gap depends on the nodes that the gap waits for. Until that is resolved,
 //! gaps have numbers too, which follow those of the nodes and ephemeral values.
 //!
-//! Read next: `src/spec/cue/graph.rs` follows a reference to its node, and `edges/gaps.rs` sorts out
-//! the gaps.
+//! Read next: `src/spec/cue/graph.rs` follows a reference to its node, and `edges/gaps.rs` sorts
+//! out the gaps.
 
 mod gaps;
 

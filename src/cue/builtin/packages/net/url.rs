@@ -41,7 +41,7 @@ fn check(url: &str) -> Result<bool, String> {
         }
     }
 
-    // So may the rest of a URL such as `mailto:…`.
+    // Only a path needs valid escapes. The text after a scheme such as `mailto:` is no path.
     if !has_scheme || rest.starts_with('/') {
         percent::decode(rest)?;
     }
