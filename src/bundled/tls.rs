@@ -19,8 +19,8 @@ mod self_signed;
 mod times;
 mod uses;
 
-use crate::encoding::hex;
 use crate::kit::{Change, Field, Modifier, Plugin, Presence};
+use pravo_model::hash::hex;
 use sha1::{Digest, Sha1};
 
 /// The release that this plugin behaves like.

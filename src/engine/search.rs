@@ -18,5 +18,5 @@ pub(crate) const PARALLEL: usize = 4;
 
 /// Returns the path of a directory relative to `base`. Both are real paths.
 pub(crate) fn relative(directory: &Path, base: &Path) -> String {
-    pravo_spec::path::relative(&base.to_string_lossy(), &directory.to_string_lossy())
+    pravo_model::file_path::relative(&base.to_string_lossy(), &directory.to_string_lossy())
 }

@@ -1,6 +1,7 @@
 //! Unpacks the archive of a package into a directory of its own.
 
-use pravo_provider::package::{checksum_of, executable, hex, sha256};
+use pravo_model::hash::hex;
+use pravo_provider::package::{checksum_of, executable, sha256};
 use std::fs::{self, File, Permissions};
 use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};

@@ -19,6 +19,7 @@ pub use successors::{Making, ObjectChange, Successor, successors};
 
 use edges::Edges;
 use hashbrown::HashTable;
+use pravo_model::cycle::cycles;
 use pravo_model::{Address, Groups};
 use rustc_hash::FxBuildHasher;
 use std::cmp::Reverse;
@@ -158,7 +159,7 @@ impl Graph {
 
     /// Returns the nodes that lie on cycles, sorted by address.
     fn cycles(&self) -> Vec<Address> {
-        let component_of = components(&self.upstream, &self.downstream);
+        let component_of = components(&self.upstream);
         let mut sizes = vec![0; component_of.len()];
         for component in &component_of {
             sizes[*component] += 1;
@@ -222,47 +223,17 @@ fn sorted(upstream: &Edges, downstream: &Edges) -> Option<Vec<usize>> {
     (order.len() == unmet.len()).then_some(order)
 }
 
-/// Numbers the strongly connected components with Kosaraju's algorithm. Two nodes get the same
-/// number if a cycle passes through both.
-fn components(upstream: &Edges, downstream: &Edges) -> Vec<usize> {
-    const UNNUMBERED: usize = usize::MAX;
+/// Returns a number for each node. Two nodes get the same number if a cycle passes through both.
+fn components(edges: &Edges) -> Vec<usize> {
+    let lists: Vec<Vec<usize>> = (0..edges.len()).map(|node| edges[node].to_vec()).collect();
 
-    let mut component_of = vec![UNNUMBERED; upstream.len()];
-    for root in post_order(downstream).into_iter().rev() {
-        let mut stack = vec![root];
-        while let Some(node) = stack.pop() {
-            if component_of[node] == UNNUMBERED {
-                component_of[node] = root;
-                stack.extend(&upstream[node]);
-            }
+    let mut component_of: Vec<usize> = (0..edges.len()).collect();
+    for cycle in cycles(&lists) {
+        for node in &cycle {
+            component_of[*node] = cycle[0];
         }
     }
     component_of
-}
-
-/// Returns all nodes in the order in which a depth-first search leaves them.
-fn post_order(edges: &Edges) -> Vec<usize> {
-    let mut order = Vec::with_capacity(edges.len());
-    let mut seen = vec![false; edges.len()];
-
-    for root in 0..edges.len() {
-        if seen[root] {
-            continue;
-        }
-        seen[root] = true;
-
-        let mut path = vec![(root, edges[root].iter())];
-        while let Some((node, neighbours)) = path.last_mut() {
-            if let Some(&next) = neighbours.find(|next| !seen[**next]) {
-                seen[next] = true;
-                path.push((next, edges[next].iter()));
-            } else {
-                order.push(*node);
-                path.pop();
-            }
-        }
-    }
-    order
 }
 
 /// Returns a mask of the nodes that the edges lead to from the given ones, which are included.

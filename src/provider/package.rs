@@ -11,6 +11,7 @@ use aws_lc_rs::digest;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use pravo_model::Commands;
+use pravo_model::hash::hex;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read};
@@ -150,11 +151,6 @@ pub fn sha256(mut from: impl Read) -> io::Result<[u8; 32]> {
     let mut sum = [0; 32];
     sum.copy_from_slice(context.finish().as_ref());
     Ok(sum)
-}
-
-/// Formats bytes as lower-case hexadecimal digits.
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Returns the directories of a provider in a mirror: one for each host that names the same

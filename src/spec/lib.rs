@@ -34,7 +34,6 @@ mod testing;
 mod undeclared;
 
 pub use conventions::{Conventions, NodeView};
-pub use cue::graph::cycles;
 pub use cue::lifecycle::{Ignored, Lifecycle};
 pub use cue::load::{
     Answer, PlainEvaluation, Versions, formatted, module_directory, provider_imports,
@@ -53,7 +52,7 @@ pub use node::{
     AttributeReads, Counts, Ephemeral, EphemeralDecl, Needs, NodeDecl, NodeExtras, Obstacle,
     OpenContainer, OutputDecl, OutputValue, ProviderDecl, ResourceType, Undecided,
 };
-pub use pravo_cue_load::{decode, misnamed, path};
+pub use pravo_cue_load::{decode, misnamed};
 pub use pravo_model::Mode;
 pub use remote::{RemoteRead, RemoteSource};
 pub use rounds::{NARROW_ROUNDS, fill_nodes, resolve_containers};

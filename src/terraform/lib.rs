@@ -53,7 +53,6 @@ pub use configuration::{
 pub use console::data_text;
 pub use dialect::Rules;
 pub use evaluation::Evaluation;
-pub use functions::files::clean as clean_path;
 pub use functions::{pure, signatures};
 pub use host::{
     CallError, FileKind, Host, Installation, RemoteBlock, RemoteModule, RemoteOutput, RemoteState,

@@ -5,7 +5,7 @@ use crate::folder::read_text;
 use crate::scope::Scope;
 use pravo_hcl::{Expr, Kind, Part};
 use pravo_model::Type;
-use pravo_terraform::clean_path;
+use pravo_model::file_path::clean;
 
 /// The maximum number of template files that include each other.
 const DEEPEST: usize = 50;
@@ -60,7 +60,7 @@ impl Scope<'_> {
                 &format!("{name} is translated only for a constant, relative path"),
             ));
         };
-        let path = clean_path(&path);
+        let path = clean(&path);
         let absolute = self.folder.dir.join(&path);
         Some(match (name, arguments) {
             ("fileexists", _) => {

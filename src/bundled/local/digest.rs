@@ -1,8 +1,9 @@
 //! The hashes of a file's bytes, as attributes.
 
-use crate::encoding::{base64, hex};
+use crate::encoding::base64;
 use crate::kit::{Field, Object, Presence};
 use md5::Md5;
+use pravo_model::hash::hex;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 

@@ -1,9 +1,10 @@
 //! `random_bytes`: random bytes that are a secret.
 
 use super::{bad_id, count};
-use crate::encoding::{base64, from_base64, hex};
+use crate::encoding::{base64, from_base64};
 use crate::kit::{Check, Ephemeral, Faults, Field, Object, Presence, Resource, Shape};
 use crate::secure;
+use pravo_model::hash::hex;
 
 /// The behaviour of the managed and of the ephemeral type.
 pub(super) struct Bytes;

@@ -1,12 +1,13 @@
 //! `random_id`: random bytes in several spellings.
 
 use super::{bad_id, count};
-use crate::encoding::{base64, base64_url, from_base64_url, hex};
+use crate::encoding::{base64, base64_url, from_base64_url};
 use crate::keepers::keepers_field;
 use crate::kit::{Faults, Field, Object, Presence, Resource, Shape};
 use crate::secure;
 use num_bigint::BigUint;
 use pravo_model::Data;
+use pravo_model::hash::hex;
 
 /// The type's behaviour.
 pub(super) struct Id;

@@ -1,8 +1,8 @@
 //! The socket a host connects to, in a directory that only this user can enter.
 
 use crate::Environment;
-use crate::encoding::hex;
 use crate::secure;
+use pravo_model::hash::hex;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::DirBuilderExt;

@@ -2,9 +2,9 @@
 
 use super::proxy::Proxy;
 use super::{armour, fetch, name, times};
-use crate::encoding::hex;
 use crate::kit::{Check, DataSource, Fault, Faults, Field, Object, Presence, Shape};
 use num_bigint::BigInt;
+use pravo_model::hash::hex;
 use pravo_model::{Data, Type};
 use sha1::{Digest, Sha1};
 use x509_cert::Certificate;

@@ -1,9 +1,9 @@
 //! The distinguished names of subjects and issuers.
 
 use super::key::not_made;
-use crate::encoding::hex;
 use crate::kit::{Fault, Field, Object, Presence};
 use pravo_model::Data;
+use pravo_model::hash::hex;
 use x509_cert::attr::AttributeTypeAndValue;
 use x509_cert::der::asn1::{Any, ObjectIdentifier, SetOfVec};
 use x509_cert::der::{Encode, Tag, Tagged};

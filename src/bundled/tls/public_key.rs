@@ -3,11 +3,11 @@
 
 use super::key::{Key, not_made};
 use super::{armour, id_of, openssh};
-use crate::encoding::hex;
 use crate::kit::{Check, DataSource, Ephemeral, Fault, Faults, Field, Object, Presence, Shape};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use md5::Md5;
+use pravo_model::hash::hex;
 use sha2::{Digest, Sha256};
 use x509_cert::der::Encode;
 

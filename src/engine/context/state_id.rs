@@ -28,7 +28,7 @@ impl StateId {
     /// same in every clone.
     pub(crate) fn key_for(&self, reader: &Path) -> String {
         let place = if Path::new(&self.path).is_absolute() {
-            pravo_spec::path::relative(&reader.to_string_lossy(), &self.path)
+            pravo_model::file_path::relative(&reader.to_string_lossy(), &self.path)
         } else {
             self.path.clone()
         };

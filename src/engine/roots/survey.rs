@@ -139,7 +139,7 @@ impl Roots {
             .with_help("leave one of them out with -except; the others then read its state")
         };
         Error::failed_if_any(
-            pravo_spec::cycles(&lists)
+            pravo_model::cycle::cycles(&lists)
                 .into_iter()
                 .map(describe)
                 .collect(),

@@ -154,7 +154,7 @@ fn used_by(candidates: &Candidates, users: &BTreeSet<PathBuf>) -> BTreeSet<PathB
 fn typed_path(caller: &Project, directory: &Path) -> String {
     let top = Path::new(caller.typed_root.as_deref().unwrap_or("."));
     let below = directory.strip_prefix(&caller.root).unwrap_or(directory);
-    pravo_terraform::clean_path(&top.join(below).to_string_lossy())
+    pravo_model::file_path::clean(&top.join(below).to_string_lossy())
 }
 
 impl Candidate {

@@ -1,7 +1,7 @@
 //! Checks an archive against the `checksum` parameter of its source.
 
 use md5::Md5;
-use pravo_provider::package::hex;
+use pravo_model::hash::hex;
 use sha1::Sha1;
 use sha2::{Digest, Sha256, Sha512};
 use std::fs::File;

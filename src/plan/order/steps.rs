@@ -161,7 +161,7 @@ pub fn apply_order(
         if sorted(&before, &after).is_some() {
             break;
         }
-        let component_of = components(&before, &after);
+        let component_of = components(&before);
         edges.retain(|e| e.tie != tie || component_of[e.first] != component_of[e.then]);
         for barrier in barriers.iter().filter(|it| it.tie == tie) {
             edges.extend(barrier.bypasses(&component_of));
@@ -169,7 +169,7 @@ pub fn apply_order(
     }
     let (before, after) = neighbours(count, &edges);
     if sorted(&before, &after).is_none() {
-        let component_of = components(&before, &after);
+        let component_of = components(&before);
         let tied = edges
             .iter()
             .filter(|e| component_of[e.first] == component_of[e.then]);

@@ -4,7 +4,8 @@
 //! change time of a file, so each write shows. The cache lies outside of the root, where a checkout
 //! can't bring entries along.
 
-use super::{checksum, files, hex, sha256};
+use super::{checksum, files, sha256};
+use pravo_model::hash::hex;
 use std::fs::{self, Metadata};
 use std::io::{self, Write as _};
 use std::os::unix::ffi::OsStrExt;

@@ -3,7 +3,6 @@
 //!
 //! A path is a list of steps of any type. In a specification they are the evaluator's labels.
 
-mod cycle;
 mod index;
 
 use index::{Held, Index, PathKind};
@@ -12,8 +11,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::Hash;
 use std::sync::Arc;
-
-pub use cycle::cycles;
 
 /// A reference in the specification.
 #[derive(Clone, Debug, PartialEq, Eq)]

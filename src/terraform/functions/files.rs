@@ -12,6 +12,7 @@ use crate::syntax::is_identifier;
 use crate::types;
 use crate::value::Value;
 use pravo_model::Type;
+use pravo_model::file_path::clean;
 use std::io;
 
 pub(super) fn define(table: &mut Table) {
@@ -47,27 +48,6 @@ pub(super) fn define(table: &mut Table) {
         }
         require(&result, &Type::String)
     });
-}
-
-/// Returns the shortest form of a path, by its text alone.
-pub fn clean(path: &str) -> String {
-    let is_absolute = path.starts_with('/');
-    let mut steps = Vec::new();
-    for step in path.split('/') {
-        match step {
-            "" | "." => {}
-            ".." if is_absolute || steps.last().is_some_and(|last| *last != "..") => {
-                steps.truncate(steps.len().saturating_sub(1))
-            }
-            _ => steps.push(step),
-        }
-    }
-
-    match steps.join("/") {
-        joined if is_absolute => format!("/{joined}"),
-        joined if joined.is_empty() => ".".to_owned(),
-        joined => joined,
-    }
 }
 
 fn absolute(call: &Call<'_>) -> Result<Value> {

@@ -1,6 +1,6 @@
 //! `fileset`. It lists only the directories that its pattern can lead through.
 
-use super::files::{clean, unreadable};
+use super::files::unreadable;
 use super::{Call, patterns};
 use crate::dialect::Rules;
 use crate::error::{Error, Result};
@@ -9,6 +9,7 @@ use crate::limits::check_elements;
 use crate::value::Value;
 use pravo_cue::regexp::quote_meta;
 use pravo_model::Type;
+use pravo_model::file_path::clean;
 
 /// As in Terraform, the directory is joined to the pattern first, so it may have wildcards too.
 pub(super) fn file_set(call: &Call<'_>) -> Result<Value> {

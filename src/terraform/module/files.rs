@@ -3,11 +3,11 @@
 use super::overrides;
 use crate::dialect::Rules;
 use crate::error::{Error, Errors, Result};
-use crate::functions::files::clean;
 use crate::host::{FileKind, Host};
 use crate::limits::check_bytes;
 use crate::source::Source;
 use crate::syntax::{Block, Body};
+use pravo_model::file_path::clean;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 

@@ -4,7 +4,6 @@ use super::mocks::{MockProvider, Override};
 use crate::error::Result;
 use crate::expression::Site;
 use crate::expression::references::{self, Key};
-use crate::functions::files::clean;
 use crate::host::{Host, RemoteModule};
 use crate::module::condition::Condition;
 use crate::module::files;
@@ -15,6 +14,7 @@ use crate::source::Span;
 use crate::syntax::{Block, Body, Expression, is_identifier};
 use crate::value::Value;
 use pravo_model::Address;
+use pravo_model::file_path::clean;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Mutex;
 

@@ -2,13 +2,13 @@
 
 use super::file::take_choice;
 use crate::error::Result;
-use crate::functions::files::clean;
 use crate::host::{FileKind, Host};
 use crate::module::files;
 use crate::module::statement::{Segment, constant_address};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
 use pravo_model::Mode;
+use pravo_model::file_path::clean;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]

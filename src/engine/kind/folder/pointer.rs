@@ -196,7 +196,7 @@ impl Folder<'_> {
         match location {
             StateLocation::Local(path) if place.is_local() && path.is_relative() => {
                 let directory = StateLocation::Local(Path::new(&place.path).with_file_name(""));
-                pravo_spec::path::relative(
+                pravo_model::file_path::relative(
                     &self.state_id(&directory).path,
                     &self.state_id(location).path,
                 )

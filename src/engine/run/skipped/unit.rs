@@ -90,7 +90,10 @@ impl Unit {
     /// Returns a sentence if the commit also differs in a file that Terragrunt may read.
     pub(super) fn restore(&self, snapshot: &Snapshot, changed: &[PathBuf]) -> Result<(), String> {
         let name = |path| {
-            pravo_spec::path::relative(&self.home.to_string_lossy(), &Path::to_string_lossy(path))
+            pravo_model::file_path::relative(
+                &self.home.to_string_lossy(),
+                &Path::to_string_lossy(path),
+            )
         };
         for file in changed {
             for copy in self.copies_of(file) {

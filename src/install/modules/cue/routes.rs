@@ -2,7 +2,8 @@
 
 use super::Settings;
 use crate::web::is_safe;
-use pravo_provider::package::{hex, sha256};
+use pravo_model::hash::hex;
+use pravo_provider::package::sha256;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::{fmt, fs};

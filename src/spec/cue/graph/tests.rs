@@ -2,6 +2,7 @@
 
 use super::*;
 use pravo_cue::syntax::source::Rel;
+use pravo_model::cycle::cycles;
 use pravo_model::{Address, Step as AddressStep};
 
 /// `PATH: TARGET, TARGET` a line: what the value at a path refers to; `=` before a target that it

@@ -5,7 +5,7 @@
 //! written.
 
 use super::{package_with, provider_imports};
-use crate::cue::discover::{KindStruct, Kind, discover_despite_errors};
+use crate::cue::discover::{Kind, KindStruct, discover_despite_errors};
 use crate::cue::explain::Invocation;
 use crate::cue::functions::package::Builtins;
 use crate::cue::generate::{built_in_packages, module_import, module_of_import, package_name};

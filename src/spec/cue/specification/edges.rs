@@ -16,13 +16,14 @@ use super::build::has_value;
 use super::calls::Part;
 use super::containers::Containers;
 use crate::cue::discover::{Gap, Kind, KindStruct};
-use crate::cue::graph::{Graph, Hit, Reference, References, cycles};
+use crate::cue::graph::{Graph, Hit, Reference, References};
 use crate::cue::reason::Reasons;
 use crate::cue::view::{Path, View};
 use crate::cue::waits::Waits;
 use crate::{AttributeReads, Needs, OpenContainer, SpecErrors, Undecided};
 use pravo_cue::eval::label::Label;
 use pravo_cue::syntax::source::Pos;
+use pravo_model::cycle::cycles;
 use pravo_model::{Address, Diagnostic};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 

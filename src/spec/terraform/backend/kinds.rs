@@ -6,7 +6,7 @@ use super::place::Names;
 use super::server;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
-use pravo_cue_load::path::clean;
+use pravo_model::file_path::clean;
 use pravo_model::meta::{Cloud, Purpose, is_account_name, is_endpoint, is_plain_name, is_prefix};
 use pravo_model::{BucketLocation, json};
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! The name of a state file, and of what lies beside it: its lock, and pravo's own state.
 
 use super::Server;
-use pravo_cue_load::path::clean;
+use pravo_model::file_path::clean;
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Cloud, is_prefix};
 use pravo_model::{BucketLocation, StateLocation};

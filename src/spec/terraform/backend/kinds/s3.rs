@@ -1,7 +1,7 @@
 //! Reads the backend `s3`.
 
 use super::{ENDPOINT, Names, Tfstate, Written, endpoint_url, is_key, names, store_name};
-use pravo_cue_load::path::clean;
+use pravo_model::file_path::clean;
 use pravo_model::meta::{AssumeRole, Encryption, is_bucket_name};
 use pravo_model::time::{saturating_seconds, seconds_in_go};
 use pravo_model::{BucketLocation, StaticKeys};

@@ -26,7 +26,7 @@ pub fn clean(path: &str) -> String {
 }
 
 /// A path below a directory; an absolute one stays.
-pub(crate) fn join(dir: &str, path: &str) -> String {
+pub fn join(dir: &str, path: &str) -> String {
     if path.starts_with('/') {
         clean(path)
     } else {
@@ -35,7 +35,7 @@ pub(crate) fn join(dir: &str, path: &str) -> String {
 }
 
 /// Returns the directory a path lies in.
-pub(crate) fn parent(path: &str) -> Option<&str> {
+pub fn parent(path: &str) -> Option<&str> {
     let at = path.rfind('/')?;
     if at == 0 {
         return (path.len() > 1).then_some("/");
@@ -44,12 +44,12 @@ pub(crate) fn parent(path: &str) -> Option<&str> {
 }
 
 /// Returns the last element.
-pub(crate) fn base(path: &str) -> &str {
+pub fn base(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
 /// Returns the part of a path below a directory: empty for the directory itself.
-pub(crate) fn below<'a>(dir: &str, path: &'a str) -> Option<&'a str> {
+pub fn below<'a>(dir: &str, path: &'a str) -> Option<&'a str> {
     if dir == path {
         return Some("");
     }
@@ -62,7 +62,7 @@ pub(crate) fn below<'a>(dir: &str, path: &'a str) -> Option<&'a str> {
 }
 
 /// Returns a path as messages show it: relative to the directory, with `./` in front.
-pub(crate) fn shown(dir: &str, path: &str) -> String {
+pub fn shown(dir: &str, path: &str) -> String {
     match below(dir, path) {
         Some("") => ".".to_owned(),
         Some(rest) => format!("./{rest}"),
@@ -90,7 +90,7 @@ pub fn relative(dir: &str, path: &str) -> String {
 }
 
 /// Returns the extension with its dot; none for names that only begin with one.
-pub(crate) fn extension(path: &str) -> &str {
+pub fn extension(path: &str) -> &str {
     let name = base(path);
     match name.rfind('.') {
         Some(at) if at > 0 && !name.chars().all(|c| c == '.') => &name[at..],
