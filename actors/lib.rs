@@ -51,7 +51,7 @@ pub use options::{ApplyOptions, Goal, Imported, LastCheck, Options};
 pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};
 pub use replay::{Content, Replay, SkippedText};
-pub use run::{Applied, Drift, ErrorKind, RunError};
+pub use run::{Applied, Drift, ErrorKind, RunError, Trial};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};

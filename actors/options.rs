@@ -59,8 +59,6 @@ pub struct Options {
     pub apply_follows: bool,
     /// True if the plan is kept or applied, so that it can't be made on a temporary state.
     pub must_last: bool,
-    /// The plan writes no move or import; see [`crate::Session::trial_plan`].
-    pub trial: bool,
     /// Selects which changes a plan may write to the state.
     pub writes: Writes,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
@@ -149,7 +147,6 @@ impl Default for Options {
             save: false,
             apply_follows: false,
             must_last: true,
-            trial: false,
             writes: Writes::All,
             deciding_values: None,
             tags: Vec::new(),

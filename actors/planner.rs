@@ -24,7 +24,7 @@ use crate::evaluator::rounds::Inspect;
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};
 use crate::options::{ApplyOptions, Imported, Options};
-use crate::run::{Applied as Outcome, Drift, RunError};
+use crate::run::{Applied as Outcome, Drift, RunError, Trial};
 use crate::supervision::{Ended, Who};
 use actix::{
     Actor, ActorFutureExt, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture,
@@ -118,6 +118,28 @@ impl Handler<MakePlan> for Planner {
     fn handle(&mut self, MakePlan(options): MakePlan, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
             plan_run::make_plan(context, inbox, first_actor, options).await
+        })
+    }
+}
+
+/// Makes a plan that keeps its moves and imports in memory.
+#[derive(Message)]
+#[rtype(result = "Result<Trial, RunError>")]
+pub(crate) struct TryPlan(pub(crate) Options);
+
+impl Handler<TryPlan> for Planner {
+    type Result = ResponseActFuture<Self, Result<Trial, RunError>>;
+
+    fn handle(&mut self, TryPlan(options): TryPlan, _: &mut Self::Context) -> Self::Result {
+        self.run_phase(async move |context, inbox, first_actor| {
+            let writes = context.nodes.unwritten.begin_trial();
+            let plan = plan_run::make_plan(context, inbox, first_actor, options).await;
+            let is_unwritten = context.nodes.unwritten.end_trial(writes);
+            plan.map(if is_unwritten {
+                Trial::Unwritten
+            } else {
+                Trial::Final
+            })
         })
     }
 }

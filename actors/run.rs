@@ -198,6 +198,15 @@ impl fmt::Display for RunError {
 
 impl std::error::Error for RunError {}
 
+/// A plan that was made without writing moves and imports.
+#[derive(Debug)]
+pub enum Trial {
+    /// It has none, and can be applied.
+    Final(pravo_plan::Plan),
+    /// It can be checked, and has to be made again before it is applied.
+    Unwritten(pravo_plan::Plan),
+}
+
 /// The result of checking the resources for drift.
 #[derive(Clone, Debug)]
 pub struct Drift {

@@ -22,11 +22,13 @@ use crate::loaded::Loaded;
 use crate::node::context::NodeContext;
 use crate::options::{ApplyOptions, Goal, Imported, Options};
 use crate::planner::context::RunContext;
-use crate::planner::{ApplyPlan, Close, FindDrift, ImportObject, Interrupt, MakePlan, Planner};
+use crate::planner::{
+    ApplyPlan, Close, FindDrift, ImportObject, Interrupt, MakePlan, Planner, TryPlan,
+};
 use crate::plugin::{Masking, Plugins};
 use crate::progress::Progress;
 use crate::provider::Providers;
-use crate::run::{Applied, Drift, RunError};
+use crate::run::{Applied, Drift, RunError, Trial};
 use crate::supervision::{EndGuard, Who};
 use crate::writes::Unwritten;
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, AsyncContext, Handler, Message, System};
@@ -122,17 +124,12 @@ impl Session {
         self.ask(MakePlan(options))?
     }
 
-    /// Makes a plan without writing its moves and imports, so that policies can refuse it first. If
-    /// it has any, [`Plan::is_trial`] is set, and it has to be made again before it is applied.
+    /// Makes a plan without writing its moves and imports, so that policies can refuse it first.
     ///
     /// # Errors
     /// See [`Session::plan`].
-    pub fn trial_plan(&self) -> Result<Plan, RunError> {
-        let options = Options {
-            trial: true,
-            ..self.options.clone()
-        };
-        self.ask(MakePlan(options))?
+    pub fn trial_plan(&self) -> Result<Trial, RunError> {
+        self.ask(TryPlan(self.options.clone()))?
     }
 
     /// Returns true if a plan may move or import a record.

@@ -90,7 +90,12 @@ impl PolicyChecker {
         for change in earlier.iter().chain(&plan.changes) {
             secrets.join(&secrets_in(change, change.after.as_deref()));
         }
-        for output in plan.outputs.values().filter(|output| output.sensitive) {
+        for output in plan
+            .outputs
+            .changed
+            .values()
+            .filter(|output| output.sensitive)
+        {
             output
                 .before
                 .iter()

@@ -172,7 +172,12 @@ async fn apply_part(
         .of_plan(plan_id, options.approvals)
         .start();
 
-    let renewal = others::renewal(&context.graph, &plan);
+    let renewal = others::renewal(
+        &context.graph,
+        &plan.header.fingerprint,
+        &plan.changes,
+        &plan.planned_states,
+    );
     let mut run = ApplyRun {
         context,
         inbox,
@@ -294,7 +299,7 @@ impl ApplyRun<'_> {
 
         // Only a plan with `-base` asks which outputs a commit has written.
         let has_commit = self.context.locker.holder().commit.is_some();
-        let outputs = self.plan.outputs.keys().filter(|_| has_commit);
+        let outputs = self.plan.outputs.changed.keys().filter(|_| has_commit);
 
         let begin = self.transaction.send(Begin {
             scope: self.scope(),
@@ -453,7 +458,7 @@ impl ApplyRun<'_> {
             add_error(applied, error);
         }
 
-        let changes_outputs = !self.plan.outputs.is_empty();
+        let changes_outputs = !self.plan.outputs.changed.is_empty();
         if changes_outputs {
             set_outputs(applied, self.outputs().await);
         }
@@ -532,7 +537,7 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes whose changes failed, wait for a later apply, or were not planned.
     fn unfinished(&self) -> impl Iterator<Item = &Address> {
-        self.unapplied().chain(&self.plan.left_out)
+        self.unapplied().chain(&self.plan.postponed.left_out)
     }
 
     /// Returns the nodes whose changes failed or wait for a later apply.

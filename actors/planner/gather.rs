@@ -1,7 +1,7 @@
 //! Assembles the plan from what the nodes have found.
 //!
-//! `plan_run.rs` calls [`gather`] once all nodes are done. Each submodule supplies one part of the
-//! plan.
+//! `plan_run.rs` calls [`gather`] once all nodes are done, compares that work with other jobs, and
+//! calls [`Work::into_plan`]. Each submodule returns one whole part of the plan.
 //!
 //! Nodes finish in any order, and the plan must not show which: everything here goes by the order
 //! of the specification, or by address. The plan also names the revision of every record that it
@@ -10,12 +10,12 @@
 //! Read next: `src/plan/plan.rs` describes the result, and `src/render/plan.rs` prints it.
 
 mod announce;
-mod awaiting;
 mod change;
 pub(super) mod commands;
 mod expected;
 mod needs;
 mod outputs;
+mod postponed;
 mod recorded;
 mod renamed;
 mod sensitive;
@@ -27,7 +27,7 @@ pub(super) use outputs::recorded_outputs;
 pub(super) use sensitive::mark;
 
 use super::findings::Findings;
-use crate::graph::{ResourceGraph, open};
+use crate::graph::ResourceGraph;
 use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
@@ -37,51 +37,42 @@ use pravo_model::{Address, Revision};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::saved::Selection;
 use pravo_plan::{
-    Action, Change, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Reason, Refresh,
-    Seen, reach,
+    Action, Change, DecidingValue, Header, LeftAlone, OutputChanges, Plan, PlanMode, PlanProvider,
+    PlannedState, Postponed, Reason, Refresh, Seen, reach,
 };
 use pravo_store::LockError;
 use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns the plan. Its callers add the changes of policies, and what only a saved plan needs to
-/// find its nodes.
+/// The work that a plan does or leaves, whatever other jobs do.
+pub(super) struct Work {
+    pub(super) changes: Vec<Change>,
+    pub(super) planned_states: BTreeMap<Address, Box<PlannedState>>,
+    pub(super) expected: expected::Expected,
+    pub(super) outputs: OutputChanges,
+    pub(super) postponed: Postponed,
+    drift: Vec<Change>,
+    blast_radius: usize,
+    scoped_reads: Option<usize>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// Takes the work out of the findings. Only a plan of `-refresh-only` has `drift`.
 pub(super) async fn gather(
     context: &RunContext,
     findings: &mut Findings,
     options: &Options,
     transaction: &Addr<Transaction>,
-) -> Result<Plan, RunError> {
+    drift: Vec<Change>,
+) -> Result<Work, RunError> {
     let graph = &*context.graph;
     clear_left_locks(context, findings, transaction).await?;
     if options.refresh == Refresh::Nothing {
         announce::unread(context, findings);
     }
 
-    // Nodes and outputs that wait for an undecided part are held for the next apply.
-    let outputs::Differences {
-        changes: mut outputs,
-        marked: marked_outputs,
-        typed: typed_outputs,
-        types,
-    } = outputs::changes(context, findings, options).await?;
-    let mut held = Vec::from_iter(findings.held.difference(&findings.left_out).cloned());
-    let held_nodes = held.len();
-    let mut containers = Vec::new();
-    if !options.destroys() {
-        held.extend(outputs::hold(graph, findings, &mut outputs));
-        containers = graph.open.with_work(&findings.left_out, &held);
-    }
-    let open: Vec<String> = containers
-        .iter()
-        .map(|it| open::describe(it, &graph.spelling))
-        .collect();
-
-    let awaiting_provider = if options.goal != Goal::Match {
-        Vec::new()
-    } else {
-        awaiting::find(context, findings).await?
-    };
+    let (outputs, held_outputs) = outputs::find(context, findings, options).await?;
+    let postponed = postponed::find(context, findings, options, held_outputs).await?;
 
     // The revisions are listed first, because the entries are then taken out of the findings.
     let expected = expected::list(graph, findings, options);
@@ -96,33 +87,11 @@ pub(super) async fn gather(
         refuse_reserved(context, findings, &entries.changes)?;
         lost_commands = commands::add(context, &findings.records, &mut entries).await?;
     }
+
     let rename_warnings = renamed::note(graph, findings, &mut entries);
     let (changes, planned_states) = entries.into_parts();
 
-    let has_no_entry = |address: &&Address| !expected.expects.contains_key(*address);
-    let waiting = held_nodes + awaiting_provider.iter().filter(has_no_entry).count();
-    let mut summary = summary::count(graph, findings, &changes, waiting, options);
-    summary.left = summary::left(
-        &[&held[..], &awaiting_provider].concat(),
-        &containers,
-        &graph.spelling,
-    );
-    summary.blast_radius = blast_radius;
-    summary.open = !open.is_empty();
-    (summary.ephemeral, summary.calls) = context.nodes.ephemerals.counts();
-
-    let left_alone = if options.lists_all() {
-        left_alone(graph, findings, &expected.expects, &awaiting_provider)
-    } else {
-        Vec::new()
-    };
-    let stopped = findings
-        .locks
-        .iter()
-        .filter_map(|lock| context.locker.stopped_apply_of(lock).cloned())
-        .collect();
-
-    let mut warnings = open.clone();
+    let mut warnings = postponed.open.clone();
     warnings.extend(match &options.branch {
         Some(branch) => branch.warning(),
         None if options.goal == Goal::RefreshOnly
@@ -140,49 +109,80 @@ pub(super) async fn gather(
     }
     warnings.extend(announce::left_behind(graph, &changes));
     warnings.extend(lost_commands);
-    warnings.extend(announce::held(graph, &held));
-    warnings.extend(announce::awaiting_provider(graph, &awaiting_provider));
+    warnings.extend(announce::held(graph, &postponed.held));
+    warnings.extend(announce::awaiting_provider(
+        graph,
+        &postponed.awaiting_provider,
+    ));
     warnings.extend(announce::warnings(findings));
 
-    let mut plan = Plan {
-        header: header(context, findings, options),
-        providers: providers(context, findings, &changes),
-        left_alone,
-        order: expected.order,
-        output_facts: outputs::facts(graph, findings, &outputs, &held[held_nodes..], types),
-        outputs,
-        ephemerals: context.nodes.ephemerals.used(),
-        summary,
-        open,
-        is_trial: false,
-        undecided: graph.open.paths(),
-        held,
-        awaiting_provider,
-        marked_outputs,
-        typed_outputs,
-        deciding_values: BTreeMap::new(),
-        left_out: findings.left_out.iter().cloned().collect(),
-        warnings,
-        expects: expected.expects,
-        reads: expected.reads,
-        planned_states,
+    Ok(Work {
         changes,
-        drift: Vec::new(),
-        needs: BTreeMap::new(),
-        policies: Vec::new(),
-        unused_answers: Vec::new(),
-        stopped,
-        seen: Seen::default(),
+        planned_states,
+        expected,
+        outputs,
+        postponed,
+        drift,
+        blast_radius,
         scoped_reads,
-    };
+        warnings,
+    })
+}
 
-    let splits = context
-        .rank()
-        .is_some_and(|it| it.splits(options.lock_timeout));
-    if options.save || splits {
-        plan.needs = needs::find(graph, findings, &plan);
+impl Work {
+    pub(super) fn has_changes(&self) -> bool {
+        self.changes.iter().any(Change::needs_consent) || !self.outputs.changed.is_empty()
     }
-    Ok(plan)
+
+    /// Returns a plan that changes no policy. `in_flight` counts the nodes of running applies.
+    pub(super) fn into_plan(
+        self,
+        context: &RunContext,
+        findings: &Findings,
+        options: &Options,
+        deciding_values: BTreeMap<Address, DecidingValue>,
+        seen: Seen,
+        in_flight: usize,
+    ) -> Plan {
+        let graph = &*context.graph;
+        let splits = context
+            .rank()
+            .is_some_and(|rank| rank.splits(options.lock_timeout));
+        let needs = (options.save || splits).then(|| needs::find(graph, findings, &self));
+
+        let awaiting = &self.postponed.awaiting_provider;
+        let left_alone = options
+            .lists_all()
+            .then(|| left_alone(graph, findings, &self.expected.expects, awaiting));
+        let stopped = findings
+            .locks
+            .iter()
+            .filter_map(|lock| context.locker.stopped_apply_of(lock).cloned());
+
+        Plan {
+            header: header(context, findings, options),
+            providers: providers(context, findings, &self.changes),
+            summary: summary::count(context, findings, &self, in_flight, options),
+            changes: self.changes,
+            drift: self.drift,
+            left_alone: left_alone.unwrap_or_default(),
+            ephemerals: context.nodes.ephemerals.used(),
+            order: self.expected.order,
+            outputs: self.outputs,
+            postponed: self.postponed,
+            policies: Vec::new(),
+            deciding_values,
+            warnings: self.warnings,
+            expects: self.expected.expects,
+            reads: self.expected.reads,
+            planned_states: self.planned_states,
+            needs: needs.unwrap_or_default(),
+            unused_answers: Vec::new(),
+            stopped: stopped.collect(),
+            seen,
+            scoped_reads: self.scoped_reads,
+        }
+    }
 }
 
 /// Warns of creates that a stopped apply may have made, and clears those of its locks that hide

@@ -4,8 +4,10 @@ use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use pravo_model::transaction::Renewal;
-use pravo_model::{Address, Event, Lock, LockKind, Mode, Outputs, Record, Spelling, hash};
-use pravo_plan::{Change, Plan, Reason};
+use pravo_model::{
+    Address, Event, Lock, LockKind, Mode, Outputs, Record, Revision, Spelling, hash,
+};
+use pravo_plan::{Change, Plan, PlannedState, Postponed, Reason};
 use pravo_store::{LockError, RunningApply};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -19,35 +21,34 @@ const FIRST_PAUSE: Duration = Duration::from_millis(100);
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Returns the applies with only those of their nodes that a plan answers for. A whole plan also
-/// answers for nodes that it has never heard of, because it would have to remove them.
-pub(super) fn concerning(
+/// Keeps only the nodes that a partial plan answers for. A whole plan answers for all, even those
+/// that it has never heard of, because it would have to remove them.
+pub(super) fn keep_selected(
     graph: &ResourceGraph,
-    plan: &Plan,
-    mut applies: Vec<RunningApply>,
-) -> Vec<RunningApply> {
+    changed: &BTreeMap<Address, Revision>,
+    postponed: &Postponed,
+    applies: &mut Vec<RunningApply>,
+) {
     let is_selected = |node: &Address| {
-        plan.expects.contains_key(node)
-            || graph.index(node).is_some() && plan.left_out.binary_search(node).is_err()
+        changed.contains_key(node)
+            || graph.index(node).is_some() && postponed.left_out.binary_search(node).is_err()
     };
-    if !plan.seen.is_whole {
-        applies
-            .iter_mut()
-            .for_each(|it| it.nodes.retain(is_selected));
-        applies.retain(|it| !it.nodes.is_empty());
-    }
-    applies
+    applies.retain_mut(|apply| {
+        apply.nodes.retain(is_selected);
+        !apply.nodes.is_empty()
+    });
 }
 
 /// Returns the changes that a plan makes only because of `-replace`, if there are any.
-pub(super) fn renewal(graph: &ResourceGraph, plan: &Plan) -> Option<Renewal> {
-    let unedited = || plan.changes.iter().filter(|it| !is_edited(it));
+pub(super) fn renewal(
+    graph: &ResourceGraph,
+    fingerprint: &str,
+    changes: &[Change],
+    states: &BTreeMap<Address, Box<PlannedState>>,
+) -> Option<Renewal> {
+    let unedited = || changes.iter().filter(|it| !is_edited(it));
     let with_hash = |change: &Change| {
-        let hash = plan
-            .planned_states
-            .get(&change.address)?
-            .config_hash
-            .as_deref()?;
+        let hash = states.get(&change.address)?.config_hash.as_deref()?;
         Some((change.address.clone(), hash.to_owned()))
     };
     let requested = unedited().filter(|it| it.reasons.contains(&Reason::ReplacementRequested));
@@ -66,7 +67,7 @@ pub(super) fn renewal(graph: &ResourceGraph, plan: &Plan) -> Option<Renewal> {
     Some(Renewal {
         following: following.cloned().collect(),
         replaced,
-        fingerprint: plan.header.fingerprint.clone(),
+        fingerprint: fingerprint.to_owned(),
     })
 }
 
@@ -85,24 +86,29 @@ fn is_edited(change: &Change) -> bool {
 
 /// Returns true if a plan changes more than `-replace` asks for, and so may undo another commit.
 pub(super) fn has_edits(plan: &Plan, renewal: Option<&Renewal>) -> bool {
-    let Some(renewal) = renewal else {
-        return plan.has_changes();
-    };
-    let mut changes = plan.changes.iter().filter(|it| it.needs_consent());
-    !plan.policies.is_empty()
-        || changes.any(|it| !renewal.covers(&it.address, &renewal.fingerprint))
+    match renewal {
+        Some(renewal) => !plan.policies.is_empty() || exceeds(&plan.changes, renewal),
+        None => plan.has_changes(),
+    }
+}
+
+/// Returns true if a renewal does not explain all changes.
+pub(super) fn exceeds(changes: &[Change], renewal: &Renewal) -> bool {
+    changes.iter().any(|change| {
+        change.needs_consent() && !renewal.covers(&change.address, &renewal.fingerprint)
+    })
 }
 
 /// Returns a digest of all that an apply can change and a plan leaves as it is. The records must be
 /// sorted.
 pub(super) fn digest<'a>(
-    plan: &Plan,
+    changed: &BTreeMap<Address, Revision>,
     records: impl Iterator<Item = &'a Record>,
     outputs: Option<&Outputs>,
 ) -> String {
     let mut text = outputs.cloned().unwrap_or_default().to_text();
     for record in records.filter(|it| it.mode == Mode::Managed) {
-        if plan.expects.contains_key(&record.addr) {
+        if changed.contains_key(&record.addr) {
             continue;
         }
 

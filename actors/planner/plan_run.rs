@@ -34,6 +34,7 @@ pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
 
 use super::findings::Findings;
+use super::gather::Work;
 use super::removed::{Removal, RemovalDecision};
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
@@ -54,7 +55,7 @@ use actix::{Actor, Addr};
 use pravo_model::{
     Address, Data, Diagnostic, Event, Lock, Mode, Newest, Status, TransactionId, TransactionKind,
 };
-use pravo_plan::{Plan, Reason, Refresh};
+use pravo_plan::{Change, Plan, Reason, Refresh};
 use pravo_store::RunningApply;
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, HashMap};
@@ -75,13 +76,7 @@ pub(super) async fn make_plan(
 ) -> Result<Plan, RunError> {
     let mut run = PlanRun::new(context, inbox, first_actor, TransactionKind::Plan, options).await?;
 
-    // A trial keeps its moves and imports in memory.
-    let unwritten = &context.nodes.unwritten;
-    let trial = run.options.trial.then(|| unwritten.begin_trial());
-    let plan = run.logged_plan().await;
-    let is_trial = trial.is_some_and(|writes| unwritten.end_trial(writes));
-
-    Ok(Plan { is_trial, ..plan? })
+    run.logged_plan().await
 }
 
 /// The state of a running plan.
@@ -156,28 +151,48 @@ impl<'a> PlanRun<'a> {
             self.confirm_destruction().await?;
         }
 
-        let mut plan = self.gather_plan(warnings).await?;
+        self.finish_plan(warnings, is_whole, covers_all_nodes).await
+    }
 
-        // The same goes for "No changes".
-        if covers_all_nodes && !drift && !plan.has_changes() && plan.open.is_empty() {
+    /// Turns the findings into a plan, and checks it as a whole.
+    async fn finish_plan(
+        &mut self,
+        warnings: Vec<String>,
+        is_whole: bool,
+        covers_all_nodes: bool,
+    ) -> Result<Plan, RunError> {
+        let deciding_values = self.deciding_values();
+        let mut work = self.gather_work(Vec::new(), warnings).await?;
+
+        // "No changes" needs a second evaluation too.
+        let is_drift = self.options.goal == Goal::Drift;
+        if covers_all_nodes && !is_drift && !work.has_changes() && work.postponed.open.is_empty() {
             self.confirm_no_changes().await?;
         }
+        self.mark_unused_answers(&mut work.changes).await?;
 
-        self.mark_unused_answers(&mut plan).await?;
+        let running = self.running_beside(&work, is_whole);
+        let (seen, of_commits) = self.compare_with_commits(&work, &running, is_whole);
+        let mut plan = work.into_plan(
+            self.context,
+            &self.findings,
+            &self.options,
+            deciding_values,
+            seen,
+            running.in_flight,
+        );
 
         // A plan for a part must not harm what it leaves out.
         self.check_branch(&plan).await?;
         self.refuse_stranded_users(&plan)?;
         self.refuse_split_namesakes(&plan)?;
 
-        plan.seen.is_whole = is_whole;
-        plan.seen.is_selected = !is_whole && self.options.branch.is_none();
-        self.check_skipped(&mut plan)?;
+        let of_skipped = self.check_skipped(&plan)?;
         self.check_limit(&plan)?;
-        if !drift {
-            self.note_running_applies(&mut plan).await?;
-            self.note_commits(&mut plan);
-        }
+        let of_running = self.check_running(running, &plan).await?;
+
+        plan.warnings
+            .extend([of_skipped, of_running, of_commits].concat());
         Ok(plan)
     }
 
@@ -199,19 +214,27 @@ impl<'a> PlanRun<'a> {
         Ok(())
     }
 
-    /// Turns the findings into a plan, and adds the warnings with their secrets masked.
-    async fn gather_plan(&mut self, warnings: Vec<String>) -> Result<Plan, RunError> {
-        let deciding_values = self.deciding_values();
+    /// Takes the work out of the findings, and adds the warnings with their secrets masked.
+    async fn gather_work(
+        &mut self,
+        drift: Vec<Change>,
+        warnings: Vec<String>,
+    ) -> Result<Work, RunError> {
         let findings = &mut self.findings;
-        let mut plan =
-            gather::gather(self.context, findings, &self.options, &self.transaction).await?;
+        let mut work = gather::gather(
+            self.context,
+            findings,
+            &self.options,
+            &self.transaction,
+            drift,
+        )
+        .await?;
 
-        plan.deciding_values = deciding_values;
         for warning in warnings {
-            let masked = self.context.evaluator.mask(&warning).await;
-            plan.warnings.push(masked);
+            work.warnings
+                .push(self.context.evaluator.mask(&warning).await);
         }
-        Ok(plan)
+        Ok(work)
     }
 
     /// Takes the records, and starts the transaction of the plan.

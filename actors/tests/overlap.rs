@@ -29,7 +29,7 @@ fn an_apply_leaves_the_outputs_alone_that_its_plan_does_not_change() {
     world.apply(&pair("1", "1")).unwrap();
     let waiting = world.start(&pair("2", "1"), None).unwrap();
     let plan = waiting.session.plan().unwrap();
-    assert_eq!(plan.outputs.keys().collect::<Vec<_>>(), ["oa"]);
+    assert_eq!(plan.outputs.changed.keys().collect::<Vec<_>>(), ["oa"]);
     // While the first one waits for a yes, another one comes through.
     world.apply(&pair("1", "2")).unwrap();
     let applied = waiting.session.apply(plan).unwrap();

@@ -97,7 +97,7 @@ proptest! {
             let plan = world.plan(sketch).unwrap();
             let changes = plan.changes.iter();
             let changes = changes.map(|c| format!("{} {:?} {:?} {:?}", c.address, c.action, c.reasons, c.after));
-            (changes.collect::<Vec<String>>(), plan.outputs.len(), plan.summary)
+            (changes.collect::<Vec<String>>(), plan.outputs.changed.len(), plan.summary)
         };
         prop_assert_eq!(plan(&caching), plan(&plain));
         prop_assert_eq!(caching.asked(), nodes.len());

@@ -251,7 +251,7 @@ impl History {
             return Ok(());
         }
 
-        let (actions, outputs) = (super::actions(&plan), plan.outputs.keys());
+        let (actions, outputs) = (super::actions(&plan), plan.outputs.changed.keys());
         self.lines.push(format!(
             "a plan of {commit} has {actions:?} and {outputs:?}"
         ));

@@ -4,7 +4,6 @@ use base64::Engine;
 use base64::alphabet;
 use base64::engine::general_purpose::{GeneralPurpose, GeneralPurposeConfig};
 use base64::engine::{DecodePaddingMode, general_purpose};
-use std::fmt::Write;
 
 /// Padded; set bits after the last byte are ignored.
 const STANDARD: GeneralPurpose = GeneralPurpose::new(

@@ -77,7 +77,7 @@ impl Applied {
             next_command: commands.quote("apply"),
             policies: policy_changes(plan),
             is_destroy: plan.is_destroy(),
-            needs_another_apply: !plan.open.is_empty() && !plan.is_empty(),
+            needs_another_apply: !plan.postponed.open.is_empty() && !plan.is_empty(),
             ..Self::default()
         }
     }

@@ -22,7 +22,6 @@ use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
 use crate::document::{PlanDocument, text_of};
 use crate::error::Error;
-use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
@@ -127,8 +126,6 @@ impl Planned {
         if !options.destroy && plan.changes.iter().any(Change::destroys) {
             plan.warnings.extend(context.warnings_of_missing_types());
         }
-        let imported = link(run.locker.state()).map(|it| it.tfstate.clone().unwrap_or_default());
-        plan.seen.imported_tfstate = imported.map(|it| it.sha256);
         plan.warnings = plan
             .warnings
             .into_iter()
@@ -231,7 +228,7 @@ impl Planned {
             saved: None,
         });
         let expected = Applied::expected(&plan, &self.context.commands());
-        let open = (!plan.open.is_empty()).then(|| plan.open.join("; "));
+        let open = (!plan.postponed.open.is_empty()).then(|| plan.postponed.open.join("; "));
 
         // Only the policies of a further round need the changes, which the apply takes.
         let mut work = self.earlier;

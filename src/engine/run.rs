@@ -267,7 +267,7 @@ impl Run {
         // Terraform's file also has the sensitive marks and the edges of unchanged objects.
         let changes_file = self.backend.as_ref().is_some_and(|it| it.is_published)
             && (plan.changes.iter().any(|it| it.mode == Mode::Managed)
-                || plan.outputs_to_write().next().is_some());
+                || plan.outputs.to_write().next().is_some());
         let will_change =
             plan.has_changes() || moves_or_imports || !drift.is_empty() || changes_file;
         if will_change {
@@ -280,7 +280,7 @@ impl Run {
         }
 
         let is_whole = plan.seen.is_whole
-            && plan.open.is_empty()
+            && plan.postponed.open.is_empty()
             && options.later.as_ref().is_none_or(Vec::is_empty);
         self.add_reads();
         let mut applied = self.call(|session| session.apply_under(options, plan))?;

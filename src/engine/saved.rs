@@ -309,7 +309,7 @@ fn expected_of(saved: &Saved, part: &PlanPart, commands: &Commands) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),
-        needs_another_apply: is_last && !saved.plan.open.is_empty(),
+        needs_another_apply: is_last && !saved.plan.postponed.open.is_empty(),
         ..Applied::expected(&part.plan, commands)
     }
 }

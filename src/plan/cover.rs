@@ -112,10 +112,10 @@ fn has_same_object(shown: &Change, change: &Change) -> bool {
 /// Returns true if a preview has shown all that a plan does to outputs and policies.
 fn covers_rest(preview: &Plan, plan: &Plan) -> bool {
     let is_shown = |(name, output): (&String, &OutputChange)| {
-        let shown = preview.outputs.get(name);
+        let shown = preview.outputs.changed.get(name);
         shown.is_some_and(|it| keeps_all_known(it.after.as_ref(), output.after.as_ref()))
     };
-    plan.outputs.iter().all(is_shown)
+    plan.outputs.changed.iter().all(is_shown)
         && plan.policies.iter().all(|it| preview.policies.contains(it))
 }
 

@@ -144,6 +144,7 @@ impl<'a> Document<'a> {
         let header = &plan.header;
         let outputs = plan
             .outputs
+            .changed
             .iter()
             .map(|(name, change)| (name.as_str(), Output::new(change, secrets)));
 

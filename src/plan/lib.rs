@@ -32,9 +32,9 @@ pub mod written;
 pub use change::{Action, Change, ChangeExtras, Order, ReadKind};
 pub use closing::{Summary, some_of};
 pub use document::{Shown, document};
-pub use outputs::{OutputAction, OutputChange, OutputFacts, OutputValue};
+pub use outputs::{OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 pub use plan::{
-    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Seen,
+    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Postponed, Seen,
     UsedEphemeral,
 };
 pub use pravo_model::Mode;

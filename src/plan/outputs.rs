@@ -62,6 +62,39 @@ pub struct OutputChange {
     pub sensitive: bool,
 }
 
+/// All that a plan does to the outputs.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct OutputChanges {
+    /// The outputs that change, by name.
+    #[serde(rename = "outputs")]
+    pub changed: BTreeMap<String, OutputChange>,
+    /// The outputs that keep their values, and are only hidden or shown because they seem to repeat
+    /// a secret or no longer do.
+    #[serde(
+        rename = "marked_outputs",
+        default,
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    pub marked: Vec<String>,
+    /// The outputs that keep their values, and only get their types recorded.
+    #[serde(
+        rename = "typed_outputs",
+        default,
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    pub typed: Vec<String>,
+    /// More about the outputs, for the roots that read them.
+    #[serde(skip)]
+    pub facts: OutputFacts,
+}
+
+impl OutputChanges {
+    /// Returns the outputs that an apply writes: the changed ones, and those that it only updates.
+    pub fn to_write(&self) -> impl Iterator<Item = &String> {
+        self.changed.keys().chain(&self.marked).chain(&self.typed)
+    }
+}
+
 /// The facts about the outputs of a new plan that only other roots need.
 #[derive(Clone, Debug, Default)]
 pub struct OutputFacts {

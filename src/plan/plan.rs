@@ -5,8 +5,9 @@ mod seen;
 
 pub use seen::Seen;
 
+use crate::outputs::OutputChanges;
 use crate::reason::Wording;
-use crate::{Change, OutputChange, OutputFacts, Reason, Summary};
+use crate::{Change, Reason, Summary};
 use pravo_model::policy::{Demand, Policies, PolicyChange, Rule};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Data, Mode, Revision, Spelling, Syntax, TransactionId};
@@ -154,6 +155,27 @@ pub struct DecidingValue {
     pub object: Data,
 }
 
+/// The work that a plan leaves to a later plan.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Postponed {
+    /// One sentence for each part of the specification whose resources are known only after an
+    /// apply. The next plan covers them.
+    pub open: Vec<String>,
+    /// The paths of all undecided parts, including those that look like plain data. The package
+    /// itself has an empty path.
+    #[serde(skip)]
+    pub undecided: Vec<String>,
+    /// The nodes, records and outputs that are left for the next plan.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub held: Vec<Address>,
+    /// The unchanged resources whose provider's configuration is known only after the apply.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub awaiting_provider: Vec<Address>,
+    /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
+    #[serde(default)]
+    pub left_out: Vec<Address>,
+}
+
 /// The whole plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
@@ -176,44 +198,22 @@ pub struct Plan {
     pub ephemerals: Vec<UsedEphemeral>,
     /// The declared nodes that the plan names anywhere, in the order of the specification.
     pub order: Vec<Address>,
-    /// The outputs that change, by name.
-    pub outputs: BTreeMap<String, OutputChange>,
-    /// The policies that change.
+    /// The changes to the outputs.
+    #[serde(flatten)]
+    pub outputs: OutputChanges,
+    /// The work that is left to a later plan.
+    #[serde(flatten)]
+    pub postponed: Postponed,
+    /// The policies that change. Only a plan for the root's own state has any.
     #[serde(default)]
     pub policies: Vec<PolicyChange>,
 
     /// The counts.
     pub summary: Summary,
-    /// One sentence for each part of the specification whose resources are known only after an
-    /// apply. The next plan covers them.
-    pub open: Vec<String>,
-    /// The paths of all undecided parts, including those that look like plain data. The package
-    /// itself has an empty path.
-    #[serde(skip)]
-    pub undecided: Vec<String>,
-    /// True if its moves and imports were not written, so that it can be checked but not applied.
-    #[serde(skip)]
-    pub is_trial: bool,
-    /// The nodes, records and outputs that are left for the next plan.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub held: Vec<Address>,
-    /// The unchanged resources whose provider's configuration is known only after the apply.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub awaiting_provider: Vec<Address>,
-    /// The outputs that keep their values, and are only hidden or shown because they seem to repeat
-    /// a secret or no longer do.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub marked_outputs: Vec<String>,
-    /// The outputs that keep their values, and only get their types recorded.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub typed_outputs: Vec<String>,
-    /// The values that decided which nodes exist, where they are not the recorded ones. Filled only
-    /// for a plan that is to be saved.
+    /// The values that decided which nodes exist, where they are not the recorded ones. Only
+    /// a plan that is to be saved has them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub deciding_values: BTreeMap<Address, DecidingValue>,
-    /// The nodes and records that `-only` or `-except` kept from being planned, sorted.
-    #[serde(default)]
-    pub left_out: Vec<Address>,
     /// Warnings about the plan, one line each, including the undecided parts. They have not been
     /// emitted yet.
     pub warnings: Vec<String>,
@@ -225,7 +225,7 @@ pub struct Plan {
     #[serde(rename = "frozen")]
     pub planned_states: BTreeMap<Address, Box<PlannedState>>,
     /// For each node that is changed or read, the nodes that must be applied in the same part or
-    /// earlier. Filled only for a plan that may be applied in parts.
+    /// earlier. Only a plan that may be applied in parts has them.
     pub needs: BTreeMap<Address, Vec<Address>>,
     /// In a part of a saved plan, the unused answers of the whole plan. No record holds them, and
     /// each part may need one as the credentials of a provider.
@@ -240,9 +240,6 @@ pub struct Plan {
     /// were due.
     #[serde(skip)]
     pub scoped_reads: Option<usize>,
-    /// More about the outputs, for the roots that read them.
-    #[serde(skip)]
-    pub output_facts: OutputFacts,
 }
 
 impl Plan {
@@ -250,7 +247,7 @@ impl Plan {
     /// an apply asks.
     pub fn has_changes(&self) -> bool {
         self.changes.iter().any(Change::needs_consent)
-            || !self.outputs.is_empty()
+            || !self.outputs.changed.is_empty()
             || !self.policies.is_empty()
     }
 
@@ -265,7 +262,9 @@ impl Plan {
     /// not, because otherwise a rule that refuses everything could never be corrected.
     pub fn has_rules_to_check(&self) -> bool {
         let is_shown = |change: &Change| change.is_change() || change.has_heading();
-        self.changes.iter().any(is_shown) || !self.outputs.is_empty() || self.forgets_drift()
+        self.changes.iter().any(is_shown)
+            || !self.outputs.changed.is_empty()
+            || self.forgets_drift()
     }
 
     /// Returns a `forget` for each record that a `-refresh-only` drops, because its object was not
@@ -282,12 +281,6 @@ impl Plan {
         self.drift.iter().any(|it| it.gone)
     }
 
-    /// Returns the outputs that an apply writes: the changed ones, and those that it only updates.
-    pub fn outputs_to_write(&self) -> impl Iterator<Item = &String> {
-        let updated = self.marked_outputs.iter().chain(&self.typed_outputs);
-        self.outputs.keys().chain(updated)
-    }
-
     /// Returns the approval that the plan needs in a sealed state to change or remove a policy.
     pub fn own_demand(&self, recorded: &Policies) -> Option<Demand> {
         let alters = self.policies.iter().any(|change| change.before.is_some());
@@ -299,7 +292,7 @@ impl Plan {
     pub fn has_work(&self) -> bool {
         let summary = &self.summary;
         self.has_changes()
-            || !self.open.is_empty()
+            || !self.postponed.open.is_empty()
             || summary.to_import + summary.to_move > 0
             || !self.drift.is_empty()
     }
@@ -341,7 +334,7 @@ impl Plan {
     /// Returns true if the plan has no entry, and changes no output or policy.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty()
-            && self.outputs_to_write().next().is_none()
+            && self.outputs.to_write().next().is_none()
             && self.policies.is_empty()
     }
 

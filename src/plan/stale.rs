@@ -112,7 +112,7 @@ pub fn new_dependents<'a>(
         .collect();
     // The dependents of a delete are the recorded ones. Those of a replacement are the declared
     // ones, which leaves out records with edges that this apply does not bring up to date.
-    let unplanned: HashSet<&Address> = [later, &plan.held, &plan.left_out]
+    let unplanned: HashSet<&Address> = [later, &plan.postponed.held, &plan.postponed.left_out]
         .into_iter()
         .flatten()
         .collect();

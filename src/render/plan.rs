@@ -258,7 +258,7 @@ fn push_other_changes(out: &mut String, plan: &Plan, notation: &dyn Notation, st
         push_policy(out, change, style);
     }
 
-    if !plan.outputs.is_empty() {
+    if !plan.outputs.changed.is_empty() {
         notation.push_outputs(out, plan);
         out.push('\n');
     }

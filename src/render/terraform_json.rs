@@ -174,10 +174,10 @@ pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Val
         checks,
         timestamp: &plan.header.created,
         applyable: plan.has_work(),
-        complete: plan.left_out.is_empty()
-            && plan.held.is_empty()
-            && plan.awaiting_provider.is_empty()
-            && plan.open.is_empty(),
+        complete: plan.postponed.left_out.is_empty()
+            && plan.postponed.held.is_empty()
+            && plan.postponed.awaiting_provider.is_empty()
+            && plan.postponed.open.is_empty(),
         errored: false,
     };
     json!(document)

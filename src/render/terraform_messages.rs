@@ -41,7 +41,7 @@ pub fn of_plan(plan: &Plan) -> Vec<Value> {
         },
     }));
 
-    let outputs = Map::from_iter(plan.outputs.iter().map(|(name, change)| {
+    let outputs = Map::from_iter(plan.outputs.changed.iter().map(|(name, change)| {
         let entry = json!({"sensitive": change.sensitive, "action": change.action.as_str()});
         (plan.header.syntax.output_name(name), entry)
     }));

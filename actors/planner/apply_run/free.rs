@@ -136,7 +136,7 @@ fn has_free_output<'a>(
     let mut changed = graph
         .outputs
         .iter()
-        .filter(|it| plan.outputs.contains_key(it.address.as_str()));
+        .filter(|it| plan.outputs.changed.contains_key(it.address.as_str()));
     changed.any(|it| it.dependencies.iter().all(is_ready))
 }
 

@@ -86,9 +86,9 @@ impl ApplyRun<'_> {
         let (graph, plan) = (&self.context.graph, &self.plan);
         let lists = [
             &self.later,
-            &plan.held,
-            &plan.left_out,
-            &plan.awaiting_provider,
+            &plan.postponed.held,
+            &plan.postponed.left_out,
+            &plan.postponed.awaiting_provider,
         ];
         let unplanned = HashSet::<&Address>::from_iter(lists.into_iter().flatten());
 

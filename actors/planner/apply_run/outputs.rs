@@ -35,7 +35,7 @@ impl ApplyRun<'_> {
             .filter(|output| output.dependencies.iter().any(|a| gone.contains(a)))
             .map(|output| output.address.as_str())
             .collect();
-        let names = self.plan.outputs.keys();
+        let names = self.plan.outputs.changed.keys();
         OutputChanges {
             removed: names
                 .filter(|name| all_gone || readers.contains(name.as_str()))
@@ -47,7 +47,7 @@ impl ApplyRun<'_> {
 
     async fn changed(&self) -> Result<OutputChanges, RunError> {
         let mut changes = OutputChanges::default();
-        if self.plan.outputs_to_write().next().is_none() {
+        if self.plan.outputs.to_write().next().is_none() {
             return Ok(changes);
         }
         let held = self.held();
@@ -58,7 +58,8 @@ impl ApplyRun<'_> {
         let mut values = asked.map_err(|_| RunError::failed("the evaluator ended"))?;
         for name in self
             .plan
-            .outputs_to_write()
+            .outputs
+            .to_write()
             .filter(|name| !held.contains(*name))
         {
             match values.remove(name) {

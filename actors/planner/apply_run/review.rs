@@ -12,7 +12,7 @@ use std::collections::{BTreeSet, HashMap};
 impl ApplyRun<'_> {
     /// Checks the conditions of a Terraform folder again, now that all values are known.
     pub(super) async fn check_conditions(&self) -> Result<(), RunError> {
-        let is_left_out = |node: &Address| self.plan.left_out.binary_search(node).is_ok();
+        let is_left_out = |node: &Address| self.plan.postponed.left_out.binary_search(node).is_ok();
         let Some(nodes) = self
             .context
             .graph
@@ -86,17 +86,23 @@ impl ApplyRun<'_> {
             diagnostic.detail = self.context.evaluator.mask(&lines.join("\n")).await;
             warnings.push(diagnostic);
         }
-        let is_whole = self.plan.left_out.is_empty();
+        let is_whole = self.plan.postponed.left_out.is_empty();
         let new = opinion.in_open_containers.iter().filter(|_| is_whole);
         let postponed = self.jobs.iter().filter(|job| !job.is_done());
-        let question = FindReconfigured(self.plan.awaiting_provider.clone());
+        let question = FindReconfigured(self.plan.postponed.awaiting_provider.clone());
         let reconfigured = self.context.evaluator.ask(question).await?;
-        let left = self.plan.held.iter().chain(new).chain(&reconfigured);
+        let left = self
+            .plan
+            .postponed
+            .held
+            .iter()
+            .chain(new)
+            .chain(&reconfigured);
         let left = left.chain(postponed.map(|job| &job.address));
         let left = BTreeSet::from_iter(left);
         if !left.is_empty() && self.later.is_empty() {
             let names = self.context.evaluator.mask(&graph.list(left)).await;
-            let advice = if self.plan.open.is_empty() {
+            let advice = if self.plan.postponed.open.is_empty() {
                 format!(
                     "; the plan could not know them, so run {} again",
                     graph.command("apply")
@@ -136,7 +142,7 @@ impl ApplyRun<'_> {
     /// Returns, for each node, if it should be up to date after the apply.
     fn checked_nodes(&self) -> Vec<bool> {
         let graph = &self.context.graph;
-        let waiting = self.unfinished().chain(&self.plan.held);
+        let waiting = self.unfinished().chain(&self.plan.postponed.held);
         let later = graph
             .graph
             .reachable(waiting.filter_map(|node| graph.index(node)));
@@ -156,7 +162,7 @@ impl ApplyRun<'_> {
         if self.unfinished().next().is_some() {
             return Ok(outputs);
         }
-        let held = BTreeSet::from_iter(&self.plan.held);
+        let held = BTreeSet::from_iter(&self.plan.postponed.held);
         for output in graph
             .outputs
             .iter()
@@ -165,7 +171,7 @@ impl ApplyRun<'_> {
             let name = output.address.as_str();
             let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
             // An overlapping apply may have written an output that this one does not reach.
-            let is_ours = self.plan.outputs.contains_key(name)
+            let is_ours = self.plan.outputs.changed.contains_key(name)
                 || !self.is_saved && read.any(|index| reached[index]);
             if is_ours
                 && !graph.open.outputs.contains(name)

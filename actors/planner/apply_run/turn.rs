@@ -168,8 +168,10 @@ pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunE
 
 async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
     let seen = &plan.seen;
-    let is_complete =
-        seen.is_whole && !plan.is_destroy() && plan.open.is_empty() && plan.held.is_empty();
+    let is_complete = seen.is_whole
+        && !plan.is_destroy()
+        && plan.postponed.open.is_empty()
+        && plan.postponed.held.is_empty();
     let is_noted = seen.is_settled && rank.finish(&seen.newest) == seen.newest;
     if !is_ranked(rank.holder) || !is_complete || is_noted {
         return Ok(());
@@ -181,7 +183,12 @@ async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(
 
 /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
 async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError> {
-    let renewal = others::renewal(&context.graph, plan);
+    let renewal = others::renewal(
+        &context.graph,
+        &plan.header.fingerprint,
+        &plan.changes,
+        &plan.planned_states,
+    );
     match Claim::of(context, plan, renewal.as_ref()) {
         Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
         None => Ok(false),
@@ -198,7 +205,10 @@ fn find_awaited(
     splits: bool,
 ) -> (usize, Vec<RunningApply>) {
     running.retain(|it| !plan.seen.harmless.contains(&it.txn));
-    let (mut awaited, rest) = rank.split_older(others::concerning(&context.graph, plan, running));
+    if !plan.seen.is_whole {
+        others::keep_selected(&context.graph, &plan.expects, &plan.postponed, &mut running);
+    }
+    let (mut awaited, rest) = rank.split_older(running);
     let older = awaited.len();
     if !splits {
         return (older, awaited);
@@ -234,11 +244,11 @@ async fn has_missed(
     // A policy that seems removed may be in a part of the specification that is not decided yet.
     let is_unplanned = |change: &PolicyChange| {
         plan.policies.iter().all(|it| it.addr != change.addr)
-            && (change.after.is_some() || plan.open.is_empty())
+            && (change.after.is_some() || plan.postponed.open.is_empty())
     };
     let policy_changes = PolicyChange::between(&policies, rules);
 
     let records = records.values().map(|stored| &stored.value);
-    let digest = others::digest(plan, records, outputs.as_ref());
+    let digest = others::digest(&plan.expects, records, outputs.as_ref());
     Ok(plan.seen.digest != Some(digest) || policy_changes.iter().any(is_unplanned))
 }

@@ -6,9 +6,9 @@ use crate::planner::findings::Findings;
 use pravo_model::{Address, Revision};
 use std::collections::BTreeMap;
 
-pub(super) struct Expected {
+pub(in crate::planner) struct Expected {
     /// The records that the plan changes.
-    pub(super) expects: BTreeMap<Address, Revision>,
+    pub(in crate::planner) expects: BTreeMap<Address, Revision>,
     /// The records that the changes read, directly or not.
     pub(super) reads: BTreeMap<Address, Revision>,
     /// The declared nodes that the plan lists, in the order of the specification.

@@ -1,10 +1,11 @@
 //! Finds the changes of a saved plan that must be applied together.
 
+use super::Work;
 use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
 use crate::planner::findings::Findings;
 use pravo_model::Address;
-use pravo_plan::{Order, Plan};
+use pravo_plan::Order;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
@@ -12,14 +13,18 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 pub(super) fn find(
     graph: &ResourceGraph,
     findings: &Findings,
-    plan: &Plan,
+    work: &Work,
 ) -> BTreeMap<Address, Vec<Address>> {
     let mut needs = BTreeMap::<Address, Vec<Address>>::new();
     let mut add =
         |node: &Address, need: &Address| needs.entry(node.clone()).or_default().push(need.clone());
-    let staying = plan.changes.iter().filter(|change| !change.removed);
+    let staying = work.changes.iter().filter(|change| !change.removed);
     let staying = Vec::from_iter(staying.filter_map(|change| graph.index(&change.address)));
-    let read = plan.reads.keys().filter_map(|address| graph.index(address));
+    let read = work
+        .expected
+        .reads
+        .keys()
+        .filter_map(|address| graph.index(address));
 
     // The members of a group are not read, so they count only if they lead to a change.
     let leads_to_change = graph.graph.reachable(staying.iter().copied());
@@ -46,14 +51,14 @@ pub(super) fn find(
         add(forgotten, successor);
     }
     // These destroy an object that its users have to leave first.
-    let ending = plan
+    let ending = work
         .changes
         .iter()
         .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
-    let changes: HashMap<_, _> = plan.changes.iter().map(|c| (&c.address, c)).collect();
+    let changes: HashMap<_, _> = work.changes.iter().map(|c| (&c.address, c)).collect();
     let records = &findings.records;
-    let users = plan
+    let users = work
         .changes
         .iter()
         .filter_map(|it| Some(&records.get(&it.address)?.value));
@@ -61,7 +66,7 @@ pub(super) fn find(
         add(&used, &user);
     }
 
-    for change in &plan.changes {
+    for change in &work.changes {
         for awaited in change.awaited_changes() {
             add(&change.address, awaited);
         }

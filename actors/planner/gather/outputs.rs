@@ -10,24 +10,45 @@ use crate::planner::findings::Findings;
 use crate::run::RunError;
 use pravo_model::{Address, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
-use pravo_plan::{OutputAction, OutputChange, OutputFacts, OutputValue};
+use pravo_plan::{OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 use pravo_spec::OutputDecl;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The differences between the recorded outputs and those that a plan leads to.
 #[derive(Default)]
-pub(super) struct Differences {
-    pub(super) changes: BTreeMap<String, OutputChange>,
-    /// See [`Plan::marked_outputs`](pravo_plan::Plan::marked_outputs).
-    pub(super) marked: Vec<String>,
-    /// See [`Plan::typed_outputs`](pravo_plan::Plan::typed_outputs).
-    pub(super) typed: Vec<String>,
+struct Differences {
+    changes: BTreeMap<String, OutputChange>,
+    marked: Vec<String>,
+    typed: Vec<String>,
     /// The planned types of all outputs that have one.
-    pub(super) types: BTreeMap<String, Type>,
+    types: BTreeMap<String, Type>,
+}
+
+/// Returns the changes, and the outputs that are held because they wait for an undecided part.
+pub(super) async fn find(
+    context: &RunContext,
+    findings: &Findings,
+    options: &Options,
+) -> Result<(OutputChanges, Vec<Address>), RunError> {
+    let graph = &context.graph;
+    let mut found = compare(context, findings, options).await?;
+    let held = if options.destroys() {
+        Vec::new()
+    } else {
+        hold(graph, findings, &mut found.changes)
+    };
+
+    let outputs = OutputChanges {
+        facts: facts(graph, findings, &found.changes, &held, found.types),
+        changed: found.changes,
+        marked: found.marked,
+        typed: found.typed,
+    };
+    Ok((outputs, held))
 }
 
 /// Compares the recorded outputs with those that the plan leads to.
-pub(super) async fn changes(
+async fn compare(
     context: &RunContext,
     findings: &Findings,
     options: &Options,
@@ -149,7 +170,7 @@ fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {
 
 /// Keeps the outputs that wait for an open container from being deleted, and returns those of them
 /// that are recorded, or declared and selected.
-pub(super) fn hold(
+fn hold(
     graph: &ResourceGraph,
     findings: &Findings,
     outputs: &mut BTreeMap<String, OutputChange>,
@@ -174,7 +195,7 @@ pub(super) fn hold(
 }
 
 /// Describes the outputs that are changed or held.
-pub(super) fn facts(
+fn facts(
     graph: &ResourceGraph,
     findings: &Findings,
     changed: &BTreeMap<String, OutputChange>,

@@ -1,16 +1,18 @@
 //! The counts of a plan.
 
+use super::{Work, postponed};
 use crate::graph::ResourceGraph;
 use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Goal, Options};
+use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
+use pravo_plan::Postponed;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
 use std::time::Duration;
 
-use pravo_model::{Address, Mode, Spelling};
+use pravo_model::{Address, Mode};
 use pravo_plan::{Change, Refresh, Summary};
-use pravo_spec::OpenContainer;
 use std::collections::BTreeSet;
 
 /// A plan names the age of its oldest unread record from this age on. The age is there to show that
@@ -18,13 +20,23 @@ use std::collections::BTreeSet;
 const NOTABLE_AGE: Duration = Duration::from_secs(3600);
 
 pub(super) fn count(
-    graph: &ResourceGraph,
+    context: &RunContext,
     findings: &Findings,
-    changes: &[Change],
-    held: usize,
+    work: &Work,
+    in_flight: usize,
     input: &Options,
 ) -> Summary {
+    let graph = &*context.graph;
+    let changes = &work.changes;
+    let (ephemeral, calls) = context.nodes.ephemerals.counts();
+
     let mut summary = Summary {
+        ephemeral,
+        calls,
+        in_flight,
+        blast_radius: work.blast_radius,
+        open: !work.postponed.open.is_empty(),
+        left: left(graph, findings, input, &work.postponed),
         refresh_off: input.refresh == Refresh::Nothing,
         refresh_only: input.goal == Goal::RefreshOnly,
         lacks_refresh_age: graph.conventions.hides_default_age
@@ -34,6 +46,7 @@ pub(super) fn count(
     };
     for change in changes {
         summary.count(change);
+        summary.read -= usize::from(change.extras.hidden);
         summary.moved += usize::from(change.moved_from().is_some());
     }
     if graph.conventions.counts_moves_and_imports {
@@ -73,6 +86,9 @@ pub(super) fn count(
             summary.within_refresh_age += 1;
         }
     }
+    if summary.refresh_only {
+        summary.drifted = work.drift.len();
+    }
     if oldest >= NOTABLE_AGE && !summary.refresh_off {
         summary.oldest_unread_seconds = Some(oldest.as_secs());
     }
@@ -85,8 +101,12 @@ pub(super) fn count(
     let is_counted =
         |address: &&Address| !input.destroys() || findings.records.get(address).is_some();
     summary.left_out = findings.unselected().filter(is_counted).count();
-    summary.held = held;
-    let selected = summary.total.saturating_sub(summary.left_out + held);
+    let awaiting = work.postponed.awaiting_provider.iter();
+    let unplanned = awaiting.filter(|address| !work.expected.expects.contains_key(*address));
+    summary.held = findings.held.difference(&findings.left_out).count() + unplanned.count();
+    let selected = summary
+        .total
+        .saturating_sub(summary.left_out + summary.held);
     summary.planned = if input.full { selected } else { changes.len() };
     summary.skipped = selected.saturating_sub(summary.planned);
     summary
@@ -126,11 +146,16 @@ pub(super) fn scoped_reads(
 }
 
 /// Names the work that is left for the next apply: what is held, and the other open containers.
-pub(super) fn left(
-    held: &[Address],
-    containers: &[&OpenContainer],
-    spelling: &Spelling,
+fn left(
+    graph: &ResourceGraph,
+    findings: &Findings,
+    options: &Options,
+    work: &Postponed,
 ) -> Vec<String> {
+    let spelling = &graph.spelling;
+    let containers = postponed::open_containers(graph, findings, options, &work.held);
+    let held = &[&work.held[..], &work.awaiting_provider].concat();
+
     let around: BTreeSet<&str> = held.iter().flat_map(|at| prefixes(at.as_str())).collect();
     let others = containers.iter().filter(|c| !around.contains(path_of(c)));
     let mut names: BTreeSet<String> = others

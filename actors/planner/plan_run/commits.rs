@@ -1,17 +1,20 @@
 //! Compares a plan with the work of other commits, and with the saved plan of its job.
 
 use super::PlanRun;
+use super::others::Running;
+use crate::options::Goal;
+use crate::planner::gather::Work;
 use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Spelling};
-use pravo_plan::{Plan, cover};
+use pravo_plan::{Plan, Seen, cover};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The resources that a plan changes, and the commits that last changed them.
 #[derive(Default)]
-struct Work<'a> {
+struct Touched<'a> {
     nodes: Vec<&'a Address>,
     commits: BTreeSet<&'a str>,
 }
@@ -25,11 +28,10 @@ impl PlanRun<'_> {
         }
     }
 
-    /// Fails unless the plan is what a queue of the skipped commits would do.
-    pub(super) fn check_skipped(&self, plan: &mut Plan) -> Result<(), RunError> {
+    /// Fails unless the plan is what a queue of the skipped commits would do. Returns warnings.
+    pub(super) fn check_skipped(&self, plan: &Plan) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
         let warnings = graph.check_skipped(plan, self.context.trunk.as_ref())?;
-        plan.warnings.extend(warnings);
 
         // A job whose next plan may be refused must not supersede the jobs that it skips.
         if self
@@ -41,7 +43,7 @@ impl PlanRun<'_> {
         {
             return Err(others::refusal(older, &graph.spelling));
         }
-        Ok(())
+        Ok(warnings)
     }
 
     /// Fails if the plan does more than the saved plan of its job.
@@ -57,26 +59,75 @@ impl PlanRun<'_> {
         }
     }
 
-    /// Notes what the apply has to compare, and warns of changes to the work of other commits.
-    pub(super) fn note_commits(&self, plan: &mut Plan) {
-        let Some(rank) = self.context.rank() else {
-            return;
+    /// Returns what a plan has seen if it does not look at other jobs.
+    pub(super) fn seen_alone(&self) -> Seen {
+        let link = self
+            .context
+            .locker
+            .state()
+            .meta()
+            .and_then(|meta| meta.terraform.as_ref());
+        Seen {
+            imported_tfstate: link.map(|link| link.tfstate.clone().unwrap_or_default().sha256),
+            ..Seen::default()
+        }
+    }
+
+    /// Returns what the apply has to compare, and warnings of changes to the work of other commits.
+    pub(super) fn compare_with_commits(
+        &self,
+        work: &Work,
+        running: &Running,
+        is_whole: bool,
+    ) -> (Seen, Vec<String>) {
+        let alone = Seen {
+            is_whole,
+            is_selected: !is_whole && self.options.branch.is_none(),
+            ..self.seen_alone()
+        };
+        let Some(rank) = self
+            .context
+            .rank()
+            .filter(|_| self.options.goal != Goal::Drift)
+        else {
+            return (alone, Vec::new());
         };
 
-        plan.seen.newest = self.newest.clone();
-        plan.seen.is_settled = self.is_read_in_order && rank.is_marked(&self.newest);
+        let is_settled = self.is_read_in_order && rank.is_marked(&self.newest);
         let is_of_job = self.options.apply_follows || rank.trunk.is_unattended || rank.has_number();
         let may_compare = is_of_job && is_ranked(rank.holder);
-        if plan.seen.is_whole && (self.options.save || may_compare && !plan.seen.is_settled) {
+        let digest = (is_whole && (self.options.save || may_compare && !is_settled)).then(|| {
             let records = self.findings.records.sorted().map(|stored| &stored.value);
-            let digest = others::digest(plan, records, self.findings.outputs.as_ref());
-            plan.seen.digest = Some(digest);
-        }
+            others::digest(
+                &work.expected.expects,
+                records,
+                self.findings.outputs.as_ref(),
+            )
+        });
 
+        let (undone, warnings) = self.undone_work(rank, work);
+        let seen = Seen {
+            newest: self.newest.clone(),
+            digest,
+            is_settled,
+            has_older_applies: running.has_awaited,
+            harmless: running
+                .older
+                .iter()
+                .map(|apply| apply.txn.clone())
+                .collect(),
+            undone,
+            ..alone
+        };
+        (seen, warnings)
+    }
+
+    /// Returns a sentence on the newer work for which an apply is refused, and the warnings.
+    fn undone_work(&self, rank: Rank<'_>, own: &Work) -> (Option<String>, Vec<String>) {
         let spelling = &self.context.graph.spelling;
         let mut undone = None;
         let mut warnings = Vec::new();
-        for (relation, work) in self.work_of_others(rank, plan) {
+        for (relation, work) in self.work_of_others(rank, own) {
             match relation {
                 Relation::Newer => {
                     undone = Some(work.sentence("which is newer than this one", spelling))
@@ -94,20 +145,24 @@ impl PlanRun<'_> {
             }
         }
 
-        let renewal = others::renewal(&self.context.graph, plan);
-        if undone.is_none() && others::has_edits(plan, renewal.as_ref()) {
+        let graph = &self.context.graph;
+        let has_edits =
+            match others::renewal(graph, &graph.fingerprint, &own.changes, &own.planned_states) {
+                Some(renewal) => others::exceeds(&own.changes, &renewal),
+                None => own.has_changes(),
+            };
+        if undone.is_none() && has_edits {
             undone = rank.behind(&self.newest);
         }
-        if rank.refuses_older() {
-            plan.seen.undone = undone;
-        } else {
-            plan.warnings.extend(undone);
+
+        if !rank.refuses_older() {
+            warnings.splice(..0, undone.take());
         }
-        plan.warnings.extend(warnings);
+        (undone, warnings)
     }
 
-    fn work_of_others<'a>(&'a self, rank: Rank<'_>, plan: &Plan) -> BTreeMap<Relation, Work<'a>> {
-        let changes = plan.changes.iter().filter(|it| it.needs_consent());
+    fn work_of_others<'a>(&'a self, rank: Rank<'_>, own: &Work) -> BTreeMap<Relation, Touched<'a>> {
+        let changes = own.changes.iter().filter(|it| it.needs_consent());
         let branch = self.options.branch.as_ref();
         let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
         let nodes = changes.map(|it| &it.address).filter(|it| !is_proven(*it));
@@ -116,7 +171,7 @@ impl PlanRun<'_> {
         let stamped = Vec::from_iter(stamped);
         let relations = rank.relations(stamped.iter().map(|(_, commit)| *commit).collect());
 
-        let mut by_relation = BTreeMap::<Relation, Work<'_>>::new();
+        let mut by_relation = BTreeMap::<Relation, Touched<'_>>::new();
         for (node, commit) in stamped {
             let work = by_relation.entry(relations[commit]).or_default();
             work.nodes.push(node);
@@ -126,7 +181,7 @@ impl PlanRun<'_> {
     }
 }
 
-impl Work<'_> {
+impl Touched<'_> {
     fn sentence(&self, ending: &str, spelling: &Spelling) -> String {
         let nodes = spelling.few(self.nodes.iter().copied(), MOST_NAMED);
         let first = short_hash(self.commits.first().unwrap_or(&""));

@@ -2,6 +2,8 @@
 
 use super::PlanRun;
 use crate::node::plan::Entry;
+use crate::options::Goal;
+use crate::planner::gather::Work;
 use crate::planner::others::{self, MOST_NAMED};
 use crate::run::RunError;
 use crate::trunk::Rank;
@@ -14,6 +16,18 @@ use std::collections::BTreeSet;
 
 /// The maximum number of applies that get a warning of their own.
 const MOST_WARNINGS: usize = 3;
+
+/// The running applies that concern a plan.
+#[derive(Default)]
+pub(super) struct Running {
+    /// The number of nodes whose results they have not recorded yet.
+    pub(super) in_flight: usize,
+    /// True if there are older jobs, after which this job plans again.
+    pub(super) has_awaited: bool,
+    /// The older jobs, if this job can't plan again. They must have no edit left to apply.
+    pub(super) older: Vec<RunningApply>,
+    rest: Vec<RunningApply>,
+}
 
 impl PlanRun<'_> {
     /// Leaves out the resources that lack an object only because another apply is halfway through
@@ -102,30 +116,49 @@ impl PlanRun<'_> {
         }
     }
 
-    /// Makes an apply wait for those of older jobs, and warns of all others.
+    pub(super) fn running_beside(&self, work: &Work, is_whole: bool) -> Running {
+        if self.options.goal == Goal::Drift {
+            return Running::default();
+        }
+
+        let mut all = self.running.clone();
+        if !is_whole {
+            others::keep_selected(
+                &self.context.graph,
+                &work.expected.expects,
+                &work.postponed,
+                &mut all,
+            );
+        }
+        let in_flight = all.iter().flat_map(|apply| self.unfinished(apply)).count();
+
+        let rank = self.context.rank().filter(|_| self.options.apply_follows);
+        let splits = rank.is_some_and(|rank| rank.splits(self.options.lock_timeout));
+        let (older, rest) = match rank {
+            Some(rank) => rank.split_older(all),
+            None => (Vec::new(), all),
+        };
+        Running {
+            in_flight,
+            has_awaited: splits && !older.is_empty(),
+            older: if splits { Vec::new() } else { older },
+            rest,
+        }
+    }
+
+    /// Returns warnings of the applies that this job does not wait for.
     ///
     /// # Errors
     /// Fails if an older job is at work, and the apply of this plan could not plan again after it.
-    pub(super) async fn note_running_applies(&self, plan: &mut Plan) -> Result<(), RunError> {
-        let mut rest = others::concerning(&self.context.graph, plan, self.running.clone());
-        let unfinished = rest.iter().map(|it| self.unfinished(it).count());
-        plan.summary.in_flight = unfinished.sum();
-
-        if let Some(rank) = self.context.rank().filter(|_| self.options.apply_follows) {
-            let (older, newer) = rank.split_older(rest);
-            rest = newer;
-            if rank.splits(self.options.lock_timeout) {
-                plan.seen.has_older_applies = !older.is_empty();
-            } else {
-                self.refuse_beside(rank, &older).await?;
-                plan.seen.harmless = older.iter().map(|it| it.txn.clone()).collect();
-                rest.extend(older);
-            }
+    pub(super) async fn check_running(
+        &self,
+        running: Running,
+        plan: &Plan,
+    ) -> Result<Vec<String>, RunError> {
+        if let Some(rank) = self.context.rank() {
+            self.refuse_beside(rank, &running.older).await?;
         }
-
-        let warnings = self.warnings_of(&rest, plan);
-        plan.warnings.extend(warnings);
-        Ok(())
+        Ok(self.warnings_of(&[running.rest, running.older].concat(), plan))
     }
 
     /// Returns the nodes whose results an apply has not recorded yet.

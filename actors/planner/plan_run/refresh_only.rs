@@ -41,10 +41,16 @@ impl PlanRun<'_> {
             }
         }));
 
-        let mut plan = self.gather_plan(warnings).await?;
-        plan.summary.drifted = drift.len();
-        plan.drift = drift;
-        Ok(plan)
+        let deciding_values = self.deciding_values();
+        let work = self.gather_work(drift, warnings).await?;
+        Ok(work.into_plan(
+            self.context,
+            &self.findings,
+            &self.options,
+            deciding_values,
+            self.seen_alone(),
+            0,
+        ))
     }
 
     /// Returns an entry for each resource whose drift no earlier `-refresh-only` has accepted.

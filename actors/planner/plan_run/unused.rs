@@ -4,12 +4,12 @@ use super::PlanRun;
 use crate::evaluator::rounds::FindUnused;
 use crate::evaluator::state::NewAnswer;
 use crate::run::RunError;
-use pravo_plan::{Plan, ReadKind, Refresh};
+use pravo_plan::{Change, ReadKind, Refresh};
 use std::collections::BTreeMap;
 
 impl PlanRun<'_> {
     /// Marks the data sources whose answers differ only in what nothing uses.
-    pub(super) async fn mark_unused_answers(&self, plan: &mut Plan) -> Result<(), RunError> {
+    pub(super) async fn mark_unused_answers(&self, changes: &mut [Change]) -> Result<(), RunError> {
         let graph = &self.context.graph;
         let is_hidden = graph.conventions.hides_unused_answers;
         let may_be_applied = self.options.save || self.options.apply_follows;
@@ -18,8 +18,7 @@ impl PlanRun<'_> {
             return Ok(());
         }
 
-        let mut reads: BTreeMap<_, _> = plan
-            .changes
+        let mut reads: BTreeMap<_, _> = changes
             .iter_mut()
             .filter(|change| change.read == Some(ReadKind::Differs))
             .filter_map(|change| Some((graph.index(&change.address)?, change)))
@@ -41,7 +40,6 @@ impl PlanRun<'_> {
             if let Some(change) = reads.get_mut(&index) {
                 change.extras.unused = !is_recorded;
                 change.extras.hidden = is_hidden;
-                plan.summary.read -= usize::from(is_hidden);
             }
         }
         Ok(())

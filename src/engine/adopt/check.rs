@@ -89,7 +89,7 @@ pub(super) fn check(
     if !unexplained.is_empty() {
         return Err(unexplained_changes(unexplained));
     }
-    for (name, output) in &planned.as_document().plan().outputs {
+    for (name, output) in &planned.as_document().plan().outputs.changed {
         if let (Some(before), Some(after)) = (&output.before, &output.after)
             && before != after
             && after.is_wholly_known()

@@ -304,7 +304,7 @@ impl Applier<'_> {
             })
         });
         // A reader fails on a state that no apply has written, even if it has no outputs.
-        let lacks_state = !plan.output_facts.are_recorded && self.has_readers(index);
+        let lacks_state = !plan.outputs.facts.are_recorded && self.has_readers(index);
         needs_apply(plan)
             || preview.past.has_other_reads
             || has_changed_input
@@ -321,7 +321,9 @@ impl Applier<'_> {
     fn may_have_further_round(&self) -> bool {
         let mut plans = self.previews.all.iter().flat_map(|it| &it.report.plan);
         let has_open_parts = self.previews.options.sequence.is_some()
-            && plans.any(|it| !it.plan().open.is_empty() || !it.plan().summary.left.is_empty());
+            && plans.any(|it| {
+                !it.plan().postponed.open.is_empty() || !it.plan().summary.left.is_empty()
+            });
         let is_overtaken = (0..self.marks.len()).any(|it| self.is_overtaken(it));
         !self.is_last_round && (has_open_parts || is_overtaken)
     }
@@ -404,9 +406,9 @@ impl Progress {
     fn note(&mut self, document: &PlanDocument) {
         let plan = document.plan();
         self.changed_outputs
-            .extend(plan.outputs_to_write().map(|it| Published::name_of(it)));
-        self.held_outputs = plan.output_facts.held.keys().cloned().collect();
-        self.leaves_work = !plan.open.is_empty();
+            .extend(plan.outputs.to_write().map(|it| Published::name_of(it)));
+        self.held_outputs = plan.outputs.facts.held.keys().cloned().collect();
+        self.leaves_work = !plan.postponed.open.is_empty();
     }
 
     /// Adds the result of an attempt, and returns its error.

@@ -57,7 +57,7 @@ impl Objects {
             syntax: plan.header.syntax,
             ..Self::default()
         };
-        if !plan.open.is_empty() {
+        if !plan.postponed.open.is_empty() {
             objects.waiting_imports = run.call(|it| it.inspect(|root, _| root.import_ids()))?;
         }
 

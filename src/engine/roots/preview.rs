@@ -137,7 +137,7 @@ impl Roots {
 pub(super) fn needs_apply(preview: &Plan) -> bool {
     cover::has_work(preview)
         || !preview.writes_nothing()
-        || preview.outputs_to_write().next().is_some()
+        || preview.outputs.to_write().next().is_some()
 }
 
 fn check(options: &PlanOptions) -> Result<(), Error> {

@@ -24,7 +24,8 @@ impl Origins {
             .filter(|it| !it.removed)
             .map(|it| it.address.clone());
         let outputs = plan
-            .output_facts
+            .outputs
+            .facts
             .dependencies
             .keys()
             .filter_map(|it| Address::parse(it).ok());
@@ -62,8 +63,8 @@ impl Origins {
 
     /// Returns the outputs that the plan of the root in `dir` hands on.
     pub(super) fn next_outputs(&self, dir: &str, plan: &Plan) -> NextOutputs {
-        let facts = &plan.output_facts;
-        let changed = plan.outputs.iter().map(|(address, it)| {
+        let facts = &plan.outputs.facts;
+        let changed = plan.outputs.changed.iter().map(|(address, it)| {
             (
                 address,
                 it.after.clone().map_or(Next::Removed, Next::Planned),
@@ -71,11 +72,13 @@ impl Origins {
             )
         });
         let hidden = plan
-            .marked_outputs
+            .outputs
+            .marked
             .iter()
             .map(|address| (address, Next::Hidden, true));
         let typed = plan
-            .typed_outputs
+            .outputs
+            .typed
             .iter()
             .map(|address| (address, Next::Typed, false));
         let held = facts

@@ -281,8 +281,8 @@ impl RootReport {
         let mut parts = Vec::from_iter(self.counts());
         if let Some(document) = &self.plan {
             let plan = document.plan();
-            if parts.is_empty() && !plan.outputs.is_empty() {
-                parts.push(counted(plan.outputs.len(), "output"));
+            if parts.is_empty() && !plan.outputs.changed.is_empty() {
+                parts.push(counted(plan.outputs.changed.len(), "output"));
             }
             if !plan.summary.left.is_empty() {
                 parts.push("more is known after an apply".to_owned());

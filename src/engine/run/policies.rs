@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::document::{Verdict, text_of};
 use crate::error::Error;
 use crate::validate::rule_warnings;
-use pravo_actors::{ApplyOptions, PolicyChecker, Session, codes};
+use pravo_actors::{ApplyOptions, PolicyChecker, Session, Trial, codes};
 use pravo_model::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
 use pravo_model::{Address, Diagnostic, Event};
 use pravo_plan::{Change, Plan};
@@ -160,7 +160,7 @@ impl Run {
         let mut recorded = Policies::new();
         if !plan.is_destroy() && (plan.seen.is_whole || self.session().branch().is_some()) {
             recorded = self.recorded_policies()?;
-            self.add_policy_changes(&mut plan, &recorded)?;
+            plan = self.with_policy_changes(plan, &recorded)?;
         }
 
         self.name_authors_of_removed_work(&mut plan, &recorded)?;
@@ -180,11 +180,10 @@ impl Run {
             return self.call(Session::plan);
         }
 
-        let plan = self.call(Session::trial_plan)?;
-        if !plan.is_trial {
-            // Nothing was moved or imported after all.
-            return Ok(plan);
-        }
+        let plan = match self.call(Session::trial_plan)? {
+            Trial::Final(plan) => return Ok(plan),
+            Trial::Unwritten(plan) => plan,
+        };
 
         let rules = self.rules_for(&plan, &recorded, given);
         let checker = self.session().policy_checker(&plan, &[], rules);
@@ -197,28 +196,28 @@ impl Run {
         Ok(plan)
     }
 
-    fn add_policy_changes(&self, plan: &mut Plan, recorded: &Policies) -> Result<(), Error> {
+    fn with_policy_changes(&self, mut plan: Plan, recorded: &Policies) -> Result<Plan, Error> {
         // A policy that seems removed may be in a part of the specification that is not decided
         // yet.
         let is_undecided = |address: &Address| {
-            plan.undecided
+            plan.postponed
+                .undecided
                 .iter()
                 .any(|path| path.is_empty() || address.is_in(path))
         };
 
-        plan.policies = PolicyChange::between(recorded, self.session().rules());
-        plan.policies
-            .retain(|change| change.after.is_some() || !is_undecided(&change.addr));
+        let mut policies = PolicyChange::between(recorded, self.session().rules());
+        policies.retain(|change| change.after.is_some() || !is_undecided(&change.addr));
         if let Some(branch) = self.session().branch() {
-            branch.select_policies(&mut plan.policies)?;
+            branch.select_policies(&mut policies)?;
         }
 
-        for change in &plan.policies {
+        for change in &policies {
             if let Some(rule) = &change.after {
                 plan.warnings.extend(rule_warnings(&change.addr, rule));
             }
         }
-        Ok(())
+        Ok(Plan { policies, ..plan })
     }
 
     /// Looks up who made the resources and policies that the plan removes.

@@ -132,7 +132,7 @@ impl Source for FileSource {
         })?;
 
         if saved.remaining() == 0 && !is_whole {
-            let what = match (saved.plan.outputs.len(), saved.plan.policies.len()) {
+            let what = match (saved.plan.outputs.changed.len(), saved.plan.policies.len()) {
                 (0, 0) => return Ok(0),
                 (0, _) => "the policies",
                 _ => "the outputs that read several parts",

@@ -86,7 +86,7 @@ impl AtRisk {
         let destroys = plan.changes.iter().any(Change::destroys);
 
         let mut at_risk = Self::default();
-        for (address, output) in &plan.outputs {
+        for (address, output) in &plan.outputs.changed {
             if output.after.is_none() {
                 at_risk.removed.push(Published::name_of(address));
             } else if destroys && output.before.is_some() && output.before != output.after {

@@ -127,7 +127,7 @@ fn changes(plan: &Plan) -> BTreeMap<String, AuthoredChange> {
             );
         }
     }
-    for (name, change) in &plan.outputs {
+    for (name, change) in &plan.outputs.changed {
         add(format!("output {name}"), json!(change), BTreeSet::new());
     }
     for change in &plan.policies {

@@ -132,7 +132,7 @@ fn summary(plan: &Plan, digest: String, holder: &Holder, now: Time, ttl: Duratio
         },
         changes: changes.collect(),
         reads: plan.reads.clone(),
-        outputs: plan.outputs.keys().cloned().collect(),
+        outputs: plan.outputs.changed.keys().cloned().collect(),
         policies: plan.policies.clone(),
         key: None,
         signature: None,

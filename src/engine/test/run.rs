@@ -161,8 +161,10 @@ impl Attempt<'_> {
                 .script
                 .review(self.index, run, &plan, &mut self.verdict);
         if !step.applies || !is_allowed {
-            self.result
-                .add(Status::Pass, plan.open.iter().map(Diagnostic::warning));
+            self.result.add(
+                Status::Pass,
+                plan.postponed.open.iter().map(Diagnostic::warning),
+            );
             return Ok(true);
         }
 
@@ -173,7 +175,7 @@ impl Attempt<'_> {
 
         // A loop outside of the targets stays undecided.
         let is_partial = !step.options.targets.is_empty();
-        let has_open_parts = !plan.open.is_empty() && (plan.has_changes() || !is_partial);
+        let has_open_parts = !plan.postponed.open.is_empty() && (plan.has_changes() || !is_partial);
         let applied = run.apply(ApplyOptions::default(), plan)?;
         match applied.error {
             Some(error) => Err(error.into()),

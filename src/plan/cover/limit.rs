@@ -33,8 +33,8 @@ pub fn excess(saved: &Saved, plan: &Plan) -> Vec<String> {
         }
     }
 
-    for (name, output) in &plan.outputs {
-        let shown = saved.plan.outputs.get(name);
+    for (name, output) in &plan.outputs.changed {
+        let shown = saved.plan.outputs.changed.get(name);
         if !shown.is_some_and(|it| keeps_all_known(it.after.as_ref(), output.after.as_ref())) {
             reasons.push(format!(
                 "it changes the output {name} in a way that was not shown"

@@ -54,11 +54,16 @@ impl Notation for Cue {
 
     fn push_outputs(&self, out: &mut String, plan: &Plan) {
         // The values line up behind the longest name, its colon and a space.
-        let longest = plan.outputs.keys().map(|name| name.chars().count()).max();
+        let longest = plan
+            .outputs
+            .changed
+            .keys()
+            .map(|name| name.chars().count())
+            .max();
         let width = longest.unwrap_or(0) + 2;
 
         let mut differ = self.differ(BTreeSet::new());
-        for (name, change) in &plan.outputs {
+        for (name, change) in &plan.outputs.changed {
             let head = format!("{:<width$}", format!("{name}:"));
             let pair = Pair {
                 before: change.before.as_ref(),

@@ -30,10 +30,10 @@ pub(super) fn of(plan: &Plan, surroundings: &Surroundings, redact: bool) -> Outp
     let recorded = &surroundings.outputs.0;
     let mut outputs = Outputs::default();
 
-    for name in BTreeSet::from_iter(recorded.keys().chain(plan.outputs.keys())) {
+    for name in BTreeSet::from_iter(recorded.keys().chain(plan.outputs.changed.keys())) {
         let label = plan.header.syntax.output_name(name);
 
-        let planned = plan.outputs.get(name);
+        let planned = plan.outputs.changed.get(name);
         let is_sensitive = planned.map_or_else(|| recorded[name].sensitive, |it| it.sensitive);
         let unchanged = recorded.get(name).and_then(|it| from_plain(&it.value).ok());
         let before = planned.map_or(&unchanged, |it| &it.before).as_ref();

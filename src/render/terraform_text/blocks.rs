@@ -85,12 +85,17 @@ impl BlockDiff {
 /// Returns the lines of the outputs that a plan changes.
 pub(crate) fn outputs(plan: &Plan, style: Style) -> Vec<Line> {
     let syntax = plan.header.syntax;
-    let labels = Vec::from_iter(plan.outputs.keys().map(|name| syntax.output_name(name)));
+    let labels = Vec::from_iter(
+        plan.outputs
+            .changed
+            .keys()
+            .map(|name| syntax.output_name(name)),
+    );
     let longest = labels.iter().map(|it| it.chars().count()).max();
     let width = longest.unwrap_or(0);
 
     let mut differ = style.differ(BTreeSet::new());
-    for (change, label) in plan.outputs.values().zip(&labels) {
+    for (change, label) in plan.outputs.changed.values().zip(&labels) {
         let pair = Pair {
             before: change.before.as_ref(),
             after: change.after.as_ref(),

@@ -82,7 +82,7 @@ pub fn plan(saved: &Saved, style: Style) -> String {
     }
     push_outputs(&mut out, plan, style);
 
-    if actions.is_empty() && plan.drift.is_empty() && plan.outputs.is_empty() {
+    if actions.is_empty() && plan.drift.is_empty() && plan.outputs.changed.is_empty() {
         out += &no_changes(plan);
     } else {
         if actions.is_empty() && plan.drift.is_empty() {
@@ -319,7 +319,7 @@ fn push_block(out: &mut String, block: &BlockDiff, glyph: &str, style: Style) {
 }
 
 fn push_outputs(out: &mut String, plan: &Plan, style: Style) {
-    if !plan.outputs.is_empty() {
+    if !plan.outputs.changed.is_empty() {
         *out += "\nChanges to Outputs:\n";
         Signs::Indented.push_lines(out, &blocks::outputs(plan, style), style.paint);
     }

@@ -69,7 +69,7 @@ pub(super) fn describe(
     let mut root = evaluate(context, state)?;
     require_same_text(root.as_ref(), plan)?;
 
-    let planned = plan.outputs.iter().filter_map(|(name, change)| {
+    let planned = plan.outputs.changed.iter().filter_map(|(name, change)| {
         let value = json::to_plain(change.after.as_ref()?).ok()?;
         Some((name.clone(), Output::new(value, change.sensitive).ok()?))
     });

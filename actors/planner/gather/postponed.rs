@@ -1,18 +1,60 @@
-//! Finds the resources whose provider is configured from values that only the apply will know.
-//!
-//! Such a resource can't be read, and its object may go with what the provider is configured from,
-//! as a namespace goes with its cluster. So it is never counted as unchanged.
+//! Finds the work that a plan leaves to a later plan.
 
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
+use crate::graph::{ResourceGraph, open};
+use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
+use pravo_plan::Postponed;
+use pravo_spec::OpenContainer;
 use std::collections::BTreeSet;
 
-/// Returns such resources, sorted, if they have a record and the plan does not change them.
 pub(super) async fn find(
+    context: &RunContext,
+    findings: &Findings,
+    options: &Options,
+    held_outputs: Vec<Address>,
+) -> Result<Postponed, RunError> {
+    let graph = &context.graph;
+    let held_nodes = findings.held.difference(&findings.left_out).cloned();
+    let held: Vec<Address> = held_nodes.chain(held_outputs).collect();
+    let containers = open_containers(graph, findings, options, &held);
+
+    Ok(Postponed {
+        open: containers
+            .iter()
+            .map(|container| open::describe(container, &graph.spelling))
+            .collect(),
+        undecided: graph.open.paths(),
+        held,
+        awaiting_provider: match options.goal {
+            Goal::Match => awaiting_provider(context, findings).await?,
+            _ => Vec::new(),
+        },
+        left_out: findings.left_out.iter().cloned().collect(),
+    })
+}
+
+/// Returns the undecided parts that may have work for the next plan.
+pub(super) fn open_containers<'a>(
+    graph: &'a ResourceGraph,
+    findings: &Findings,
+    options: &Options,
+    held: &[Address],
+) -> Vec<&'a OpenContainer> {
+    if options.destroys() {
+        return Vec::new();
+    }
+    graph.open.with_work(&findings.left_out, held)
+}
+
+/// Returns the unchanged resources whose provider is configured from values that only the apply
+/// will know, sorted. Such a resource can't be read, and its object may go with what the provider
+/// is configured from, as a namespace goes with its cluster.
+async fn awaiting_provider(
     context: &RunContext,
     findings: &Findings,
 ) -> Result<Vec<Address>, RunError> {
