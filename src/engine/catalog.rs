@@ -87,7 +87,7 @@ impl Project {
         let context = &Context::begin(self);
         Ok(SchemaLookup {
             found: look_up(context, text, category)?,
-            syntax: context.kind.syntax(),
+            syntax: context.syntax,
         })
     }
 }
@@ -125,7 +125,7 @@ fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<
     if providers.is_empty() && modules.is_empty() && text != REMOTE_STATE {
         return Err(Error::failed(format!(
             "this root has no provider schemas; {} a provider and run {}",
-            context.kind.syntax().verb_for_providers(),
+            context.syntax.verb_for_providers(),
             context.command("init")
         )));
     }
@@ -184,8 +184,8 @@ fn look_up(context: &Context, text: &str, category: Option<Category>) -> Result<
                  searched, and {} adds those that the {} {}s",
                 context.command("schema"),
                 context.command("init"),
-                context.kind.syntax().noun(),
-                context.kind.syntax().verb_for_providers()
+                context.syntax.noun(),
+                context.syntax.verb_for_providers()
             )));
         }
         return Ok(Found::Matches(matches.into_iter().map(|it| it.0).collect()));

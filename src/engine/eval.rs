@@ -3,13 +3,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
-use crate::schemas::Schemas;
-use pravo_actors::{Secrets, marked_paths};
-use pravo_model::{Address, Data, Record, Schema};
-use pravo_spec::{NodeDecl, Showing, Specification};
-use pravo_store::State;
-use std::collections::HashMap;
-use std::sync::Arc;
+use crate::schemas::fill;
+use pravo_spec::{Showing, Specification};
 
 /// The options of [`Project::eval`]. Start from the default and set the fields that you need.
 #[derive(Clone, Debug, Default)]
@@ -48,7 +43,7 @@ impl Project {
         if !expressions.is_empty() {
             specification.keep_states();
         }
-        let state = context.open(&specification.settings().state)?;
+        let state = context.storage.open(&specification.settings().state)?;
         let (mut specification, secrets) = fill(context, specification, &state)?;
         let showing = Showing {
             all: options.all,
@@ -57,62 +52,4 @@ impl Project {
         let texts = specification.show(expressions, showing);
         Ok(texts.map_err(|errors| secrets.mask_errors(errors))?)
     }
-}
-
-/// Fills the recorded values and their schemas into the specification. Returns the recorded
-/// secrets, for masking errors.
-pub(crate) fn fill(
-    context: &Context,
-    specification: Specification,
-    state: &State,
-) -> Result<(Specification, Secrets), Error> {
-    let records = context.wait(state.records())?;
-    let mut schemas = Schemas::new(context);
-    let declared = specification.nodes().iter();
-    let declared: HashMap<Address, Arc<NodeDecl>> = declared
-        .map(|node| (node.address.clone(), node.clone()))
-        .collect();
-    let mut secrets = Secrets::default();
-    let mut marks = HashMap::new();
-    let filled = specification.fill_all(&mut |address| {
-        let record = &records.get(address)?.value;
-        let schema = schemas.of(
-            &record.origin.provider,
-            record.mode,
-            &record.origin.type_name,
-        )?;
-        let data = recorded(record, declared.get(address).map(Arc::as_ref), schema)?;
-        secrets.take(&schema.block, &data);
-        secrets.take_recorded(record, &data);
-        let marked = marked_paths(&schema.block, record, &data);
-        marks.insert(address.clone(), marked);
-        Some((schema.clone(), data))
-    });
-    let mut filled = filled.map_err(|errors| secrets.mask_errors(errors))?;
-    for node in filled.nodes().to_vec() {
-        if let Some(schema) = schemas.of(
-            &node.resource_type.source,
-            node.mode,
-            &node.resource_type.type_name,
-        ) {
-            filled.know(&node.address, schema);
-        }
-    }
-    for (address, paths) in marks {
-        filled.mark(&address, paths);
-    }
-    Ok((filled, secrets))
-}
-
-/// Returns the recorded attributes, or `None` if the record has another type or schema version.
-pub(crate) fn recorded(record: &Record, node: Option<&NodeDecl>, schema: &Schema) -> Option<Data> {
-    let is_its = |node: &NodeDecl| {
-        record.origin.type_name == node.resource_type.type_name
-            && record.mode == node.mode
-            && record.origin.provider == node.resource_type.source
-    };
-    if !node.is_none_or(is_its) || record.schema_version != schema.version {
-        return None;
-    }
-    record.attributes.data(&schema.block.implied_type()).ok()
 }

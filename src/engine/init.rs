@@ -2,20 +2,17 @@
 
 mod buckets;
 
-use crate::context::Context;
-use crate::error::Error;
-use crate::project::Project;
-use crate::providers::installer_for;
+use crate::invocation::plugins;
+use crate::storage::Storage;
 use buckets::ModuleBuckets;
 use pravo_actors::FoundProvider;
 use pravo_install::{Options, Taken};
 use pravo_model::Event;
 use pravo_model::meta::Dialect;
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The options of [`Project::init`]. Start from the default and set the fields that you need.
+/// The options of [`Project::init`](crate::Project::init). Start from the default and set the fields that you need.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct InitOptions {
@@ -37,7 +34,7 @@ pub struct InitOptions {
     pub test_directory: Option<String>,
 }
 
-/// Tells [`Project::init`] how to handle a Terraform folder whose backend has changed.
+/// Tells [`Project::init`](crate::Project::init) how to handle a Terraform folder whose backend has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BackendChange {
@@ -74,7 +71,7 @@ impl InstalledProvider {
     }
 }
 
-/// The result of [`Project::init_with_report`]. It serialises as `pravo init --json`.
+/// The result of [`Project::init_with_report`](crate::Project::init_with_report). It serialises as `pravo init --json`.
 #[derive(Clone, Debug, serde::Serialize)]
 #[non_exhaustive]
 pub struct InitReport {
@@ -95,41 +92,21 @@ pub struct InitReport {
     pub dialect: Option<Dialect>,
 }
 
-impl Project {
-    /// Installs the providers and modules and writes their CUE packages, as `pravo init` does.
-    /// Errors of the specification are only warnings here.
-    ///
-    /// # Errors
-    /// Fails if a provider can't be installed or a file can't be written.
-    pub fn init(&self, options: &InitOptions) -> Result<(), Error> {
-        self.init_with_report(options).map(drop)
-    }
-
-    /// Like [`Project::init`], and says what was done.
-    ///
-    /// # Errors
-    /// Fails if a provider can't be installed or a file can't be written.
-    pub fn init_with_report(&self, arguments: &InitOptions) -> Result<InitReport, Error> {
-        let context = &Context::begin(self);
-        context.kind.init(context, arguments)
-    }
-}
-
-pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {
+pub(crate) fn emit(storage: &Storage, event: pravo_install::Event<'_>) {
     match event {
-        pravo_install::Event::Warning(text) => context.warn(text),
+        pravo_install::Event::Warning(text) => storage.warn(text),
         pravo_install::Event::Module {
             source,
             version,
             done,
             total,
-        } => context.emit(&Event::Downloading {
+        } => storage.emit(&Event::Downloading {
             source: source.to_owned(),
             version: version.to_owned(),
             done,
             total,
         }),
-        pravo_install::Event::Waiting { why, pause } => context.emit(&Event::Retrying {
+        pravo_install::Event::Waiting { why, pause } => storage.emit(&Event::Retrying {
             reason: why.to_owned(),
             pause,
         }),
@@ -138,7 +115,7 @@ pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {
             version,
             done,
             total,
-        } => context.emit(&Event::Downloading {
+        } => storage.emit(&Event::Downloading {
             source: source.to_string(),
             version: version.to_string(),
             done,
@@ -147,14 +124,14 @@ pub(crate) fn emit(context: &Context, event: pravo_install::Event<'_>) {
     }
 }
 
-pub(crate) fn options(context: &Context, arguments: &InitOptions) -> Options {
-    let plugins = installer_for(context, BTreeMap::new()).options;
-    let mut options = Options::new(plugins, context.platform.public_variables());
-    options.cache = context.platform.path("TF_PLUGIN_CACHE_DIR");
-    options.buckets = Some(Arc::new(ModuleBuckets(context.clone())));
+pub(crate) fn options(storage: &Storage, arguments: &InitOptions) -> Options {
+    let plugins = plugins::places(storage);
+    let mut options = Options::new(plugins, storage.platform.public_variables());
+    options.cache = storage.platform.path("TF_PLUGIN_CACHE_DIR");
+    options.buckets = Some(Arc::new(ModuleBuckets(storage.clone())));
     options.upgrade = arguments.upgrade;
     options.is_lock_readonly = arguments.is_lock_file_readonly;
-    options.offline = context.platform.variable("PRAVO_OFFLINE").is_some();
+    options.offline = storage.platform.variable("PRAVO_OFFLINE").is_some();
     options
 }
 

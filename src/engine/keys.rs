@@ -50,7 +50,7 @@ impl Keys {
     /// # Errors
     /// Fails if there is none.
     pub fn identity(&self) -> Result<Member, Error> {
-        Ok(Context::begin(&self.project).identity()?.member())
+        Ok(Context::begin(&self.project).storage.identity()?.member())
     }
 
     /// Creates an identity. Returns its public part and the path of its file.
@@ -59,7 +59,9 @@ impl Keys {
     /// Fails if there is one already.
     pub fn new_identity(&self, name: Option<String>) -> Result<(Member, PathBuf), Error> {
         let identity = Identity::generate(&name.unwrap_or_else(|| self.project.platform.user()))?;
-        let path = Context::begin(&self.project).save_identity(&identity)?;
+        let path = Context::begin(&self.project)
+            .storage
+            .save_identity(&identity)?;
         Ok((identity.member(), path))
     }
 
@@ -78,8 +80,8 @@ impl Keys {
             )));
         }
         let (access, stored) = (
-            context.access(&location)?,
-            context.open_as_stored(&location)?,
+            context.storage.access(&location)?,
+            context.storage.open_as_stored(&location)?,
         );
         if work == Work::Init && link(&stored).is_some_and(|it| it.published.is_some()) {
             context.warn(
@@ -156,17 +158,17 @@ impl Protection {
         }
         let mut stored = self.stored.clone();
         if work != Work::Init {
-            stored = Context::existing(stored)?;
+            stored = crate::storage::Storage::existing(stored)?;
         } else if !stored.is_sealed() {
-            context.forget_seen(location);
+            context.storage.forget_seen(location);
         }
-        let locker = context.writer_for_protect(stored)?;
+        let locker = context.storage.writer_for_protect(stored)?;
         let outcome = context.wait(protect::run(&locker, &self.access, work))?;
         refuse_unfinished(&outcome, &context.spelling())?;
         if work == Work::Off {
-            context.forget_seen(location);
+            context.storage.forget_seen(location);
         }
-        let state = context.open(location)?;
+        let state = context.storage.open(location)?;
         log(context, &state, &self.description)?;
         let exposed = if outcome.removed.is_empty() {
             Vec::new()
@@ -203,7 +205,7 @@ fn refuse_unfinished(
 
 fn log(context: &Context, state: &State, summary: &str) -> Result<(), Error> {
     let (locker, id, now) = (
-        context.writer_for_protect(state.clone())?,
+        context.storage.writer_for_protect(state.clone())?,
         TransactionId::make(context.clock().as_ref()),
         context.now(),
     );

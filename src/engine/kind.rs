@@ -9,113 +9,24 @@ pub(crate) mod folder;
 pub(crate) use pravo_spec::terraform::Variables;
 
 use crate::context::Context;
+use crate::context::{ContextGuard, RootKind};
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
+use crate::invocation::Invocation;
+use crate::platform::git::Snapshot;
+use crate::project::Project;
+use crate::storage::Storage;
 use folder::Folder;
-use pravo_model::{Address, Diagnostic, Record, StateLocation, Syntax};
+use pravo_model::Data;
+use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
-use pravo_render::terraform_json::Surroundings;
 use pravo_seal::Sealed;
-use pravo_spec::{
-    CachedConfig, Declarations, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch,
-};
+use pravo_spec::{Declarations, Language, Settings};
 use pravo_store::State;
-use std::path::{Path, PathBuf};
+use pravo_terraform::Inputs;
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// The steps of an operation that depend on the kind of root.
-pub(crate) trait RootKind: Sync {
-    /// Returns the language of the root, for the words of messages.
-    fn syntax(&self) -> Syntax;
-
-    /// Returns the git pathspecs of the files whose edits make a checkout dirty.
-    fn tracked_files(&self) -> &'static [&'static str];
-
-    /// Returns the directory in which `init` keeps the schemas of providers.
-    fn schema_directory(&self, root: &Path) -> PathBuf;
-
-    /// Returns the `-refresh` that the command line uses unless it is given one.
-    fn default_refresh(&self, _context: &Context) -> Refresh {
-        Refresh::default()
-    }
-
-    /// Installs the providers and modules of the root.
-    fn init(&self, context: &Context, options: &InitOptions) -> Result<InitReport, Error>;
-
-    /// Returns the options for loading the root.
-    fn load_options(&self, context: &Context, variables: Variables) -> Result<LoadOptions, Error>;
-
-    /// Loads the whole root for a plan.
-    fn load(&self, context: &Context) -> Result<CachedConfig, Error>;
-
-    /// Loads the settings, even if the rest of the root is wrong. Also returns the error of that
-    /// rest, if it was evaluated.
-    fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error>;
-
-    /// Reads the facts that tell a root from a module. Nothing has to be installed.
-    fn sketch(&self, context: &Context) -> Result<Sketch, Error>;
-
-    /// Loads the settings of a root whose upstream roots may never have been applied.
-    fn early_settings(&self, context: &Context) -> Result<Settings, Error> {
-        context.settings()
-    }
-
-    /// Returns the likely location of the state of a root whose settings do not load.
-    fn likely_state(&self, _context: &Context) -> StateLocation {
-        Settings::default().state
-    }
-
-    /// Finds the reads of other roots, without opening any state. With an error, there may be more.
-    fn remote_reads(&self, context: &Context) -> (Vec<RemoteRead>, Option<Error>);
-
-    /// Returns a warning for each version of the language that the root asks for in vain.
-    fn version_warnings(&self, _root: &mut dyn Language) -> Vec<Diagnostic> {
-        Vec::new()
-    }
-
-    /// Checks the configurations before a first plan creates a state.
-    fn check_in_advance(&self, _context: &Context, _root: &mut dyn Language) -> Result<(), Error> {
-        Ok(())
-    }
-
-    /// Returns the resources and data sources, for a command that makes no plan.
-    fn declared_nodes(&self, context: &Context) -> Result<Vec<Arc<NodeDecl>>, Error>;
-
-    /// Returns the addresses of the records that the arguments of `state rm` stand for.
-    fn records_in(&self, _context: &Context, _state: &State, paths: &[Address]) -> Vec<Address> {
-        paths.to_vec()
-    }
-
-    /// Returns the address that `state mv` gives a record in or below `from`. `to` is its address
-    /// with that prefix replaced.
-    fn moved_address(
-        &self,
-        _record: &Record,
-        _from: &Address,
-        to: Address,
-    ) -> Result<Address, Error> {
-        Ok(to)
-    }
-
-    /// Adds what Terraform's JSON of a plan says about the text of the root.
-    fn describe(
-        &self,
-        context: &Context,
-        plan: &Plan,
-        state: &State,
-        found: &mut Surroundings,
-        redact: bool,
-    ) -> Result<(), Error>;
-}
-
-/// Returns the kind of a root.
-pub(crate) fn of(is_terraform: bool) -> &'static dyn RootKind {
-    if is_terraform {
-        &folder::TerraformFolder
-    } else {
-        &cue::Cue
-    }
-}
+use std::sync::Weak;
 
 /// The use that an operation makes of the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,21 +49,84 @@ pub(crate) struct Opened {
     pub(crate) is_temporary: bool,
 }
 
+impl Project {
+    /// Installs the providers and modules and writes their CUE packages, as `pravo init` does.
+    /// Errors of the specification are only warnings here.
+    ///
+    /// # Errors
+    /// Fails if a provider can't be installed or a file can't be written.
+    pub fn init(&self, options: &InitOptions) -> Result<(), Error> {
+        self.init_with_report(options).map(drop)
+    }
+
+    /// Like [`Project::init`], and says what was done.
+    ///
+    /// # Errors
+    /// Fails if a provider can't be installed or a file can't be written.
+    pub fn init_with_report(&self, arguments: &InitOptions) -> Result<InitReport, Error> {
+        let context = &Context::begin(self);
+        context.kind.init(context, arguments)
+    }
+
+    /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
+    /// folder that sets no refresh age, that reads every resource.
+    pub fn default_refresh(&self) -> Refresh {
+        let context = Context::begin(self);
+        context.kind.default_refresh(&context)
+    }
+
+    /// Returns true if the root is a Terraform folder that keeps Terraform's state file current.
+    #[doc(hidden)]
+    pub fn publishes_tfstate(&self) -> bool {
+        Context::begin(self)
+            .folder()
+            .is_some_and(|it| it.asks_to_publish())
+    }
+
+    /// Fails if a flag would write an encrypted state into a clear file.
+    ///
+    /// # Errors
+    /// Also fails if the folder can't be read.
+    #[doc(hidden)]
+    pub fn refuse_clear_copy(&self, flag: &str) -> Result<(), Error> {
+        Context::begin(self)
+            .folder()
+            .map_or(Ok(()), |it| it.refuse_clear_copy(flag))
+    }
+}
+
 impl Context {
-    /// Returns true if the root is a Terraform folder. It is for the commands that exist for only
-    /// one kind.
-    pub(crate) fn is_folder(&self) -> bool {
-        self.kind.syntax() == Syntax::Terraform
+    /// Begins an operation. It lasts until the guard is dropped.
+    pub(crate) fn begin(project: &Project) -> ContextGuard {
+        Self::begin_job(project, None)
+    }
+
+    /// Like [`Context::begin`], for a job that may have a number.
+    pub(crate) fn begin_job(project: &Project, sequence: Option<u64>) -> ContextGuard {
+        let invocation = Invocation::new(project, sequence);
+        let kind: &dyn RootKind = if invocation.is_folder() {
+            &folder::TerraformFolder
+        } else {
+            &cue::Cue
+        };
+        ContextGuard::new(project, Storage::new(invocation), kind)
+    }
+
+    /// Returns this context for reading the specification of another commit.
+    pub(crate) fn for_snapshot(&self, snapshot: Arc<Snapshot>) -> Self {
+        if let Some(folder) = self.folder() {
+            folder.find_default_dialect();
+        }
+
+        let mut context = self.clone();
+        context.storage.invocation.snapshot = Some(snapshot);
+        context.early_plugins = Weak::new();
+        context
     }
 
     /// Returns the root as a Terraform folder, or `None` if it is in CUE.
     pub(crate) fn folder(&self) -> Option<Folder<'_>> {
         self.is_folder().then(|| Folder::of(self))
-    }
-
-    /// Returns the directory in which `init` keeps the schemas of providers.
-    pub(crate) fn schema_directory(&self) -> PathBuf {
-        self.kind.schema_directory(&self.root)
     }
 
     /// Opens the state of the root. A root with a backend may take over Terraform's state first.
@@ -162,7 +136,7 @@ impl Context {
         access: Access,
         declared: Option<&Declarations>,
     ) -> Result<Opened, Error> {
-        let (state, seal) = self.open_with_seal(&settings.state)?;
+        let (state, seal) = self.storage.open_with_seal(&settings.state)?;
         let stored = Opened {
             state,
             seal,
@@ -182,4 +156,24 @@ impl Context {
             None => cue::refuse_other_language(self, stored, access),
         }
     }
+}
+
+fn to_save(inputs: Inputs, variables: BTreeMap<String, Data>) -> TerraformInputs {
+    TerraformInputs {
+        variables,
+        workspace: inputs.workspace,
+        time: inputs.plan_time,
+        dialect: inputs.dialect,
+    }
+}
+
+/// Fails if the files of a root have changed since a plan was made.
+pub(crate) fn require_same_text(root: &dyn Language, plan: &Plan) -> Result<(), Error> {
+    if root.declarations().fingerprint() != plan.header.fingerprint {
+        let noun = plan.header.syntax.noun();
+        return Err(Error::stale(format!(
+            "the {noun} has changed since the plan was made"
+        )));
+    }
+    Ok(())
 }

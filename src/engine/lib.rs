@@ -6,6 +6,7 @@
 
 mod adopt;
 mod applied;
+mod backend;
 mod cancel;
 mod catalog;
 mod console;
@@ -16,8 +17,10 @@ mod error;
 mod eval;
 mod import;
 mod init;
+mod invocation;
 pub mod keys;
 mod kind;
+mod other_roots;
 mod parallel;
 mod plan;
 mod plan_file;
@@ -31,6 +34,7 @@ mod saved;
 mod schemas;
 mod search;
 pub mod state;
+mod storage;
 pub mod stored;
 mod surroundings;
 pub mod test;

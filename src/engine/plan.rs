@@ -114,7 +114,7 @@ impl Planned {
 
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
         let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
-            let mut session = options.for_session(time_left, context.wants_seal());
+            let mut session = options.for_session(time_left, context.storage.wants_seal());
             session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);
             session.limit.clone_from(&earlier.limit);

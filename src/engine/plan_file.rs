@@ -75,7 +75,7 @@ impl PlanFile {
             }
             _ => format!("cannot be read: {error}"),
         });
-        let saved = match bytes.map(|bytes| context.unsealed(bytes)) {
+        let saved = match bytes.map(|bytes| context.storage.unsealed(bytes)) {
             Ok(clear) => Saved::parse(&clear.map_err(|problem| format!("{self} {problem}"))?),
             Err(problem) => Err(problem),
         };

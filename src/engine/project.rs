@@ -6,17 +6,15 @@
 //! A project holds nothing that it has read, and no lock or process. That is why it never goes out
 //! of date, and why threads can share it.
 //!
-//! Read next: `context.rs` holds what a single operation opens.
+//! Read next: `invocation.rs`, `storage.rs` and `context.rs` are the stages of an operation.
 
 mod options;
 
 pub use options::{Listener, ProjectOptions};
 
-use crate::context::{Context, OtherRoots};
 use crate::error::Error;
+use crate::other_roots::OtherRoots;
 use crate::platform::{self, Platform};
-use pravo_model::Spelling;
-use pravo_plan::Refresh;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -73,18 +71,6 @@ impl Project {
         project
     }
 
-    /// Quotes a command that a message suggests, with the flags that reach this project.
-    #[doc(hidden)]
-    pub fn quote_command(&self, arguments: &str) -> String {
-        Context::begin(self).command(arguments)
-    }
-
-    /// Returns the spelling of addresses in the language of the root, without loading the root.
-    #[doc(hidden)]
-    pub fn spelling(&self) -> Spelling {
-        Context::begin(self).spelling()
-    }
-
     /// Returns true if the root is a Terraform folder, and not CUE.
     pub fn is_terraform(&self) -> bool {
         self.options
@@ -92,36 +78,10 @@ impl Project {
             .unwrap_or_else(|| pravo_spec::terraform::is_folder(&self.root))
     }
 
-    /// Returns true if the root is a Terraform folder that keeps Terraform's state file current.
-    #[doc(hidden)]
-    pub fn publishes_tfstate(&self) -> bool {
-        Context::begin(self)
-            .folder()
-            .is_some_and(|it| it.asks_to_publish())
-    }
-
-    /// Fails if a flag would write an encrypted state into a clear file.
-    ///
-    /// # Errors
-    /// Also fails if the folder can't be read.
-    #[doc(hidden)]
-    pub fn refuse_clear_copy(&self, flag: &str) -> Result<(), Error> {
-        Context::begin(self)
-            .folder()
-            .map_or(Ok(()), |it| it.refuse_clear_copy(flag))
-    }
-
     /// Returns true if the root has a `.cue` file that is part of a specification. A directory
     /// without any configuration is neither this nor a Terraform folder.
     pub fn is_cue(&self) -> bool {
         pravo_spec::terraform::has_cue_file(&self.root)
-    }
-
-    /// Returns the `-refresh` that the command line uses unless it is given one. In a Terraform
-    /// folder that sets no refresh age, that reads every resource.
-    pub fn default_refresh(&self) -> Refresh {
-        let context = Context::begin(self);
-        context.kind.default_refresh(&context)
     }
 
     /// Returns the files in the root that look like CUE but are not read, such as `main.cue.txt`.

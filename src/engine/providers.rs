@@ -1,33 +1,14 @@
 //! Decides which provider plugins an operation needs, and where to search for them.
 
 use crate::context::Context;
-use crate::error::Error;
-use crate::kind::folder::{lock_file, plugin_dirs};
+use crate::invocation::plugins::{self, warn_of_missing_configuration};
+use pravo_actors::Installer;
 use pravo_actors::plugin::Plugins;
-use pravo_actors::plugins::{Bundled, ConfigLocations, LaunchOptions, Options as Places};
-use pravo_actors::{FoundPlugins, Installed, Installer, Processes};
+use pravo_actors::plugins::LaunchOptions;
 use pravo_spec::{CachedConfig, ProviderDecl, Specified};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
-use std::sync::Arc;
-
-/// The plugins that a caller gives to each of its runs.
-pub(crate) trait RunPlugins: Send + Sync {
-    /// Returns the plugins that earlier runs have found.
-    fn found(&self) -> Arc<FoundPlugins>;
-
-    /// Returns the plugins of one run, in place of its real `processes`.
-    ///
-    /// # Errors
-    /// Fails if the root is wrong.
-    fn for_run(
-        &self,
-        processes: Processes,
-        installed: &BTreeMap<String, Installed>,
-        root: &mut CachedConfig,
-    ) -> Result<Arc<dyn Plugins>, Error>;
-}
 
 /// Returns the sources to look for. Declared ones are required, and those that only records name
 /// are optional.
@@ -103,56 +84,14 @@ pub(crate) fn constraints(providers: &[ProviderDecl]) -> BTreeMap<String, String
     all
 }
 
-/// Warns of a CLI configuration that is named and not there.
-pub(crate) fn warn_of_missing_configuration(context: &Context) {
-    if let Some(file) = configuration(context).missing() {
-        context.warn(&format!(
-            "TF_CLI_CONFIG_FILE names {}, which does not exist; plugins are looked for without it",
-            file.display()
-        ));
-    }
-}
-
-/// Returns the possible locations of the CLI configuration.
-fn configuration(context: &Context) -> ConfigLocations {
-    let path = |name: &str| context.platform.path(name);
-    ConfigLocations {
-        root: context.provider_dir.clone(),
-        named: path("TF_CLI_CONFIG_FILE"),
-        home: path("HOME"),
-        xdg_config: path("XDG_CONFIG_HOME"),
-        plugin_dirs: plugin_dirs(context),
-    }
-}
-
 /// Returns the installer for providers with these version constraints.
 pub(crate) fn installer_for(context: &Context, constraints: BTreeMap<String, String>) -> Installer {
-    let (platform, host) = (&context.platform, &context.options.provider_host);
-    let names = pravo_bundled::names()
-        .into_iter()
-        .filter(|_| host.is_some());
-    let bundled = names.filter_map(|name| {
-        let version = pravo_bundled::version(name)?.to_owned();
-        Some(Bundled {
-            name: name.to_owned(),
-            version,
-        })
-    });
-    let options = Places {
-        config: configuration(context),
-        own_binary: host.clone().unwrap_or_default(),
-        bundled: bundled.collect(),
-        reattach: platform.variable("TF_REATTACH_PROVIDERS"),
-        root: context.root.clone(),
-        lock_file: lock_file(context),
-        commands: context.commands(),
-        checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
-    };
+    let platform = &context.platform;
     let mut launch = LaunchOptions::new(&context.provider_dir, platform.public_variables());
     launch.log = context.options.log_mask.is_some();
     launch.terminal = context.options.providers_may_prompt;
     Installer {
-        options,
+        options: plugins::places(context),
         launch,
         schemas: context.schema_directory(),
         constraints,

@@ -172,7 +172,7 @@ impl Run {
         } = checked;
 
         let locker = locker_for(context, &opened, &mut options.writes)?;
-        let inputs = if context.has_scratch_states {
+        let inputs = if context.storage.has_scratch_states {
             Inputs::default()
         } else {
             context.inputs(&mut specification)?
@@ -506,7 +506,7 @@ pub(crate) fn open_state(
         && opened.state.meta().is_some()
         && let StateLocation::Bucket(location) = &settings.state
     {
-        context.bucket(location)?.expect_writes();
+        context.storage.bucket(location)?.expect_writes();
     }
     Ok(opened)
 }

@@ -1,6 +1,10 @@
 //! The schemas that `pravo init` wrote beside the generated packages.
 
-use crate::context::Context;
+mod values;
+
+pub(crate) use values::{check, fill, recorded};
+
+use crate::invocation::Invocation;
 use pravo_model::{Mode, Schema};
 use pravo_spec::Ephemeral;
 use pravo_spec::generate::{StoredTypes, schema_path};
@@ -16,9 +20,9 @@ pub(crate) struct Schemas {
 }
 
 impl Schemas {
-    pub(crate) fn new(context: &Context) -> Self {
+    pub(crate) fn new(invocation: &Invocation) -> Self {
         Self {
-            directory: context.schema_directory(),
+            directory: invocation.schema_directory(),
             files: HashMap::new(),
             types: HashMap::new(),
         }

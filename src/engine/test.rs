@@ -91,7 +91,7 @@ impl Project {
         let plugins = Arc::new(SharedPlugins::new(&guard, !options.skips_validation));
         let mut context = Context::clone(&guard);
         context.run_plugins = Some(plugins.clone());
-        context.has_scratch_states = true;
+        context.storage.has_scratch_states = true;
 
         let runner = Runner {
             shelf: Shelf::open(&guard, options.state.as_deref())?,

@@ -2,13 +2,14 @@
 
 use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::plugins::warn_of_missing_configuration;
 use crate::kind::Variables;
 use crate::project::Project;
-use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
-use crate::schemas::Schemas;
+use crate::providers::{constraints, installer_for};
+use crate::schemas::check;
 use pravo_model::policy::Rule;
-use pravo_model::{Address, Data, Diagnostic, Event, Severity};
-use pravo_spec::{CachedConfig, Counts, Language, SpecErrors, Specified};
+use pravo_model::{Address, Diagnostic, Event, Severity};
+use pravo_spec::{CachedConfig, Counts, Language, Specified};
 use std::time::Instant;
 
 pub use pravo_spec::Counts as Declared;
@@ -144,56 +145,6 @@ pub(crate) fn load(context: &Context) -> Result<CachedConfig, Error> {
     }
     context.emit(&loaded(&specification.declarations().counts, start));
     Ok(specification)
-}
-
-/// Evaluates the configuration of every node that has a schema, and every output. Returns the
-/// warnings.
-///
-/// # Errors
-/// Fails if a value is wrong, missing or not concrete.
-pub(crate) fn check(
-    context: &Context,
-    specification: &mut dyn Language,
-) -> Result<Vec<Diagnostic>, Error> {
-    let mut schemas = Schemas::new(context);
-    let mut errors = SpecErrors::default();
-    let mut warnings = Vec::new();
-    let declared = specification.declarations();
-
-    for node in declared.nodes {
-        let Some(schema) = schemas.of(
-            &node.resource_type.source,
-            node.mode,
-            &node.resource_type.type_name,
-        ) else {
-            continue;
-        };
-        match specification.evaluate_config(&node.address, schema) {
-            Ok(config) => {
-                warnings.extend(specification.foreign_references(&node.address, &config));
-            }
-            Err(wrong) => errors.append(wrong),
-        }
-    }
-    for ephemeral in declared.ephemerals {
-        if let Some(schema) = schemas.of_ephemeral(&ephemeral.what)
-            && let Err(wrong) = specification.evaluate_config(&ephemeral.address, &schema)
-        {
-            errors.append(wrong);
-        }
-    }
-    for address in declared.outputs.into_iter().map(|output| output.address) {
-        match specification.output(address.as_str()) {
-            Ok(output) if output.sensitive => {}
-            Ok(output) => {
-                let fields = Data::Map([("value", output.value)].into_iter().collect());
-                warnings.extend(specification.foreign_references(&address, &fields));
-            }
-            Err(wrong) => errors.append(wrong),
-        }
-    }
-    errors.into_result()?;
-    Ok(warnings)
 }
 
 /// Returns a warning for each part of a declared rule that looks like a mistake.

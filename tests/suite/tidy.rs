@@ -458,6 +458,16 @@ fn no_module_of_the_engine_imports_a_higher_layer() {
 }
 
 #[test]
+fn the_stages_of_an_operation_import_in_one_direction() {
+    let layers = layers_of_the_engine();
+    let mut edges = sibling_imports("src/engine");
+    edges.retain(|(from, _)| layers.get(from) == Some(&2));
+
+    assert!(edges.contains(&("context".to_owned(), "storage".to_owned())));
+    no_cycle(edges);
+}
+
+#[test]
 fn the_directories_of_the_language_import_in_one_direction() {
     let mut edges = sibling_imports("src/cue");
     let is_directory = |module: &str| {

@@ -60,7 +60,7 @@ pub(super) fn evaluate(
         }
     }
     if !plan_follows {
-        crate::validate::check(context, &mut context.load()?)?;
+        crate::schemas::check(context, &mut context.load()?)?;
     }
     Ok(specification)
 }
@@ -141,7 +141,7 @@ pub(super) fn import(
         ..OutputChanges::default()
     };
     let context = &Context::begin(&draft.project);
-    let locker = context.writer(context.read_state()?)?;
+    let locker = context.storage.writer(context.read_state()?)?;
     context.wait(locker.import_records(&Vec::from_iter(&records), &outputs))?;
     adoption.state = Some((recorded.path.clone(), recorded.resources() - forgotten));
     Ok(())

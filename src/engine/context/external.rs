@@ -1,41 +1,11 @@
 //! Provides the variables and the outputs of other roots that a specification reads.
 
 use super::{Context, Upstream};
-use crate::kind::folder::{local_file, server};
 use crate::platform;
-use pravo_model::{BucketLocation, Meta, OutputNames, Outputs, Published, StateLocation};
+use pravo_model::{OutputNames, Published, StateLocation};
 use pravo_spec::{ExternalValues, RemoteRead};
-use pravo_store::{Error, META, OUTPUTS, ObjectStore, State};
+use pravo_store::ObjectStore;
 use std::env::VarError;
-use std::sync::Arc;
-
-/// The reason why the state of another root gave no outputs.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum Unreadable {
-    #[error("{0} does not exist; apply that root first")]
-    Missing(String),
-    /// The reader lacks a permission or a key.
-    #[error("{0}")]
-    Denied(String),
-    #[error("{0}")]
-    Failed(String),
-}
-
-impl From<String> for Unreadable {
-    fn from(problem: String) -> Self {
-        Self::Failed(problem)
-    }
-}
-
-impl From<Error> for Unreadable {
-    fn from(error: Error) -> Self {
-        if error.is_denial() {
-            Self::Denied(error.to_string())
-        } else {
-            Self::Failed(error.to_string())
-        }
-    }
-}
 
 impl ExternalValues for Context {
     fn variable(&self, name: &str) -> Result<String, VarError> {
@@ -65,78 +35,4 @@ impl ExternalValues for Context {
             .iter()
             .any(|output| !output.origin.causes.is_empty())
     }
-}
-
-impl Context {
-    /// Reads the state file of another root, if there is one.
-    pub(crate) fn foreign_file(
-        &self,
-        place: &pravo_spec::terraform::Tfstate,
-    ) -> Result<Option<Vec<u8>>, Unreadable> {
-        if let Some(host) = &place.server {
-            return Ok(server::read(self, place, host)?);
-        }
-        if let Some(bucket) = &place.bucket {
-            return self.foreign_object(bucket, &place.path);
-        }
-
-        Ok(local_file::read(self, place)?)
-    }
-
-    /// Reads an object that is not part of the root's own state.
-    pub(crate) fn foreign_object(
-        &self,
-        bucket: &BucketLocation,
-        key: &str,
-    ) -> Result<Option<Vec<u8>>, Unreadable> {
-        Ok(wait(self.file_bucket(bucket)?.get(key))?.map(|it| it.bytes))
-    }
-
-    /// Returns true if the root is planned together with others.
-    pub(crate) fn has_other_roots(&self) -> bool {
-        self.other_roots.is_some()
-    }
-
-    /// Reads `meta.json` of another root's state, if there is such a state.
-    pub(crate) fn foreign_meta(
-        &self,
-        location: &StateLocation,
-    ) -> Result<Option<Meta>, Unreadable> {
-        let Some(object) = wait(self.foreign_objects(location)?.get(META))? else {
-            self.refuse_unsealed_foreign(location)?;
-            return Ok(None);
-        };
-        Meta::parse(&object.bytes)
-            .map(Some)
-            .map_err(|_| format!("{location}/{META} can't be read by this version of pravo").into())
-    }
-
-    fn foreign_objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, String> {
-        Ok(match location {
-            StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
-            StateLocation::Bucket(bucket) => self.file_bucket(bucket)?,
-        })
-    }
-
-    /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other
-    /// permission is needed.
-    pub(crate) fn read_outputs(&self, location: &StateLocation) -> Result<Outputs, Unreadable> {
-        let objects = self.foreign_objects(location)?;
-        let missing = || Unreadable::Missing(format!("{location}/{OUTPUTS}"));
-        let mut object = wait(objects.get(OUTPUTS))?.ok_or_else(missing)?;
-        if pravo_seal::is_envelope(&object.bytes) {
-            let state = self.open_foreign(location, wait(State::open_read(objects))?)?;
-            object = wait(state.objects().get(OUTPUTS))?.ok_or_else(missing)?;
-        } else {
-            self.refuse_unsealed_foreign(location)?;
-        }
-        Outputs::parse(&object.bytes)
-            .map_err(|problem| format!("{location}/{OUTPUTS} {problem}").into())
-    }
-}
-
-/// Runs an operation on another root's state to completion.
-pub(super) fn wait<T>(work: impl Future<Output = Result<T, Error>>) -> Result<T, Unreadable> {
-    let done = pravo_store::block_on(work).map_err(|error| format!("no runtime: {error}"))?;
-    Ok(done?)
 }

@@ -3,59 +3,15 @@
 //! The reader first reads the state with its own credentials, so a preview gives it nothing that it
 //! could not read after the apply.
 
-use super::{Context, StateId, Unreadable, Upstream};
-use crate::kind::folder::remote_state;
+use super::upstream::{LACKS_TYPE, name_of};
+use super::{Context, Upstream};
+use crate::other_roots::{Next, NextOutput};
 use crate::platform::git::Bases;
+use crate::storage::Unreadable;
 use pravo_model::json::type_to_json;
 use pravo_model::{Data, Published};
-use pravo_plan::ChangedOutput;
 use pravo_spec::RemoteRead;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
-
-/// The other roots of a command that plans several, as one of them sees them.
-pub(crate) trait OtherRoots: Send + Sync {
-    /// Returns the changes to the outputs of a state, if another of the roots writes it.
-    ///
-    /// # Errors
-    /// Fails if that root is not done yet.
-    fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String>;
-
-    /// Returns true if this root has been given any planned output.
-    fn has_given_changes(&self) -> bool;
-
-    /// Returns the bases of branches, which the roots share.
-    fn bases(&self) -> &Bases;
-}
-
-/// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
-#[derive(Default)]
-pub(crate) struct NextOutputs {
-    /// True if the root has never recorded any outputs, so that a reader finds none.
-    pub(crate) are_first: bool,
-    /// The changes, by the addresses of the outputs.
-    pub(crate) changed: BTreeMap<String, NextOutput>,
-}
-
-pub(crate) struct NextOutput {
-    pub(crate) value: Next,
-    /// True if the recorded or the planned value is sensitive.
-    pub(crate) is_sensitive: bool,
-    /// The planned type, which only a folder reads.
-    pub(crate) kind: Option<pravo_model::Type>,
-    pub(crate) origin: ChangedOutput,
-}
-
-#[derive(PartialEq)]
-pub(crate) enum Next {
-    /// The output gets this value, which may be unknown.
-    Planned(Data),
-    /// The output keeps its value, which seems to repeat a secret.
-    Hidden,
-    /// The output keeps its value, and gets its type.
-    Typed,
-    Removed,
-}
 
 impl Context {
     /// Reads the outputs of a state, with all changes that a root of the same command plans there.
@@ -143,7 +99,7 @@ fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutpu
 
 /// A folder gets the value of a sensitive output too, and hides it.
 fn lay_over_for_folder(published: &mut Published, address: &str, output: &NextOutput) {
-    let name = remote_state::name_of(address);
+    let name = name_of(address);
     if output.value == Next::Removed {
         published.values.shift_remove(&name);
         return;
@@ -157,7 +113,7 @@ fn lay_over_for_folder(published: &mut Published, address: &str, output: &NextOu
         entry["sensitive"] = true.into();
     }
     if output.kind.is_some() {
-        entry[remote_state::LACKS_TYPE] = false.into();
+        entry[LACKS_TYPE] = false.into();
     }
 
     match (&output.value, &output.kind) {

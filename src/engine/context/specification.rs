@@ -5,11 +5,12 @@
 
 use super::Context;
 use crate::error::Error;
-use crate::kind::Variables;
 use crate::platform;
 use pravo_model::Diagnostic;
 use pravo_plan::saved::Inputs;
+use pravo_spec::modules::Loader;
 use pravo_spec::settings::LoadScope;
+use pravo_spec::terraform::Variables;
 use pravo_spec::{
     Cache, CachedConfig, Environment, ExternalValues, Language, LoadOptions, Settings,
     Specification, root_package,
@@ -42,12 +43,7 @@ impl Context {
             Cache::new(directory, stamp)
         });
 
-        let specification =
-            self.while_busy(self.evaluating(), || CachedConfig::load(options, cache))?;
-        if let Some(folder) = self.folder() {
-            folder.check_place(specification.settings())?;
-        }
-        Ok(specification)
+        Ok(self.while_busy(self.evaluating(), || CachedConfig::load(options, cache))?)
     }
 
     /// Loads and evaluates the specification in the root without reading any state. The outputs of
@@ -87,7 +83,7 @@ impl Context {
             Err(broken) => {
                 let reasons = broken.diagnostics().to_vec();
                 let part = self.load_part(LoadScope::Providers, broken)?;
-                let noun = self.kind.syntax().noun();
+                let noun = self.syntax.noun();
                 self.warn_of_errors(
                     &format!(
                         "the {noun} has errors; what the state records is destroyed with the \
@@ -120,6 +116,15 @@ impl Context {
         })
     }
 
+    /// Returns the loader of the Terraform modules that a root in CUE calls.
+    pub(crate) fn module_loader(&self) -> Loader {
+        Loader::new(
+            self.shared_host(),
+            self.kind.installation(self),
+            self.module_inputs(),
+        )
+    }
+
     /// Returns the options for loading CUE.
     pub(crate) fn load_options(&self) -> LoadOptions {
         LoadOptions {
@@ -145,7 +150,7 @@ impl Context {
             system: self.system.clone(),
             environment: values.collect(),
             files: specification.files().clone(),
-            terraform: self.terraform_inputs(specification)?,
+            terraform: self.kind.saved_inputs(self, specification)?,
             ..Inputs::default()
         })
     }

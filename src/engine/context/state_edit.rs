@@ -57,7 +57,7 @@ impl StateEdit {
 impl Context {
     /// Fails if the caller may not run a command on the state of the root.
     pub(crate) fn admit(&self, edit: StateEdit) -> Result<(), Error> {
-        let (state, Some(seal)) = self.open_with_seal(&self.settings()?.state)? else {
+        let (state, Some(seal)) = self.storage.open_with_seal(&self.settings()?.state)? else {
             return Ok(());
         };
         let member = seal.acting_as(edit.least_role())?;
@@ -74,7 +74,7 @@ impl Context {
             edit.name(),
             demand.by.join(", "),
             member.name,
-            self.kind.syntax().noun()
+            self.syntax.noun()
         )))
     }
 }

@@ -3,10 +3,11 @@
 //! A command uses one version of them: that of its saved plan, or the first that it reads.
 //! An apply that has waited reads them again, and is stale if one that its text names differs.
 
-use super::external::Unreadable;
-use super::{Context, StateId};
-use crate::kind::folder::remote_state;
+use super::Context;
+use crate::other_roots::StateId;
+use crate::storage::Unreadable;
 use pravo_actors::RunError;
+use pravo_model::Address;
 use pravo_model::{Output, OutputNames, Published, StateLocation, json};
 use pravo_plan::saved::Inputs;
 use pravo_spec::RemoteSource;
@@ -14,6 +15,9 @@ use pravo_spec::terraform::{Place, Tfstate};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
+
+/// The field of an output in a saved plan that says that the output may have been a set.
+pub(super) const LACKS_TYPE: &str = "lacks_type";
 
 /// The state of another root, as its reader names it.
 #[derive(Clone)]
@@ -53,7 +57,7 @@ impl Upstream {
         Ok(match source {
             RemoteSource::State(location) => Some(Self::State(location.clone())),
             RemoteSource::Backend(it) => {
-                let place = Place::new(&it.backend, &it.settings, context, &it.workspace)?;
+                let place = Place::new(&it.backend, &it.settings, context.host(), &it.workspace)?;
                 place.tfstate.map(|file| Self::File(file.into()))
             }
         })
@@ -82,14 +86,14 @@ impl Upstream {
     pub(crate) fn id(&self, context: &Context) -> StateId {
         match self {
             Self::State(location) => context.state_id(location),
-            Self::File(place) => context.state_id(&place.state_beside(context)),
+            Self::File(place) => context.state_id(&place.state_beside(context.host())),
         }
     }
 
     pub(super) fn read(&self, context: &Context) -> Result<Published, Unreadable> {
         let read = || match self {
-            Self::State(location) => Ok(context.read_outputs(location)?.published()),
-            Self::File(place) => remote_state::published(context, place),
+            Self::State(location) => Ok(context.storage.read_outputs(location)?.published()),
+            Self::File(place) => context.kind.remote_state(context, place),
         };
 
         // The evaluator may ask from the runtime of the actors, in which no other can be run.
@@ -221,9 +225,9 @@ impl Context {
         for (upstream, names) in self.states_read() {
             let reads = self.reads();
             let outputs = reads.outputs.get(&upstream.key()).into_iter();
-            let untyped = outputs.flat_map(|it| &it.values).filter(|(name, output)| {
-                names.contains(name) && output[remote_state::LACKS_TYPE] == true
-            });
+            let untyped = outputs
+                .flat_map(|it| &it.values)
+                .filter(|(name, output)| names.contains(name) && output[LACKS_TYPE] == true);
             let untyped = Vec::from_iter(untyped.map(|(name, _)| name.as_str()));
 
             if matches!(upstream, Upstream::File(_)) && !untyped.is_empty() {
@@ -319,4 +323,12 @@ impl Context {
     fn reads(&self) -> MutexGuard<'_, Reads> {
         self.upstream.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Returns the name under which a folder sees the output with this address.
+pub(crate) fn name_of(address: &str) -> String {
+    let label = Address::parse(address)
+        .ok()
+        .filter(|it| it.steps().len() == 1);
+    label.map_or_else(|| address.to_owned(), |it| it.name())
 }

@@ -1,6 +1,6 @@
 //! Lets the installer read modules from buckets, with the clients that states use.
 
-use crate::context::Context;
+use crate::storage::Storage;
 use pravo_install::modules::{Buckets, Receiver};
 use pravo_model::BucketLocation;
 use pravo_store::ObjectStore;
@@ -15,7 +15,7 @@ const OF_BACKEND: &[&str] = &[
     "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT",
 ];
 
-pub(super) struct ModuleBuckets(pub(super) Context);
+pub(super) struct ModuleBuckets(pub(super) Storage);
 
 impl Buckets for ModuleBuckets {
     fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, String> {

@@ -1,41 +1,35 @@
 //! Runs a root in CUE.
 
+mod describe;
 mod init;
 
 use super::folder::take_over::link;
+use super::folder::{installation::Installed, remote_state};
 use super::{Access, Opened, RootKind, Variables};
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use crate::{surroundings, validate};
-use pravo_model::{Diagnostic, Severity, Syntax};
+use crate::storage::Unreadable;
+use pravo_model::Published;
+use pravo_model::{Diagnostic, Severity};
 use pravo_plan::Plan;
+use pravo_plan::saved::TerraformInputs;
 use pravo_render::terraform_json::Surroundings;
+use pravo_spec::Specified;
 use pravo_spec::settings::LoadScope;
+use pravo_spec::terraform::Tfstate;
 use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE};
 use pravo_spec::{
     CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
 };
 use pravo_store::State;
-use std::path::{Path, PathBuf};
+use pravo_terraform::Installation;
 use std::sync::Arc;
 
 /// A root whose specification is a CUE package.
 pub(super) struct Cue;
 
 impl RootKind for Cue {
-    fn syntax(&self) -> Syntax {
-        Syntax::Cue
-    }
-
-    fn tracked_files(&self) -> &'static [&'static str] {
-        &["*.cue", ":(exclude)cue.mod"]
-    }
-
-    fn schema_directory(&self, root: &Path) -> PathBuf {
-        pravo_spec::generate::generated_directory(root)
-    }
-
     fn init(&self, context: &Context, options: &InitOptions) -> Result<InitReport, Error> {
         init::init(context, options)
     }
@@ -107,11 +101,28 @@ impl RootKind for Cue {
         if let Some(cue) = root.as_cue() {
             cue.expect_second_pass();
         }
-        validate::check(context, root).map(drop)
+        crate::schemas::check(context, root).map(drop)
     }
 
     fn declared_nodes(&self, context: &Context) -> Result<Vec<Arc<NodeDecl>>, Error> {
         Ok(self.load(context)?.nodes().to_vec())
+    }
+
+    fn saved_inputs(
+        &self,
+        context: &Context,
+        root: &mut CachedConfig,
+    ) -> Result<Option<TerraformInputs>, Error> {
+        let has_calls = root.declarations().module_providers.is_some();
+        Ok(has_calls.then(|| super::to_save(context.module_inputs(), Default::default())))
+    }
+
+    fn installation(&self, context: &Context) -> Arc<dyn Installation> {
+        Arc::new(Installed::new(context))
+    }
+
+    fn remote_state(&self, context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+        remote_state::published(context, place)
     }
 
     fn describe(
@@ -122,7 +133,7 @@ impl RootKind for Cue {
         found: &mut Surroundings,
         redact: bool,
     ) -> Result<(), Error> {
-        surroundings::describe_cue(context, plan, state, found, redact)
+        describe::describe(context, plan, state, found, redact)
     }
 }
 

@@ -8,18 +8,14 @@ mod describe;
 mod dialect;
 pub(crate) mod digest;
 mod encryption;
-pub(crate) mod hold;
-mod host;
 pub(crate) mod init;
 mod initialised;
 pub(crate) mod installation;
-pub(crate) mod local_file;
-pub(crate) mod lock;
 mod plugins;
 mod pointer;
 pub(crate) mod recorded;
 pub(crate) mod remote_state;
-pub(crate) mod server;
+mod server;
 mod shelter;
 pub(crate) mod stored_file;
 mod survey;
@@ -29,30 +25,31 @@ pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
 pub(crate) use dialect::dialect_for_export;
-pub(crate) use plugins::{lock_file, plugin_dirs};
 
 use super::{RootKind, Variables};
+use crate::backend::hold::Hold;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use cloud::Server;
+use crate::storage::Unreadable;
 use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::plugins::{Constraint, Version};
-use pravo_model::meta::Dialect;
+use pravo_model::Published;
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Diagnostic, Record, StateLocation, Syntax};
+use pravo_model::{Address, Diagnostic, Record, StateLocation};
+use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
 use pravo_spec::terraform::Options;
+use pravo_spec::terraform::Tfstate;
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_store::State;
+use pravo_terraform::Installation;
 use pravo_terraform::{Configuration, Inputs};
-use std::collections::HashMap;
 use std::ops::{Deref, RangeInclusive};
-use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::Arc;
+use std::sync::{MutexGuard, PoisonError};
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
 const LANGUAGES: RangeInclusive<u32> = 11..=15;
@@ -64,29 +61,6 @@ const MAX_PATCH: u32 = 20;
 pub(super) struct TerraformFolder;
 
 impl RootKind for TerraformFolder {
-    fn syntax(&self) -> Syntax {
-        Syntax::Terraform
-    }
-
-    fn tracked_files(&self) -> &'static [&'static str] {
-        &[
-            "*.cue",
-            ":(exclude)cue.mod",
-            "*.tf",
-            "*.tf.json",
-            "*.tofu",
-            "*.tofu.json",
-            "pravo.hcl",
-            "*.tfvars",
-            "*.tfvars.json",
-            ":(exclude).terraform",
-        ]
-    }
-
-    fn schema_directory(&self, root: &Path) -> PathBuf {
-        root.join(".pravo/schemas")
-    }
-
     fn default_refresh(&self, context: &Context) -> Refresh {
         match Folder::of(context).written_settings() {
             Some(settings) if settings.minimal_refresh == Some(true) => Refresh::default(),
@@ -107,7 +81,9 @@ impl RootKind for TerraformFolder {
 
     fn load(&self, context: &Context) -> Result<CachedConfig, Error> {
         Folder::of(context).find_dialect()?;
-        context.load_cached(self.load_options(context, Variables::Required)?)
+        let root = context.load_cached(self.load_options(context, Variables::Required)?)?;
+        Folder::of(context).check_place(root.settings())?;
+        Ok(root)
     }
 
     fn settings(&self, context: &Context) -> Result<(Settings, Option<Error>), Error> {
@@ -122,7 +98,7 @@ impl RootKind for TerraformFolder {
         let inputs = Folder::of(context)
             .inputs()
             .unwrap_or_else(|_| context.module_inputs());
-        Ok(Sketch::of_folder(Arc::new(context.clone()), inputs)?)
+        Ok(Sketch::of_folder(context.shared_host(), inputs)?)
     }
 
     fn likely_state(&self, context: &Context) -> StateLocation {
@@ -169,6 +145,33 @@ impl RootKind for TerraformFolder {
         moved_address(record, from, &to)
     }
 
+    fn saved_inputs(
+        &self,
+        context: &Context,
+        root: &mut CachedConfig,
+    ) -> Result<Option<TerraformInputs>, Error> {
+        // A destroy may have loaded only the providers, from CUE.
+        let Some(loaded) = root.folder() else {
+            return super::cue::Cue.saved_inputs(context, root);
+        };
+
+        let inputs = Folder::of(context).inputs()?;
+        let variables = loaded
+            .evaluation()
+            .configuration()
+            .given_values()
+            .map_err(Error::Specification)?;
+        Ok(Some(super::to_save(inputs, variables)))
+    }
+
+    fn installation(&self, context: &Context) -> Arc<dyn Installation> {
+        Arc::new(Installed::new(context))
+    }
+
+    fn remote_state(&self, context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+        remote_state::published(context, place)
+    }
+
     fn describe(
         &self,
         context: &Context,
@@ -188,23 +191,6 @@ pub(crate) struct Folder<'a> {
     context: &'a Context,
 }
 
-/// The facts about a folder that an operation finds out once.
-#[derive(Default)]
-pub(crate) struct Facts {
-    /// The dialect, once the state was asked.
-    dialect: OnceLock<Dialect>,
-    /// The written settings.
-    settings: OnceLock<Option<Settings>>,
-    /// The server that keeps the workspaces, if there is one.
-    server: OnceLock<Option<Server>>,
-    /// True once a server that the team may have left has failed to answer.
-    is_old_server_down: AtomicBool,
-    /// True if OpenTofu would encrypt the state.
-    is_encrypted: OnceLock<bool>,
-    /// The texts of the state files that were decrypted, by the digests of those files.
-    decrypted: Mutex<HashMap<String, String>>,
-}
-
 impl Deref for Folder<'_> {
     type Target = Context;
 
@@ -219,14 +205,14 @@ impl<'a> Folder<'a> {
         Self { context }
     }
 
-    /// Returns the files and variables of this machine, for the evaluator.
-    fn host(&self) -> Arc<Context> {
-        Arc::new(self.context.clone())
+    /// Returns the operation's share in Terraform's lock, if it has one.
+    pub(crate) fn hold(&self) -> MutexGuard<'_, Option<Hold>> {
+        self.hold.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads the text of the root, without its modules.
     fn read_root(&self) -> Result<Configuration, Error> {
-        Configuration::read_root(self.host(), self.inputs()?).map_err(Error::Specification)
+        Configuration::read_root(self.shared_host(), self.inputs()?).map_err(Error::Specification)
     }
 
     fn options(&self, variables: Variables) -> Result<Options, Error> {
@@ -235,7 +221,7 @@ impl<'a> Folder<'a> {
 
     fn options_with(&self, files: &Initialised, variables: Variables) -> Result<Options, Error> {
         Ok(Options {
-            host: self.host(),
+            host: self.shared_host(),
             installation: Arc::new(Installed::new(self)),
             inputs: self.inputs()?,
             completion: files.completion(),
@@ -250,7 +236,7 @@ impl<'a> Folder<'a> {
     /// workspace.
     pub(crate) fn options_for_tests(&self) -> Options {
         Options {
-            host: self.host(),
+            host: self.shared_host(),
             installation: Arc::new(Installed::new(self)),
             inputs: Inputs {
                 assignments: self.options.variables.clone(),

@@ -11,9 +11,10 @@ use super::preview::{Preview, Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
 use super::{Root, RootEvent};
 use crate::applied::Applied;
-use crate::context::{Context, NextOutputs};
+use crate::context::Context;
 use crate::document::PlanDocument;
 use crate::error::Error;
+use crate::other_roots::NextOutputs;
 use crate::parallel::{self, Ending};
 use crate::plan::{Earlier, MOST_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
@@ -206,7 +207,8 @@ impl Applier<'_> {
         // An earlier command may have failed to write Terraform's file.
         let Previews { roots, options, .. } = self.previews;
         let patience = roots.plan_options(index, options).lock_timeout;
-        if let Err(error) = Context::begin(&roots.members[index].project).publish(patience) {
+        let context = Context::begin(&roots.members[index].project);
+        if let Some(Err(error)) = context.folder().map(|folder| folder.publish(patience)) {
             return self.stop(index, error);
         }
 

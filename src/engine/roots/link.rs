@@ -4,7 +4,7 @@
 //! reader's [`Link`], which refuses it until the writer is done. The reader then starts again.
 
 use super::survey::Writers;
-use crate::context::{NextOutputs, OtherRoots, StateId};
+use crate::other_roots::{NextOutputs, OtherRoots, StateId};
 use crate::platform::git::Bases;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -93,7 +93,7 @@ impl Previews<'_> {
             context.wait(turn.claim(&root.rules, context.now()))
         };
         let claimed = open_for_mark(context, root)
-            .and_then(|state| context.writer(state))
+            .and_then(|state| context.storage.writer(state))
             .and_then(claim);
 
         // Without a number, a root that is only read has never needed the right to write.
@@ -124,7 +124,9 @@ impl Previews<'_> {
 
         let turn = PreviewedTurn {
             trunk: &trunk,
-            locker: &context.writer(context.open(&root.location)?)?,
+            locker: &context
+                .storage
+                .writer(context.storage.open(&root.location)?)?,
             preview: document.plan(),
         };
         context.wait(turn.finish())
@@ -162,7 +164,7 @@ impl Previews<'_> {
     fn number_in_mark(&self, index: usize) -> Result<Option<u64>, Error> {
         let context = self.context_of(index);
         let settings = context.kind.early_settings(&context)?;
-        let newest = context.wait(context.open(&settings.state)?.newest())?;
+        let newest = context.wait(context.storage.open(&settings.state)?.newest())?;
         Ok(newest.sequence.map(|it| it.number))
     }
 
@@ -174,7 +176,7 @@ impl Previews<'_> {
 /// Opens a state, and takes over that of Terraform first if that is due.
 fn open_for_mark(context: &Context, root: &Markable) -> Result<State, Error> {
     if !root.is_temporary {
-        return context.open(&root.location);
+        return context.storage.open(&root.location);
     }
 
     let folder = context.load_any(Variables::MayBeUnknown).ok();

@@ -2,8 +2,8 @@
 
 use super::Root;
 use super::report::Report;
-use crate::context::{Next, NextOutput, NextOutputs};
 use crate::error::Error;
+use crate::other_roots::{Next, NextOutput, NextOutputs};
 use crate::plan::Planned;
 use crate::why::{Explanation, explain};
 use pravo_model::{Address, Data, Published};

@@ -121,7 +121,7 @@ impl Previews<'_> {
             return Ok(false);
         }
 
-        let records = of_commit.wait(of_commit.open(&settings.state)?.records())?;
+        let records = of_commit.wait(of_commit.storage.open(&settings.state)?.records())?;
         Ok(records.values().any(|it| it.mode == Mode::Managed))
     }
 }

@@ -1,8 +1,9 @@
 //! Finds the state that each root writes and those that it reads, without opening any.
 
 use super::{Member, Roots};
-use crate::context::{Context, StateId};
+use crate::context::Context;
 use crate::error::Error;
+use crate::other_roots::StateId;
 use crate::parallel::{self, Edges};
 use crate::search::Reads;
 use pravo_model::{Diagnostic, StateLocation};
@@ -57,7 +58,7 @@ impl Written {
             .as_ref()
             .and_then(|it| it.backend.as_ref()?.place.tfstate.as_ref());
         Self {
-            alias: file.map(|it| context.state_id(&it.state_beside(&*context))),
+            alias: file.map(|it| context.state_id(&it.state_beside(context.host()))),
             similar: similar.chain([id.path.clone()]).collect(),
             id,
             settings,

@@ -44,8 +44,12 @@ fn with_declared_inputs(of_commit: &Context) -> Context {
     let mut context = of_commit.clone();
     let has_inputs = !context.tags.is_empty() || !context.options.variables.is_empty();
     if has_inputs && let Ok(sketch) = context.kind.sketch(&context) {
-        context.tags.retain(|tag| sketch.takes_tag(tag));
-        Arc::make_mut(&mut context.options)
+        context
+            .storage
+            .invocation
+            .tags
+            .retain(|tag| sketch.takes_tag(tag));
+        Arc::make_mut(&mut context.storage.invocation.options)
             .variables
             .retain(|given| match given {
                 Assignment::Value(name, _) => sketch.takes_variable(name),

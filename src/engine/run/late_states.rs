@@ -44,7 +44,10 @@ pub(super) fn ask_for(
         let record = records.get(address)?;
         let schemas = &installed.get(&*record.origin.provider)?.schema;
         let schema = schemas.types(record.mode).get(&*record.origin.type_name)?;
-        Some((schema.clone(), crate::eval::recorded(record, None, schema)?))
+        Some((
+            schema.clone(),
+            crate::schemas::recorded(record, None, schema)?,
+        ))
     };
 
     // A state that is missed here is still compared when the apply first reads it.

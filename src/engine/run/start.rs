@@ -185,7 +185,7 @@ impl StartMode<'_> {
 /// Says where a plan that starts from no records has looked for them.
 fn report_empty_state(context: &Context, settings: &Settings) {
     match &settings.backend {
-        None => context.warn_of_state_left_behind(&settings.state),
+        None => context.storage.warn_of_state_left_behind(&settings.state),
         Some(backend) => context.emit(&Event::StateIsEmpty {
             places: vec![backend.place.to_string(), settings.state.to_string()],
         }),
@@ -219,14 +219,14 @@ pub(super) fn locker_for(
 ) -> Result<Locker, Error> {
     let state = opened.state.clone();
 
-    let awaits_seal = !state.is_sealed() && context.wants_seal();
+    let awaits_seal = !state.is_sealed() && context.storage.wants_seal();
     if *writes != Writes::All && (awaits_seal || !may_write(opened)) {
         *writes = Writes::Nothing;
     }
 
     match writes {
         Writes::Nothing => Ok(context.locker(state)),
-        _ => context.writer(state),
+        _ => context.storage.writer(state),
     }
 }
 

@@ -4,8 +4,8 @@
 //! and opens none of their states.
 
 use super::{Candidate, PARALLEL, Reads, find, relative};
-use crate::context::StateId;
 use crate::error::Error;
+use crate::other_roots::StateId;
 use crate::parallel;
 use crate::plan::Planned;
 use crate::platform::git::checkout_of;

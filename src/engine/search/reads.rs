@@ -1,7 +1,8 @@
 //! Finds the states that a root reads, without opening any.
 
-use crate::context::{Context, StateId, Upstream};
+use crate::context::{Context, Upstream};
 use crate::error::Error;
+use crate::other_roots::StateId;
 use crate::project::Project;
 use pravo_model::OutputNames;
 use pravo_spec::RemoteRead;

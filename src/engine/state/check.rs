@@ -33,7 +33,7 @@ impl StateEditor {
         let context = &Context::begin(&self.project);
         let location = context.settings()?.state;
         let (objects, directory) = (
-            context.objects(&location)?,
+            context.storage.objects(&location)?,
             format!("check-{}", Uuid::new_v4()),
         );
         let check = async {
@@ -59,7 +59,7 @@ impl StateEditor {
                 true
             }
             StateLocation::Bucket(bucket) => {
-                let bucket = context.bucket(bucket)?;
+                let bucket = context.storage.bucket(bucket)?;
                 let support = context.wait(bucket.probe())?;
                 context
                     .wait(check)

@@ -49,8 +49,8 @@ impl StateEditor {
             as_stored(context, &context.settings()?.state)?,
             StateLocation::Local(dir),
         );
-        let copied =
-            context.wait(source.copy_to(context.objects(&target)?.as_ref(), overwrite(force)))?;
+        let copied = context
+            .wait(source.copy_to(context.storage.objects(&target)?.as_ref(), overwrite(force)))?;
         report(context, &source, &target, copied)
     }
 
@@ -61,8 +61,10 @@ impl StateEditor {
     pub fn push(&self, dir: PathBuf, force: bool) -> Result<StateCopy, Error> {
         let context = &Context::begin(&self.project);
         let (dir, target) = (StateLocation::Local(dir), context.settings()?.state);
-        let ((source, source_seal), objects) =
-            (context.open_copy(&dir)?, context.objects(&target)?);
+        let ((source, source_seal), objects) = (
+            context.storage.open_copy(&dir)?,
+            context.storage.objects(&target)?,
+        );
         // A file that was broken by hand must not reach the state.
         context.wait(source.records())?;
         context.wait(source.outputs())?;
@@ -78,7 +80,7 @@ impl StateEditor {
         let overwrite = overwrite(force);
         let copied = if context.wait(State::exists(objects.as_ref()))? {
             context.admit(StateEdit::Push)?;
-            let state = context.open(&target)?;
+            let state = context.storage.open(&target)?;
             if source.is_sealed() && !state.is_sealed() {
                 let problem = format!(
                     "is not sealed, and {dir} is; seal it first, or push to an empty location"
@@ -89,7 +91,7 @@ impl StateEditor {
             push_into(context, &source, state, overwrite)
         } else {
             if !source.is_sealed() {
-                context.refuse_clear(objects.location())?;
+                context.storage.refuse_clear(objects.location())?;
             }
             let copied =
                 context.wait(as_stored(context, &dir)?.copy_to(objects.as_ref(), overwrite))?;
@@ -119,9 +121,9 @@ fn push_into(
         folder.keep_terraform_out(&backend, &state, &CancelToken::default())?;
     }
 
-    let before = context.open(&settings.state)?;
+    let before = context.storage.open(&settings.state)?;
     let publisher = link(&before).filter(|it| it.published.is_some());
-    let locker = context.writer(state)?;
+    let locker = context.storage.writer(state)?;
     let copied = context.wait(locker.push(source, overwrite))?;
     let Some(theirs) = link(source) else {
         return Ok(copied);
@@ -151,7 +153,7 @@ fn overwrite(force: bool) -> Overwrite {
 
 /// Opens an existing state without opening its seal.
 fn as_stored(context: &Context, location: &StateLocation) -> Result<State, Error> {
-    Context::existing(context.open_as_stored(location)?)
+    crate::storage::Storage::existing(context.storage.open_as_stored(location)?)
 }
 
 fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), String> {

@@ -217,6 +217,7 @@ impl StateEditor {
         let bytes = std::fs::read(context.root.join(file))
             .map_err(|error| format!("cannot read {shown}: {error}"))?;
         let recovery = context
+            .storage
             .unsealed(bytes)
             .and_then(|bytes| Recovery::parse(&bytes))
             .map_err(|problem| format!("{shown} {problem}"))?;

@@ -70,7 +70,7 @@ impl Context {
             }
         }
 
-        let stored = edited(self.open(&settings.state)?, Home::Stored);
+        let stored = edited(self.storage.open(&settings.state)?, Home::Stored);
         stored.finish_moves()?;
         Ok(stored)
     }
@@ -84,7 +84,9 @@ impl Edited<'_> {
             return Ok(context.locker(self.state.clone()));
         }
 
-        let locker = context.writer(Context::existing(self.state.clone())?)?;
+        let locker = context
+            .storage
+            .writer(crate::storage::Storage::existing(self.state.clone())?)?;
         if let Some((folder, backend)) = context.folder().zip(context.settings()?.backend) {
             folder.begin_changes(&backend, locker.state(), &CancelToken::default())?;
         }

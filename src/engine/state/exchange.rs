@@ -96,7 +96,7 @@ impl StateEditor {
             .map(|path| read_map(context, path))
             .transpose()?
             .unwrap_or_default();
-        let state = context.open(&specification.settings().state)?;
+        let state = context.storage.open(&specification.settings().state)?;
         let recorded = context.wait(state.records())?;
         loops::decide(context, &mut specification, &file, &map, &recorded)?;
         let mut import = Import::of(&file, &map, &specification, &recorded)?;
@@ -117,6 +117,7 @@ impl StateEditor {
             let records: Vec<&Record> = import.records.iter().map(|(_, record)| record).collect();
             context.wait(
                 context
+                    .storage
                     .writer(state)?
                     .import_records(&records, &import.outputs),
             )?;

@@ -1,11 +1,11 @@
 //! Edits the state file that `-state` or `-state-out` names: it is read into memory, and written
 //! back as its next version.
 
+use crate::backend::local_file::LockedFile;
+use crate::backend::lock::refuse_if_locked;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::compare::read_text;
-use crate::kind::folder::local_file::LockedFile;
-use crate::kind::folder::lock::refuse_if_locked;
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::tfstate::{self, Restored, Whole};
@@ -45,7 +45,7 @@ impl StateFile {
             }
             None => empty(context),
         };
-        let beside = context.open_as_stored(&settings.state)?;
+        let beside = context.storage.open_as_stored(&settings.state)?;
         if link(&beside).is_some_and(|it| !it.is_superseded_by(&file.stamp)) {
             context.warn_once(format!(
                 "pravo has applied beside {place}, so that file is out of date and stays as it \
@@ -55,7 +55,7 @@ impl StateFile {
             return Ok(None);
         }
 
-        refuse_if_locked(context, Some(&place), None)?;
+        refuse_if_locked(&context.storage, Some(&place), None)?;
         folder.decide_dialect(&mut file);
         file.link(&HashMap::new());
         Ok(Some(Self {
@@ -88,7 +88,7 @@ impl StateFile {
         let export = tfstate::export(&records, &outputs, &self.restored, &context.commands())?;
 
         let place = &self.place;
-        let _lock = LockedFile::take(context, place)?
+        let _lock = LockedFile::take(&context.storage, place)?
             .ok_or_else(|| Error::locked(format!("Terraform is working on {place}")))?;
         let stored = StoredFile::read(context, place)?;
         let digest = stored.text().map(|it| sha256_hex(it.as_bytes()));

@@ -1,7 +1,6 @@
 //! Checks the records and policies of a state against its log.
 
 use super::State;
-use crate::context::Context;
 use crate::error::Error;
 use pravo_model::Address;
 use serde::Serialize;
@@ -46,7 +45,7 @@ impl State {
     /// # Errors
     /// Fails if the state can't be read.
     pub fn verify(&self) -> Result<Verification, Error> {
-        let state = Context::existing(self.state.clone())?;
+        let state = crate::storage::Storage::existing(self.state.clone())?;
         let mut verified = self.context.wait(state.verify())?;
         if self
             .seal

@@ -30,7 +30,7 @@ pub(crate) fn digits_of(word: &str) -> Option<String> {
 impl PlanStore {
     /// Opens the state of the root to read it.
     pub(crate) fn open(context: &Context) -> Result<Self, Error> {
-        let (state, seal) = context.open_with_seal(&context.settings()?.state)?;
+        let (state, seal) = context.storage.open_with_seal(&context.settings()?.state)?;
         Ok(Self {
             locker: context.locker(state),
             seal,
@@ -39,7 +39,7 @@ impl PlanStore {
 
     pub(crate) fn for_writing(&self, context: &Context) -> Result<Self, Error> {
         Ok(Self {
-            locker: context.writer(self.state().clone())?,
+            locker: context.storage.writer(self.state().clone())?,
             seal: self.seal.clone(),
         })
     }

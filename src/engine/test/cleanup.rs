@@ -61,7 +61,7 @@ impl Runner<'_> {
             )
         };
         let mut context = self.context.clone();
-        context.tags.clone_from(&manifest.tags);
+        context.storage.invocation.tags.clone_from(&manifest.tags);
 
         let script = if path.contains(".cue/") {
             cue::scripts(&context)?

@@ -96,11 +96,11 @@ impl Script for CueTest {
             .map(|folder| folder_for(folder, run))
             .transpose()?;
         if folder.is_none() {
-            context.tags.retain(|tag| {
+            context.storage.invocation.tags.retain(|tag| {
                 tag.split_once('=')
                     .is_none_or(|(name, _)| !run.tags.contains_key(name))
             });
-            context.tags.extend(
+            context.storage.invocation.tags.extend(
                 run.tags
                     .iter()
                     .map(|(name, value)| format!("{name}={value}")),

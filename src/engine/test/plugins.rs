@@ -1,8 +1,8 @@
 //! Shares schemas and validations between all runs of a command.
 
 use crate::context::Context;
+use crate::context::RunPlugins;
 use crate::error::Error;
-use crate::providers::RunPlugins;
 use pravo_actors::plugin::{Mocking, Plugins, Validator};
 use pravo_actors::{FoundPlugins, Installed, Processes};
 use pravo_model::Mode;
@@ -36,7 +36,7 @@ impl SharedPlugins {
         if let Some(cache) = self.validator.finish()
             && context.platform.cache_dir().is_some()
             && let Err(error) =
-                crate::kind::folder::init::write(&context.root.join(VALIDATIONS), &cache, 0o600)
+                crate::invocation::write(&context.root.join(VALIDATIONS), &cache, 0o600)
         {
             context.warn(&format!(
                 "the next test will validate everything again: {error}"

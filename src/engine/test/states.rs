@@ -102,10 +102,10 @@ impl Shelf {
     pub(super) fn open(context: &Context, written: Option<&str>) -> Result<Self, Error> {
         let place = parse_place(context, written.unwrap_or(DEFAULT_PLACE))?;
         if let StateLocation::Bucket(_) = place {
-            context.refuse_clear(&place.to_string())?;
+            context.storage.refuse_clear(&place.to_string())?;
         }
         Ok(Self {
-            manifests: context.objects(&place)?,
+            manifests: context.storage.objects(&place)?,
             context: context.clone(),
             place,
             root: written.map(|_| name_of_root(&context.root)),
@@ -132,8 +132,8 @@ impl Shelf {
     /// Opens a state. It is too short-lived for a cache.
     pub(super) fn objects(&self, id: &str) -> Result<Arc<dyn ObjectStore>, Error> {
         Ok(match self.place_of(id) {
-            StateLocation::Local(path) => self.context.directory(&path),
-            StateLocation::Bucket(bucket) => self.context.new_bucket(&bucket, None)?,
+            StateLocation::Local(path) => self.context.storage.directory(&path),
+            StateLocation::Bucket(bucket) => self.context.storage.new_bucket(&bucket, None)?,
         })
     }
 

@@ -6,8 +6,9 @@ mod packages;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
+use crate::invocation::plugins::warn_of_missing_configuration;
 use crate::kind::folder::init::install_called;
-use crate::providers::{constraints, installer_for, warn_of_missing_configuration};
+use crate::providers::{constraints, installer_for};
 use packages::Module;
 use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, TERRAFORM_LOCK_FILE};
@@ -24,7 +25,7 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     require_cue_file(context)?;
     warn_of_missing_configuration(context);
 
-    let listener = |event: pravo_install::Event<'_>| emit(context, event);
+    let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
     let module = Module::of(&context.root);
     let made = module.make()?;
     for file in built_in_files() {
@@ -42,7 +43,7 @@ pub(super) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     }
     let mut work = Work {
         context,
-        installer: Installer::new(options(context, arguments), &listener)?,
+        installer: Installer::new(options(&context.storage, arguments), &listener)?,
         done: BTreeMap::new(),
         module,
         wrote: Vec::new(),
@@ -203,7 +204,7 @@ impl Work<'_> {
         else {
             return Ok(());
         };
-        let objects = self.context.objects(location)?;
+        let objects = self.context.storage.objects(location)?;
         let records = self
             .context
             .wait(async { State::open_read(objects).await?.records().await });

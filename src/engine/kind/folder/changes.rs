@@ -1,10 +1,12 @@
 //! The checks before pravo changes the objects or the records of a folder.
 
+use super::Folder;
 use super::compare::{Comparison, compare, needs_file};
-use super::hold::Hold;
-use super::lock::refuse_if_locked;
 use super::take_over::{link, name_of};
-use super::{Folder, server};
+use crate::backend::hold::Hold;
+use crate::backend::lock::refuse_if_locked;
+use crate::backend::server;
+use crate::backend::server::lacks_lock;
 use crate::cancel::CancelToken;
 use crate::error::Error;
 use pravo_spec::terraform::{Backend, Tfstate};
@@ -85,14 +87,26 @@ impl Folder<'_> {
         };
         if !backend.is_published || backend.is_bypassed {
             let has_left = link(state).is_some_and(|it| server::is_of_copy(place, it));
-            return refuse_if_locked(self, Some(place).filter(|_| !has_left), Some(state));
+            return refuse_if_locked(
+                &self.storage,
+                Some(place).filter(|_| !has_left),
+                Some(state),
+            );
         }
 
         self.refuse_to_publish(backend, state)?;
         let mut hold = self.hold();
         match &mut *hold {
-            Some(hold) => hold.renew(self)?,
-            None => *hold = Some(Hold::begin(self, backend, place, state.clone(), cancel)?),
+            Some(hold) => hold.renew(&self.storage)?,
+            None => {
+                *hold = Some(Hold::begin(
+                    &self.storage,
+                    backend,
+                    place,
+                    state.clone(),
+                    cancel,
+                )?)
+            }
         }
         Ok(())
     }
@@ -118,14 +132,14 @@ impl Folder<'_> {
 
     /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
     pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
-        let obstacle = if state.is_sealed() || self.wants_seal() {
+        let obstacle = if state.is_sealed() || self.storage.wants_seal() {
             "the state is sealed, and Terraform's file would hold its secrets in the clear"
                 .to_owned()
         } else if self.has_encryption(backend)? {
             "the folder asks for encryption, and pravo writes no encrypted file".to_owned()
         } else if backend.place.tfstate.is_none() {
             format!("pravo can't write to {}", backend.place)
-        } else if self.lacks_lock(backend) {
+        } else if lacks_lock(&self.storage, backend) {
             "the backend has no lock_address and unlock_address, so pravo could overwrite the \
              work of others"
                 .to_owned()

@@ -2,25 +2,18 @@
 
 use super::Folder;
 use super::take_over::link;
+use crate::context::CloudWorkspaces;
 use crate::error::Error;
 use pravo_spec::terraform::{Place, written_settings};
 use pravo_terraform::{Configuration, Inputs, is_configuration_file};
 
 const DEFAULT: &str = "default";
 
-/// The choice of workspaces in a `cloud` block.
-pub(super) enum Server {
-    /// The block names the only one.
-    Named(String),
-    /// The block has tags, or leaves the choice to the environment.
-    Selected,
-}
-
 impl Folder<'_> {
     /// Returns the workspace in which a folder runs while this one is selected.
     pub(super) fn workspace_for(&self, selected: String) -> Result<String, Error> {
         let name = match self.server() {
-            Some(Server::Named(name)) if *name != selected => name,
+            Some(CloudWorkspaces::Named(name)) if *name != selected => name,
             _ => return Ok(selected),
         };
 
@@ -43,7 +36,7 @@ impl Folder<'_> {
 
     /// Fails if a new state would be that of `default`, which a server does not have.
     pub(super) fn require_cloud_workspace(&self, place: &Place) -> Result<(), Error> {
-        if place.workspace == DEFAULT && matches!(self.server(), Some(Server::Selected)) {
+        if place.workspace == DEFAULT && matches!(self.server(), Some(CloudWorkspaces::Selected)) {
             return Err(Error::failed(format!(
                 "the cloud block names no workspace, and none is selected; set TF_WORKSPACE, or \
                  run {}",
@@ -55,18 +48,18 @@ impl Folder<'_> {
 
     /// Whatever opens the state reports its errors.
     fn has_state_of(&self, workspace: &str) -> bool {
-        let settings = written_settings(&self.load_options(), self.context, workspace).ok();
-        let state = settings.and_then(|it| self.open_as_stored(&it.state).ok());
+        let settings = written_settings(&self.load_options(), self.host(), workspace).ok();
+        let state = settings.and_then(|it| self.storage.open_as_stored(&it.state).ok());
         state.is_some_and(|it| link(&it).is_some_and(|link| link.workspace == workspace))
     }
 
-    fn server(&self) -> Option<&Server> {
+    fn server(&self) -> Option<&CloudWorkspaces> {
         let server = &self.folder_facts.server;
         server.get_or_init(|| self.read_server()).as_ref()
     }
 
     /// Whatever loads the folder reports its errors.
-    fn read_server(&self) -> Option<Server> {
+    fn read_server(&self) -> Option<CloudWorkspaces> {
         // Few folders have such a block, and the others should not be parsed once more.
         let texts = self.root_texts();
         if !texts.iter().any(|it| may_name_server(it)) {
@@ -77,7 +70,7 @@ impl Folder<'_> {
             assignments: self.options.variables.clone(),
             ..self.module_inputs()
         };
-        let root = Configuration::read_root(self.host(), inputs).ok()?;
+        let root = Configuration::read_root(self.shared_host(), inputs).ok()?;
         let block = root.backend().ok()??;
         let name = block
             .settings
@@ -85,8 +78,8 @@ impl Folder<'_> {
             .and_then(|it| it.get("name"));
 
         match (block.kind.as_str(), name.and_then(|it| it.as_str())) {
-            ("cloud", Some(name)) => Some(Server::Named(name.to_owned())),
-            ("cloud", None) => Some(Server::Selected),
+            ("cloud", Some(name)) => Some(CloudWorkspaces::Named(name.to_owned())),
+            ("cloud", None) => Some(CloudWorkspaces::Selected),
             ("remote", Some(name)) if texts.iter().any(|it| it.contains("terraform.workspace")) => {
                 self.warn_once(format!(
                     "terraform.workspace is \"default\" here, as in a local run of OpenTofu; if \

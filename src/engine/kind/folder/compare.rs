@@ -1,8 +1,9 @@
 //! Compares Terraform's state file with pravo's state. Any file but the last one that pravo has
 //! seen is news, and so is no file.
 
+use super::Folder;
 use super::stored_file::read_tfstate;
-use super::{Folder, server};
+use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{Whole, version_of};

@@ -67,7 +67,7 @@ impl Folder<'_> {
 
     fn read_settings(&self) -> Option<Settings> {
         let workspace = workspace::of(self).ok()?;
-        pravo_spec::terraform::written_settings(&self.load_options(), self.context, &workspace).ok()
+        pravo_spec::terraform::written_settings(&self.load_options(), self.host(), &workspace).ok()
     }
 
     /// Finds the dialect of another commit whose settings name none, although this commit's do.
@@ -115,7 +115,7 @@ impl Folder<'_> {
     }
 
     fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
-        let state = self.open_as_stored(&settings.state)?;
+        let state = self.storage.open_as_stored(&settings.state)?;
         let link = link(&state).cloned().unwrap_or_default();
         let tfstate = settings
             .backend

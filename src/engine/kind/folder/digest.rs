@@ -32,7 +32,7 @@ impl<'a> DigestItem<'a> {
         Ok(Some(Self {
             context,
             place,
-            bucket: context.file_bucket(location)?,
+            bucket: context.storage.file_bucket(location)?,
             table,
             key: format!("{}/{}-md5", location.bucket, place.path),
         }))

@@ -154,7 +154,9 @@ impl Folder<'_> {
         }
 
         let wrapped = envelope.wrapped_key(name_in_file)?;
-        let kms = self.new_bucket(&kms_login(&key.settings, self.context)?, None)?;
+        let kms = self
+            .storage
+            .new_bucket(&kms_login(&key.settings, self.host())?, None)?;
         let answer = self.wait(kms.decrypt(required("kms_key_id")?, &wrapped));
         decoded(&answer.map_err(|error| error.to_string())?)
     }

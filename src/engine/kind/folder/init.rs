@@ -5,13 +5,17 @@
 
 use super::Folder;
 use super::installation::{Installed, wanted};
-use super::plugins::{lock_file, read_lock};
+use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
+use crate::invocation::plugins::lock_file;
+use crate::invocation::plugins::warn_of_missing_configuration;
+use crate::invocation::write;
 use crate::kind::Access;
 use crate::project::Project;
-use crate::providers::{installer_for, warn_of_missing_configuration};
+use crate::providers::installer_for;
+use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_actors::FoundProvider;
 use pravo_actors::plugins::{LOCK_FILE, Located, Lock, LockFile, Source, TERRAFORM_LOCK_FILE};
 use pravo_install::Installer;
@@ -24,10 +28,8 @@ use pravo_terraform::RemoteModule;
 use pravo_terraform::suite::{DEFAULT_DIRECTORY, Recorded, Suite};
 use pravo_terraform::{Configuration, Installation, Requirement};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::fs::{self};
+use std::path::PathBuf;
 
 /// The needs of some modules, by the source of each provider.
 type Requirements = BTreeMap<String, Requirement>;
@@ -39,8 +41,8 @@ impl Project {
     /// Fails if a module is wrong or can't be installed.
     pub fn install_modules(&self, arguments: &InitOptions) -> Result<(), Error> {
         let context = &Context::begin(self);
-        let listener = |event: pravo_install::Event<'_>| emit(context, event);
-        let installer = Installer::new(options(context, arguments), &listener)?;
+        let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
+        let installer = Installer::new(options(&context.storage, arguments), &listener)?;
         with_new_modules(context, arguments, &installer).map(drop)
     }
 }
@@ -53,7 +55,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     }
     warn_of_missing_configuration(context);
     let root = Folder::of(context).read_root()?;
-    context.ignore_generated_files()?;
+    context.storage.uncover_readers_file();
+    write(&context.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)?;
     super::switch::initialise(context, &root, arguments)?;
 
     // The commands that need the state report its errors.
@@ -68,8 +71,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         LockFile::Shared => Lock::default(),
     };
 
-    let listener = |event: pravo_install::Event<'_>| emit(context, event);
-    let mut options = options(context, arguments);
+    let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
+    let mut options = options(&context.storage, arguments);
     options.installed_by_terraform = Some(
         context
             .root
@@ -336,19 +339,4 @@ fn recorded_providers(context: &Context) -> BTreeSet<String> {
         )
     };
     read().unwrap_or_default()
-}
-
-/// Writes a file atomically, and makes its directory.
-pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
-    let directory = path.parent().unwrap_or(path);
-    let attempt = || -> io::Result<()> {
-        fs::create_dir_all(directory)?;
-        let mut file = tempfile::Builder::new()
-            .permissions(Permissions::from_mode(mode))
-            .tempfile_in(directory)?;
-        file.write_all(bytes)?;
-        file.persist(path)?;
-        Ok(())
-    };
-    attempt().map_err(|error| Error::failed(format!("cannot write {}: {error}", path.display())))
 }

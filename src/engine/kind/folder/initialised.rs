@@ -6,11 +6,11 @@
 //! Read next: `switch.rs`, which lets `init` change the place.
 
 use super::Folder;
-use super::init::write;
 use super::stored_file::read_tfstate;
 use super::take_over::link;
 use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::write;
 use crate::tfstate::Whole;
 use pravo_model::meta::Dialect;
 use pravo_model::{Data, Diagnostic, Entries, Mode, StateLocation, json};
@@ -75,7 +75,7 @@ impl SavedSettings {
 
     /// Returns the place that these settings name by themselves.
     fn place(&self, context: &Context, workspace: &str) -> Place {
-        Place::new(&self.kind, &self.entries(), context, workspace)
+        Place::new(&self.kind, &self.entries(), context.host(), workspace)
             .unwrap_or_else(|_| Place::unknown(&self.kind))
     }
 }
@@ -152,7 +152,7 @@ impl Initialised {
         }
 
         // A folder without a backend block need never have been initialised.
-        let implied = Place::new("local", &Entries::default(), context, &now.workspace)?;
+        let implied = Place::new("local", &Entries::default(), context.host(), &now.workspace)?;
         match former("its state was in", implied) {
             Some(found) if self.is_left_behind(context, &found.place, now, state)? => {
                 Ok(Some(found))
@@ -173,7 +173,7 @@ impl Initialised {
         for (name, value) in flags.map(SavedSettings::entries).unwrap_or_default() {
             saved.insert(name, value);
         }
-        place.with_saved_settings(&saved, context)
+        place.with_saved_settings(&saved, context.host())
     }
 
     /// Returns true if the default local state has resources that were not migrated to the present
@@ -188,14 +188,15 @@ impl Initialised {
         let Some(old) = &implied.tfstate else {
             return Ok(false);
         };
-        let has_own_records = Folder::of(context).has_records_at(&old.state_beside(context))?;
+        let has_own_records =
+            Folder::of(context).has_records_at(&old.state_beside(context.host()))?;
         let has_file = self.terraform.is_none() && file_has_resources(context, implied)?;
         if !has_own_records && !has_file {
             return Ok(false);
         }
 
         if let Some(state) = state
-            && link(&context.open_as_stored(state)?).is_some()
+            && link(&context.storage.open_as_stored(state)?).is_some()
         {
             return Ok(false);
         }
@@ -217,7 +218,7 @@ impl Initialised {
         let mut locations = Vec::from_iter(self.own.state.clone().filter(|_| is_remembered));
 
         if let Some(tfstate) = &place.tfstate {
-            locations.push(tfstate.state_beside(context));
+            locations.push(tfstate.state_beside(context.host()));
             locations.extend(tfstate.earlier_state());
         }
         locations.dedup();
@@ -334,8 +335,8 @@ impl Folder<'_> {
 
     /// Returns true if a state has records. It need not be possible to open its seal.
     pub(super) fn has_records_at(&self, location: &StateLocation) -> Result<bool, Error> {
-        let state = self.open_as_stored(location)?;
-        Ok(state.meta().is_some() && self.has_records(&state)?)
+        let state = self.storage.open_as_stored(location)?;
+        Ok(state.meta().is_some() && self.storage.has_records(&state)?)
     }
 }
 

@@ -53,8 +53,8 @@ impl Installed {
             .and_then(|()| snapshot.unshare(&data.join("modules")))
             .map_err(|error| format!("cannot install it for {}: {error}", data.display()))?;
 
-        let options = crate::init::options(context, &InitOptions::default());
-        let listener = |event: pravo_install::Event<'_>| crate::init::emit(context, event);
+        let options = crate::init::options(&context.storage, &InitOptions::default());
+        let listener = |event: pravo_install::Event<'_>| crate::init::emit(&context.storage, event);
         let installer = pravo_install::Installer::new(options, &listener);
         let installer = installer.map_err(|error| error.to_string())?;
         self.read_modules()?.install(&installer, wanted(module))

@@ -2,40 +2,16 @@
 //! lock file, and the values of `-plugin-dir`.
 
 use super::Folder;
-use super::init::write;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::plugins::{LOCK_FILE, Lock, LockFile, TERRAFORM_LOCK_FILE};
+use crate::invocation::plugins::{PLUGIN_DIRS, SHARED_LOCK, lock_file};
+use crate::invocation::write;
+use pravo_actors::plugins::{Lock, LockFile, TERRAFORM_LOCK_FILE};
 use std::fs;
 use std::path::PathBuf;
 
-/// A file that exists if `init` has shared the lock file with OpenTofu.
-const SHARED_LOCK: &str = ".pravo/shared-lock";
-
-/// The file with the values of `-plugin-dir`, one a line.
-const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
-
-/// Returns the file that locks the providers of a root.
-pub(crate) fn lock_file(context: &Context) -> LockFile {
-    let root = &context.root;
-    let was_shared = root.join(SHARED_LOCK).exists() && !root.join(LOCK_FILE).exists();
-    if context.is_folder() && (context.options.shares_lock_file || was_shared) {
-        LockFile::Shared
-    } else {
-        LockFile::Own
-    }
-}
-
 pub(super) fn read_lock(context: &Context) -> Result<Lock, Error> {
     Lock::read(&context.root, lock_file(context)).map_err(|error| Error::failed(error.to_string()))
-}
-
-/// Returns the directories that `init` was told to take providers from. They also hold for the CUE
-/// that `pravo adopt` makes of the folder.
-pub(crate) fn plugin_dirs(context: &Context) -> Vec<PathBuf> {
-    let text = fs::read_to_string(context.root.join(PLUGIN_DIRS)).unwrap_or_default();
-    let lines = text.lines().filter(|line| !line.is_empty());
-    lines.map(PathBuf::from).collect()
 }
 
 impl Folder<'_> {

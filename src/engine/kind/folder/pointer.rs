@@ -4,9 +4,10 @@
 //! A server has no room for a pointer, so its root has to say whether it publishes.
 
 use super::Folder;
-use super::init::write;
-use crate::context::{Context, Unreadable};
+use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::write;
+use crate::storage::Unreadable;
 use pravo_model::{BucketLocation, Diagnostic, StateLocation, json};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{Durability, ObjectStore};
@@ -32,7 +33,7 @@ impl Pointer {
         let bytes = match place.usual_state() {
             _ if place.server.is_some() => None,
             StateLocation::Local(_) => context.read_optional(&name_of(place))?,
-            StateLocation::Bucket(beside) => match context.foreign_object(&beside, KEY) {
+            StateLocation::Bucket(beside) => match context.storage.foreign_object(&beside, KEY) {
                 Err(Unreadable::Denied(_)) => None,
                 other => other?,
             },
@@ -135,7 +136,7 @@ impl Folder<'_> {
         let Some(place) = &backend.place.tfstate else {
             return Ok(());
         };
-        let usual = self.state_id(&place.state_beside(self.context));
+        let usual = self.state_id(&place.state_beside(self.host()));
 
         // On a disk without a file or an old state, nothing could be taken by mistake.
         let is_bare = place.is_local()
@@ -170,7 +171,7 @@ impl Folder<'_> {
             };
         };
 
-        let bucket = self.file_bucket(&beside)?;
+        let bucket = self.storage.file_bucket(&beside)?;
         match self.wait(async { Ok::<_, Error>(store(&*bucket, bytes).await) })? {
             Ok(true) => Ok(()),
             // Another job of this state may have been faster.

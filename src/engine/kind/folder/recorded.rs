@@ -3,8 +3,8 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
+use crate::kind::require_same_text;
 use crate::schemas::Schemas;
-use crate::surroundings::require_same_text;
 use pravo_model::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_plan::Plan;
 use pravo_render::terraform_json::{Root, Surroundings};
@@ -39,7 +39,10 @@ pub(crate) fn with_records(
             record.mode,
             &record.origin.type_name,
         )?;
-        Some((schema.clone(), crate::eval::recorded(record, None, schema)?))
+        Some((
+            schema.clone(),
+            crate::schemas::recorded(record, None, schema)?,
+        ))
     };
     let mut folder = resolve_containers(Box::new(folder), &mut recorded)?;
     fill_nodes(folder.as_mut(), &mut recorded)?;

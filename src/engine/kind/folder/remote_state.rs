@@ -4,18 +4,18 @@
 //! state lies beside the file, or a pointer leads to it.
 
 use super::pointer::Pointer;
-use crate::context::{Context, Unreadable, Upstream};
+use crate::backend::{local_file, server};
+use crate::context::name_of;
+use crate::context::{Context, Upstream};
+use crate::storage::Unreadable;
 use crate::tfstate::version_of;
 use pravo_model::terraform::Stamp;
-use pravo_model::{Address, OutputNames, Published, StateLocation, Type, json};
+use pravo_model::{OutputNames, Published, StateLocation, Type, json};
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_terraform::{Encrypted, RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
-
-/// The name of [`Output::lacks_type`] in its JSON.
-pub(crate) const LACKS_TYPE: &str = "lacks_type";
 
 /// The part of a state file that other roots need.
 #[derive(Deserialize)]
@@ -41,8 +41,8 @@ pub(super) fn outputs(
     state: &RemoteState,
     read: &OutputNames,
 ) -> Result<Vec<RemoteOutput>, String> {
-    let file = Place::of_remote(state, context)?;
-    if file.server.is_some() && context.has_other_roots() {
+    let file = Place::of_remote(state, context.host())?;
+    if file.server.is_some() && context.is_one_of_many_roots() {
         return Err(format!(
             "-all can't tell which root writes {file}, so it can't put the two in order; run this \
              root by itself"
@@ -63,14 +63,6 @@ pub(super) fn outputs(
         outputs.push(output);
     }
     Ok(outputs)
-}
-
-/// Returns the name under which a folder sees the output with this address.
-pub(crate) fn name_of(address: &str) -> String {
-    let label = Address::parse(address)
-        .ok()
-        .filter(|it| it.steps().len() == 1);
-    label.map_or_else(|| address.to_owned(), |it| it.name())
 }
 
 /// Reads the outputs in the form in which a saved plan keeps them.
@@ -106,7 +98,7 @@ fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
 }
 
 fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, Unreadable> {
-    let bytes = context.foreign_file(place)?;
+    let bytes = foreign_file(context, place)?;
     let text = bytes
         .as_deref()
         .filter(|it| !it.is_empty())
@@ -119,7 +111,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 
     let manager = match manager_of(context, place, stamp.as_ref()) {
         // The other root may have published a new file since this file was read.
-        Err(_) if context.foreign_file(place)? != bytes => return read(context, place),
+        Err(_) if foreign_file(context, place)? != bytes => return read(context, place),
         other => other?,
     };
     let (Manager::Folder(location) | Manager::Cue(location)) = &manager else {
@@ -139,7 +131,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
 
     let mut earlier = file.map(|it| it.outputs).unwrap_or_default();
     let mut outputs = BTreeMap::new();
-    for (address, output) in context.read_outputs(location)?.0 {
+    for (address, output) in context.storage.read_outputs(location)?.0 {
         let name = name_of(&address);
         let of_file = earlier.remove(&name).filter(|it| it.value == output.value);
         let recorded = output.kind.as_ref().map(json::type_to_json);
@@ -175,14 +167,14 @@ fn manager_of(
     file: Option<&Stamp>,
 ) -> Result<Manager, Unreadable> {
     let pointer = Pointer::read(context, place)?;
-    let beside = || Ok(Some(place.state_beside(context)));
+    let beside = || Ok(Some(place.state_beside(context.host())));
     let Some(location) = pointer
         .as_ref()
         .map_or_else(beside, |it| it.for_reader(place))?
     else {
         return Ok(Manager::Terraform);
     };
-    let Some(meta) = context.foreign_meta(&location)? else {
+    let Some(meta) = context.storage.foreign_meta(&location)? else {
         return pointer.map_or(Ok(Manager::Terraform), |it| Err(it.out_of_reach(place)));
     };
     let Some(link) = meta.terraform else {
@@ -206,4 +198,16 @@ fn manager_of(
         )
         .into())
     }
+}
+
+/// Reads the state file of another root, if there is one.
+fn foreign_file(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, Unreadable> {
+    if let Some(host) = &place.server {
+        return Ok(server::read(&context.storage, place, host)?);
+    }
+    if let Some(bucket) = &place.bucket {
+        return context.storage.foreign_object(bucket, &place.path);
+    }
+
+    Ok(local_file::read(&context.storage, place)?)
 }

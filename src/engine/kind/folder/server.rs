@@ -1,81 +1,16 @@
-//! Reaches a state file on a server, and checks what else its workspace holds.
-//!
-//! A server has one file and one lock, so it can't hold pravo's own state. pravo reads the file,
-//! and may publish to it.
+//! Checks what a workspace on a server holds besides the state file.
 
 use super::Folder;
-use crate::context::{Context, Unreadable};
+use crate::backend::server::{failure, is_of_copy, on_server, workspace};
 use crate::error::Error;
-use crate::init::{InitOptions, options};
-use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
+use pravo_install::states::Workspace;
 use pravo_model::Diagnostic;
 use pravo_model::meta::TakeOver;
-use pravo_model::terraform::LockInfo;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Server, Tfstate};
-use std::time::Duration;
 
 /// The execution mode in which a server starts no run.
 const LOCAL: &str = "local";
-
-impl From<ServerError> for Unreadable {
-    fn from(error: ServerError) -> Self {
-        match error {
-            ServerError::Denied(text) => Self::Denied(text),
-            ServerError::Failed(text) => Self::Failed(text),
-        }
-    }
-}
-
-/// Reads the state file. Returns `None` if the server says that there is no state.
-pub(crate) fn read(
-    context: &Context,
-    place: &Tfstate,
-    server: &Server,
-) -> Result<Option<Vec<u8>>, ServerError> {
-    let file = connect(context, place, server)?.read()?;
-    if file.is_none() && server.kind == "http" && !server.has_all_settings {
-        return Err(ServerError::Failed(format!(
-            "it shows no state, but the login of the old block may be missing; set \
-             TF_HTTP_USERNAME and TF_HTTP_PASSWORD, or run {} if there is no state",
-            context.command("init -reconfigure")
-        )));
-    }
-    Ok(file)
-}
-
-/// Connects to the server, and makes some requests.
-pub(super) fn ask<T>(
-    context: &Context,
-    place: &Tfstate,
-    server: &Server,
-    requests: impl FnOnce(&dyn StateServer) -> Result<T, ServerError>,
-) -> Result<T, Error> {
-    let answer = connect(context, place, server).and_then(|it| requests(&*it));
-    answer.map_err(|error| failure(place, &error))
-}
-
-/// Returns the holder of a workspace's lock. The lock of `http` can't be seen without taking it. A
-/// server that can't be asked is reported by whatever reads the file.
-pub(super) fn holder(context: &Context, place: &Tfstate, server: &Server) -> Option<LockInfo> {
-    workspace(context, place, server)
-        .ok()??
-        .status()
-        .holder
-        .clone()
-}
-
-/// Returns true if a state was taken over from a pulled copy of a server's file, and was never
-/// published. pravo then does not insist on reaching the server.
-pub(super) fn is_of_copy(place: &Tfstate, link: &TakeOver) -> bool {
-    let is_from_server = link.tfstate.as_ref().is_some_and(|it| it.is_from_server);
-    place.server.is_some() && link.has_finished_import() && !is_from_server && !link.has_written()
-}
-
-/// Turns the error of a server into that of a command.
-pub(super) fn failure(place: &Tfstate, error: &ServerError) -> Error {
-    Error::failed(format!("cannot use {place}: {error}"))
-}
 
 impl Folder<'_> {
     /// Fails if pravo's state has no location, because the backend is a server and nothing names
@@ -115,13 +50,6 @@ impl Folder<'_> {
             settings.file()
         );
         Err(Error::Failed(vec![error.with_help(help)]))
-    }
-
-    /// Returns true if the backend is `http` without a lock, so that no write to it is safe.
-    pub(super) fn lacks_lock(&self, backend: &Backend) -> bool {
-        on_server(backend).is_some_and(|(_, server)| {
-            server.kind == "http" && http(self, server).is_ok_and(|it| !it.has_lock())
-        })
     }
 
     /// Fails if the server gives a value to a variable that has none here. A default would take its
@@ -198,84 +126,8 @@ impl Folder<'_> {
         else {
             return Ok(None);
         };
-        let found = workspace(self, place, server).map_err(|error| failure(place, &error))?;
+        let found =
+            workspace(&self.storage, place, server).map_err(|error| failure(place, &error))?;
         Ok(found.map(|it| (place, it)))
     }
-}
-
-fn on_server(backend: &Backend) -> Option<(&Tfstate, &Server)> {
-    let place = backend.place.tfstate.as_ref()?;
-    Some((place, place.server.as_ref()?))
-}
-
-fn connect(
-    context: &Context,
-    place: &Tfstate,
-    server: &Server,
-) -> Result<Box<dyn StateServer>, ServerError> {
-    Ok(match workspace(context, place, server)? {
-        Some(workspace) => Box::new(workspace),
-        None => Box::new(http(context, server)?),
-    })
-}
-
-/// Opens the workspace. The backend `http` has none.
-fn workspace(
-    context: &Context,
-    place: &Tfstate,
-    server: &Server,
-) -> Result<Option<Workspace>, ServerError> {
-    if let Some(refusal) = &server.refusal {
-        return Err(ServerError::Failed(refusal.clone()));
-    }
-    if !place.has_valid_workspace() {
-        return Err(ServerError::Failed(format!(
-            "the backend {} has no state for this workspace; select another",
-            server.kind
-        )));
-    }
-    if server.kind == "http" {
-        return Ok(None);
-    }
-
-    let token = server.setting("token", context);
-    let workspace = Workspace::open(
-        &client_options(context, server),
-        &place.path,
-        token.as_deref(),
-    )?;
-    if !server.has_one_state {
-        workspace.require_tags(&server.tags)?;
-        if let Some(project) = server.setting("workspaces.project", context) {
-            workspace.require_project(&project)?;
-        }
-    }
-    Ok(Some(workspace))
-}
-
-fn client_options(context: &Context, server: &Server) -> pravo_install::Options {
-    let mut options = options(context, &InitOptions::default());
-    if server.may_be_gone {
-        options.pause = Duration::ZERO;
-    }
-    options
-}
-
-fn http(context: &Context, server: &Server) -> Result<HttpState, ServerError> {
-    let address = server.address().ok_or_else(|| {
-        ServerError::Failed(
-            "its address had a query, which pravo does not save; \
-                 set TF_HTTP_ADDRESS to the whole address"
-                .to_owned(),
-        )
-    })?;
-    let text = |name: &str| match name {
-        "address" => Some(address.to_owned()),
-        _ => server.setting(name, context),
-    };
-    let settings = HttpSettings {
-        text: &text,
-        headers: &server.headers,
-    };
-    HttpState::new(&client_options(context, server), &settings)
 }

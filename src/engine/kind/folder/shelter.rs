@@ -4,7 +4,7 @@
 //! state moves into a directory beside it, and leaves a link where earlier releases look for it.
 
 use super::Folder;
-use super::init::write;
+use crate::invocation::write;
 use pravo_model::StateLocation;
 use pravo_spec::terraform::{Backend, SHELTER};
 use rustix::fs::{CWD, RenameFlags, renameat_with};

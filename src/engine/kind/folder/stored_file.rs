@@ -2,7 +2,7 @@
 //!
 //! This is the only code that writes that file. `state/exchange/publish.rs` decides what it gets.
 
-use super::{local_file, server};
+use crate::backend::{local_file, server};
 use crate::context::Context;
 use crate::error::Error;
 use pravo_model::meta::Cloud;
@@ -25,14 +25,14 @@ impl StoredFile {
     pub(crate) fn read(context: &Context, place: &Tfstate) -> Result<Self, Error> {
         let (bytes, version) = match (&place.bucket, &place.server) {
             (Some(bucket), _) => {
-                let object = context.wait(context.file_bucket(bucket)?.get(&place.path))?;
+                let object = context.wait(context.storage.file_bucket(bucket)?.get(&place.path))?;
                 object.map(|it| (it.bytes, it.version)).unzip()
             }
             (None, Some(host)) => {
-                let bytes = server::read(context, place, host);
+                let bytes = server::read(&context.storage, place, host);
                 (bytes.map_err(|error| server::failure(place, &error))?, None)
             }
-            (None, None) => (local_file::read(context, place)?, None),
+            (None, None) => (local_file::read(&context.storage, place)?, None),
         };
         Ok(Self { bytes, version })
     }
@@ -55,10 +55,12 @@ impl StoredFile {
         let old = self.bytes.as_deref();
         match (&place.bucket, &place.server) {
             (Some(bucket), _) => self.replace_object(context, place, bucket, lock, text),
-            (None, Some(host)) => {
-                server::ask(context, place, host, |it| it.replace(lock, old, text))
+            (None, Some(host)) => server::ask(&context.storage, place, host, |it| {
+                it.replace(lock, old, text)
+            }),
+            (None, None) => {
+                local_file::replace(&context.storage, place, old.unwrap_or_default(), text)
             }
-            (None, None) => local_file::replace(context, place, old.unwrap_or_default(), text),
         }
     }
 
@@ -70,7 +72,7 @@ impl StoredFile {
         lock: &LockInfo,
         text: &str,
     ) -> Result<bool, Error> {
-        let bucket = context.file_bucket(location)?;
+        let bucket = context.storage.file_bucket(location)?;
         if let (Cloud::Azure, Some(version)) = (location.cloud, self.version.clone()) {
             return context.wait(bucket.replace_leased(
                 place.path.clone(),
@@ -80,7 +82,7 @@ impl StoredFile {
             ));
         }
         if let StateLocation::Bucket(beside) = place.usual_state() {
-            context.wait(bucket.probe_through(&*context.bucket(&beside)?))?;
+            context.wait(bucket.probe_through(&*context.storage.bucket(&beside)?))?;
         }
 
         let bytes = text.as_bytes().to_vec();

@@ -9,10 +9,10 @@ use super::initialised::{
     BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };
-use super::lock::refuse_if_locked;
 use super::stored_file::read_tfstate;
 use super::take_over::link;
 use super::workspace::in_backend;
+use crate::backend::lock::refuse_if_locked;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
@@ -176,7 +176,7 @@ impl Switch<'_> {
         from: Option<&Place>,
         to: &Place,
     ) -> Result<(), Error> {
-        let state = self.context.open(location)?;
+        let state = self.context.storage.open(location)?;
         let is_due = link(&state).is_some_and(|link| {
             link.workspace == to.workspace
                 && (link.place.is_none() || link.place == from.map(Place::digest))
@@ -185,7 +185,7 @@ impl Switch<'_> {
             return Ok(());
         }
 
-        let locker = self.context.writer(state)?;
+        let locker = self.context.storage.writer(state)?;
         self.context.wait(locker.state().change_link(|link| {
             link.place = Some(to.digest());
             link.may_lack_file |= from.is_some_and(|it| !it.has_same_backend(to));
@@ -230,7 +230,7 @@ impl Switch<'_> {
         let (target, Some(backend)) = (settings.state, settings.backend) else {
             return Ok(None);
         };
-        refuse_if_locked(context, old.tfstate.as_ref(), None)?;
+        refuse_if_locked(&context.storage, old.tfstate.as_ref(), None)?;
 
         let mut source = None;
         let pointed = old
@@ -245,7 +245,7 @@ impl Switch<'_> {
             locations.retain(|it| context.state_id(it) == id);
         }
         for location in locations {
-            if link(&context.open_as_stored(&location)?).is_some() {
+            if link(&context.storage.open_as_stored(&location)?).is_some() {
                 source.get_or_insert(Source::State(location));
             }
         }
@@ -254,7 +254,9 @@ impl Switch<'_> {
         let digests = [None, Some(old.digest()), Some(backend.place.digest())];
         let is_own =
             |link: &TakeOver| link.workspace == old.workspace && digests.contains(&link.place);
-        if backend.is_state_named && link(&context.open_as_stored(&target)?).is_some_and(is_own) {
+        if backend.is_state_named
+            && link(&context.storage.open_as_stored(&target)?).is_some_and(is_own)
+        {
             source = Some(Source::State(target.clone()));
         }
 
@@ -289,16 +291,18 @@ impl Switch<'_> {
         match source {
             Source::State(location) if location.full_name() == target.full_name() => {}
             Source::State(location) => {
-                context.refuse_during_apply(&context.open(&location)?, "apply")?;
-                let objects = context.objects(&target)?;
-                let stored = context.open_as_stored(&location)?;
+                context
+                    .storage
+                    .refuse_during_apply(&context.storage.open(&location)?, "apply")?;
+                let objects = context.storage.objects(&target)?;
+                let stored = context.storage.open_as_stored(&location)?;
                 context.wait(stored.copy_to(objects.as_ref(), Overwrite::Refuse))?;
                 context.warn(&format!(
                     "{location} was copied to {target}; delete it once nobody uses it any more"
                 ));
             }
             Source::File(mut file) => {
-                let state = context.open(&target)?;
+                let state = context.storage.open(&target)?;
                 if link(&state).is_some_and(|it| it.has_changes) || folder.is_of_cue(&state)? {
                     return Err(Error::failed(format!(
                         "{target} is in use, so {old} is not taken there; choose an empty place"
@@ -331,7 +335,8 @@ impl Switch<'_> {
         }
 
         folder.shelter_state(&backend);
-        let has_changes = link(&context.open_as_stored(&target)?).is_some_and(|it| it.has_changes);
+        let has_changes =
+            link(&context.storage.open_as_stored(&target)?).is_some_and(|it| it.has_changes);
         folder.point_to(&backend, &target, has_changes)?;
         self.bind(&target, Some(&old), &backend.place)
     }
@@ -410,7 +415,7 @@ fn saved_settings(
     };
 
     let settings = root.backend_flags(flags).map_err(Error::Specification)?;
-    pravo_spec::terraform::check_names(&kind, &settings, context)
+    pravo_spec::terraform::check_names(&kind, &settings, context.host())
         .map_err(|problem| format!("-backend-config: {problem}"))?;
 
     let settings = Data::Map(settings);

@@ -10,7 +10,7 @@ use super::compare::{
 };
 use super::digest::DigestItem;
 use super::initialised::Initialised;
-use super::lock::refuse_if_locked;
+use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
@@ -198,9 +198,11 @@ impl Folder<'_> {
         }
 
         // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
-        if link.is_superseded_by(&file.stamp) && !(state.is_sealed() && self.has_records(state)?) {
+        if link.is_superseded_by(&file.stamp)
+            && !(state.is_sealed() && self.storage.has_records(state)?)
+        {
             if access != Access::Look {
-                refuse_if_locked(self, Some(place), Some(state))?;
+                refuse_if_locked(&self.storage, Some(place), Some(state))?;
             }
             return check_digest().map(|()| Some(file));
         }
@@ -311,7 +313,7 @@ impl Folder<'_> {
     /// Returns true if a state without a link has records. Another command may just be taking it
     /// over, so the link is looked for once more.
     pub(super) fn is_of_cue(&self, state: &State) -> Result<bool, Error> {
-        if state.meta().is_none() || !self.has_records(state)? {
+        if state.meta().is_none() || !self.storage.has_records(state)? {
             return Ok(false);
         }
         Ok(link(&self.reopen(state)?).is_none())
@@ -334,7 +336,7 @@ impl Folder<'_> {
     pub(super) fn claim(&self, backend: &Backend, state: State) -> Result<Locker, Error> {
         self.require_named_state(backend)?;
 
-        let locker = self.writer(state)?;
+        let locker = self.storage.writer(state)?;
         self.wait(locker.state().change_link(|link| {
             let is_new = link.workspace.is_empty();
             link.workspace.clone_from(&backend.place.workspace);
@@ -377,7 +379,7 @@ impl Folder<'_> {
         prefer: Option<Prefer>,
         dry_run: bool,
     ) -> Result<usize, Error> {
-        let state = self.open(&settings.state)?;
+        let state = self.storage.open(&settings.state)?;
         let link = self.checked_link(backend, &state)?;
 
         self.refuse_second_state(backend, &settings.state)
@@ -419,7 +421,7 @@ impl Folder<'_> {
         // A team that leaves a server may have locked it for good.
         let place = backend.place.tfstate.as_ref();
         refuse_if_locked(
-            self,
+            &self.storage,
             place.filter(|it| it.server.is_none() || path.is_none()),
             Some(&state),
         )?;
@@ -433,7 +435,8 @@ impl Folder<'_> {
             }))?;
         } else {
             // While there is a conflict, no apply can finish the work of a killed one.
-            self.refuse_during_apply(locker.state(), "state unlock -stale")?;
+            self.storage
+                .refuse_during_apply(locker.state(), "state unlock -stale")?;
             file.link(&edges(
                 self.load_any(Variables::MayBeUnknown)
                     .ok()

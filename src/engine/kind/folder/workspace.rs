@@ -2,10 +2,10 @@
 //! shared with Terraform.
 
 use super::Folder;
-use super::init::write;
 use super::stored_file::read_tfstate;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
+use crate::invocation::write;
 use crate::kind::Access;
 use crate::project::Project;
 use pravo_model::meta::Cloud;
@@ -66,7 +66,7 @@ impl Workspaces {
     pub fn exists(&self, name: &str) -> Result<bool, Error> {
         let context = &begin_in(&self.project, name);
         let settings = context.settings()?;
-        let state = context.open_as_stored(&settings.state)?;
+        let state = context.storage.open_as_stored(&settings.state)?;
         if name == DEFAULT || super::take_over::link(&state).is_some_and(|it| it.workspace == name)
         {
             return Ok(true);
@@ -324,7 +324,7 @@ pub(super) fn in_backend(context: &Context, place: &Tfstate) -> Result<BTreeSet<
         return Ok(BTreeSet::new());
     }
 
-    let bucket = context.new_bucket(bucket, None)?;
+    let bucket = context.storage.new_bucket(bucket, None)?;
     let mut candidates = context.wait(bucket.directories(before))?;
     if !after.starts_with('/') {
         // The workspace is part of the name of the file, and of pravo's directory beside it.

@@ -1,10 +1,11 @@
 //! Makes the preview of one root, and hands its outputs on.
 
 use super::{Preview, needs_apply};
-use crate::context::{Context, NextOutputs};
+use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Access;
 use crate::kind::folder::workspace;
+use crate::other_roots::NextOutputs;
 use crate::parallel::Ending;
 use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::project::Project;
@@ -145,7 +146,7 @@ impl Previewer<'_> {
 
         let context = Context::begin(project);
         let state = context.open_root(settings, Access::Plan, None)?.state;
-        Ok(!context.has_records(&state)?
+        Ok(!context.storage.has_records(&state)?
             && context
                 .wait(state.outputs())?
                 .is_none_or(|it| it.0.is_empty()))

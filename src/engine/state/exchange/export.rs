@@ -43,13 +43,13 @@ impl StateEditor {
                 "Terraform's state is up to date, so there is nothing to export",
             ));
         }
-        let state = Context::existing(opened.state)?;
+        let state = crate::storage::Storage::existing(opened.state)?;
         let Contents {
             records,
             outputs,
             restored,
         } = Contents::read(context, &state, next_stamp(context, &state)?)?;
-        context.refuse_during_apply(&state, "apply")?;
+        context.storage.refuse_during_apply(&state, "apply")?;
 
         let records = Vec::from_iter(&records);
         let tfstate::Export {
@@ -202,7 +202,7 @@ fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
 
     let pulled = transfer::stamp(context, state)?;
     let mut serial = before.clone().note_export(&pulled);
-    let noted = context.writer(state.clone()).and_then(|locker| {
+    let noted = context.storage.writer(state.clone()).and_then(|locker| {
         context.wait(locker.state().change_link(|link| {
             serial = link.note_export(&pulled);
             true

@@ -10,13 +10,13 @@
 use super::export::Contents;
 use super::transfer::stamp;
 use crate::applied::Applied;
+use crate::backend::hold::{Hold, takes_turns};
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
 use crate::kind::folder::compare::{is_known, missing};
 use crate::kind::folder::digest::DigestItem;
-use crate::kind::folder::hold::{Hold, takes_turns};
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::link;
 use crate::retry::{self, Attempt};
@@ -55,10 +55,13 @@ impl Context {
         spoil: impl FnOnce(T, Error) -> Error,
     ) -> Result<T, Error> {
         // A command that has failed before it got the lock has changed nothing.
-        if result.is_err() && self.hold().is_none() {
+        let Some(folder) = self
+            .folder()
+            .filter(|folder| result.is_ok() || folder.hold().is_some())
+        else {
             return result;
-        }
-        let Err(failure) = self.publish(patience) else {
+        };
+        let Err(failure) = folder.publish(patience) else {
             return result;
         };
         if result.is_err() {
@@ -69,20 +72,19 @@ impl Context {
         }
         Err(spoil(result?, failure))
     }
+}
 
+impl Folder<'_> {
     /// Writes the state file, if the root asks for that and the file is out of date.
     pub(crate) fn publish(&self, patience: Duration) -> Result<(), Error> {
-        let Some(folder) = self
-            .folder()
-            .filter(|it| self.hold().is_some() || it.asks_to_publish())
-        else {
+        if self.hold().is_none() && !self.asks_to_publish() {
             return Ok(());
-        };
+        }
 
         let mut hold = self.hold().take();
         let mut stopped = StoppedJobs::default();
-        let cause = match publish(folder, &mut hold, &mut stopped, patience) {
-            Ok(()) => return hold.map_or(Ok(()), |it| it.end(self, &stopped)),
+        let cause = match publish(*self, &mut hold, &mut stopped, patience) {
+            Ok(()) => return hold.map_or(Ok(()), |it| it.end(&self.storage, &stopped)),
             Err(cause) => cause,
         };
 
@@ -91,14 +93,13 @@ impl Context {
         )
         .with_causes(cause.diagnostics());
         let is_ahead = |hold: &Hold| {
-            folder
-                .present_link(hold.locker.state())
+            self.present_link(hold.locker.state())
                 .map_or(true, |it| it.is_ahead())
         };
         let help = match hold {
-            Some(hold) if is_ahead(&hold) => hold.give_up(self),
+            Some(hold) if is_ahead(&hold) => hold.give_up(&self.storage),
             other => {
-                if let Some(Err(failure)) = other.map(|it| it.end(self, &stopped)) {
+                if let Some(Err(failure)) = other.map(|it| it.end(&self.storage, &stopped)) {
                     error = error.with_causes(failure.diagnostics());
                 }
                 format!(
@@ -123,7 +124,7 @@ fn publish(
         (Some(hold.backend.clone()), hold.locker.state().clone())
     } else {
         let settings = folder.settings()?;
-        (settings.backend, folder.open(&settings.state)?)
+        (settings.backend, folder.storage.open(&settings.state)?)
     };
     let Some(backend) = backend.as_ref().filter(|it| !it.is_bypassed) else {
         return Ok(());
@@ -142,9 +143,9 @@ fn publish(
     let cancel = CancelToken::default();
     retry::within(patience, &cancel, Attempt::OneStep, |_| {
         let hold = match hold {
-            Some(hold) => hold.renew(&folder).map(|()| hold)?,
+            Some(hold) => hold.renew(&folder.storage).map(|()| hold)?,
             None if publisher.is_due()? => hold.insert(Hold::begin(
-                &folder,
+                &folder.storage,
                 backend,
                 place,
                 state.clone(),
@@ -153,7 +154,7 @@ fn publish(
             None => return Ok(()),
         };
 
-        *stopped = hold.stopped_jobs(&folder)?;
+        *stopped = hold.stopped_jobs(&folder.storage)?;
         publisher.run(&hold.own)
     })
 }
@@ -292,7 +293,7 @@ impl Publisher<'_> {
     /// found by them.
     fn write(&self, present: Present, lock: &LockInfo) -> Result<bool, Error> {
         let context = &*self.folder;
-        let locker = context.writer(present.state)?;
+        let locker = context.storage.writer(present.state)?;
         let state = locker.state();
         let opened = link(state).cloned().unwrap_or_default();
         let change_link = |change: &mut dyn FnMut(&mut TakeOver)| {
@@ -308,7 +309,7 @@ impl Publisher<'_> {
             return Ok(false);
         }
         let read_at = TransactionId::make(&*context.clock());
-        let is_quiet = context.running_apply(state)?.is_none();
+        let is_quiet = context.storage.running_apply(state)?.is_none();
         let mut contents = Contents::read(context, state, pulled)?;
 
         let version = match present.version {

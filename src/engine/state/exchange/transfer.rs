@@ -51,7 +51,7 @@ impl StateEditor {
         let beside = context.settings()?.state;
 
         let has_changes = || {
-            let state = context.open_as_stored(&beside)?;
+            let state = context.storage.open_as_stored(&beside)?;
             Ok::<_, Error>(link(&state).is_some_and(|it| it.has_changes && it.exported.is_none()))
         };
         if context.state_id(&beside) != context.state_id(&own) && has_changes()? {

@@ -1,12 +1,12 @@
 //! Sends the events and warnings of an operation to the project's listener.
 
-use super::Context;
+use super::Invocation;
 use crate::platform;
 use pravo_model::{Diagnostic, Event, Severity};
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Instant;
 
-impl Context {
+impl Invocation {
     /// Passes an event to the listener.
     pub(crate) fn emit(&self, event: &Event) {
         if let Event::Diagnosed { diagnostic, .. } = event
@@ -48,7 +48,7 @@ impl Context {
     }
 
     /// Does work that emits nothing, and emits [`Event::Busy`] while it lasts.
-    pub(super) fn while_busy<T>(&self, doing: &'static str, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn while_busy<T>(&self, doing: &'static str, work: impl FnOnce() -> T) -> T {
         let Some(interval) = self.options.busy_interval else {
             return work();
         };
@@ -65,7 +65,7 @@ impl Context {
         *self.collected() = Some(Vec::new());
     }
 
-    /// Returns the warnings since [`Context::start_collecting_warnings`].
+    /// Returns the warnings since [`Invocation::start_collecting_warnings`].
     pub(crate) fn stop_collecting_warnings(&self) -> Vec<Diagnostic> {
         self.collected().take().unwrap_or_default()
     }
@@ -75,9 +75,7 @@ impl Context {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
     }
-}
 
-impl Context {
     /// Returns the warnings that were collected since the last call.
     pub(crate) fn take_warnings(&self) -> Vec<Diagnostic> {
         self.collected()

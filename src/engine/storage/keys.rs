@@ -1,6 +1,6 @@
 //! Finds the identity and the readers file, and opens seals.
 
-use super::{Context, seen};
+use super::{Storage, seen};
 use crate::error::Error;
 use crate::platform;
 use pravo_model::StateLocation;
@@ -15,15 +15,15 @@ use tempfile::NamedTempFile;
 
 const IDENTITY: &str = "identity.txt";
 
-const IGNORE_FILE: &str = ".pravo/.gitignore";
+pub(crate) const IGNORE_FILE: &str = ".pravo/.gitignore";
 
 /// People write the files in `access`, and pravo generates all others.
-const IGNORED: &str = "/*\n!/access/\n";
+pub(crate) const IGNORED: &str = "/*\n!/access/\n";
 
 /// The variable that lets a checkout with a readers file write a clear state.
 const ALLOW_CLEAR: &str = "PRAVO_ALLOW_CLEAR_STATE";
 
-impl Context {
+impl Storage {
     /// Opens a state to read it, through its seal if it has one.
     pub(crate) fn open_with_seal(
         &self,
@@ -87,22 +87,17 @@ impl Context {
     }
 
     /// Replaces the `.gitignore` with which an earlier release hid the readers file from git.
-    fn uncover_readers_file(&self) {
+    pub(crate) fn uncover_readers_file(&self) {
         let path = self.access_root().join(IGNORE_FILE);
-        if fs::read(&path).is_ok_and(|it| it == b"*\n") && fs::write(&path, IGNORED).is_ok() {
+        if self.readers_file().exists()
+            && fs::read(&path).is_ok_and(|it| it == b"*\n")
+            && fs::write(&path, IGNORED).is_ok()
+        {
             self.warn_once(format!(
                 "{IGNORE_FILE} no longer hides {READERS_FILE} from git; commit that file, or \
                  other clones write new states in the clear"
             ));
         }
-    }
-
-    /// Lets git ignore all that pravo generates in a Terraform folder, and nothing else.
-    pub(crate) fn ignore_generated_files(&self) -> Result<(), Error> {
-        if self.readers_file().exists() {
-            self.uncover_readers_file();
-        }
-        crate::kind::folder::init::write(&self.root.join(IGNORE_FILE), IGNORED.as_bytes(), 0o644)
     }
 
     /// Refuses to write an unencrypted state if there is a readers file.

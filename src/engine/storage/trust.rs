@@ -1,8 +1,9 @@
 //! Opens the sealed state of another root, whose readers file is not the one of this checkout.
 
-use super::Context;
-use super::external::{Unreadable, wait};
+use super::Storage;
+use super::foreign::wait;
 use super::keys::read;
+use crate::storage::Unreadable;
 use pravo_model::StateLocation;
 use pravo_seal::{Access, READERS_FILE, Readers, Sealed};
 use pravo_store::State;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 /// The admins of other roots whose outputs this root reads, in the form of a readers file.
 const TRUSTED_FILE: &str = ".pravo/access/trusted.txt";
 
-impl Context {
+impl Storage {
     /// Opens the state of another root through its seal.
     pub(super) fn open_foreign(
         &self,

@@ -1,12 +1,16 @@
 //! Gives the evaluator of Terraform's language the files and the environment of a root.
 
-use crate::context::Context;
+use super::Invocation;
+use pravo_actors::LocalExec;
 use pravo_model::Time;
+use pravo_model::meta::Dialect;
+use pravo_terraform::Inputs;
 use pravo_terraform::{FileKind, Host};
 use std::fs;
 use std::io::{self, ErrorKind, Read};
+use std::sync::Arc;
 
-impl Host for Context {
+impl Host for Invocation {
     fn commands(&self) -> pravo_model::Commands {
         Self::commands(self)
     }
@@ -70,5 +74,47 @@ impl Host for Context {
 
     fn random(&self) -> [u8; 16] {
         self.clock().random()
+    }
+}
+
+impl Invocation {
+    /// Returns the files and variables of this machine.
+    pub(crate) fn host(&self) -> &dyn Host {
+        self
+    }
+
+    /// Like [`Invocation::host`], for an evaluator to keep.
+    pub(crate) fn shared_host(&self) -> Arc<Self> {
+        Arc::new(self.clone())
+    }
+
+    /// Returns the permission to run the commands of provisioners, if the user has given it.
+    pub(crate) fn local_exec(&self) -> Option<LocalExec> {
+        let by_variable = self
+            .platform
+            .variable("PRAVO_ALLOW_LOCAL_EXEC")
+            .is_some_and(|it| it == "1");
+        (self.options.allow_local_exec || by_variable).then(|| LocalExec {
+            directory: self.provider_dir.clone(),
+            environment: self.platform.public_variables(),
+        })
+    }
+
+    /// Returns the inputs of a module that has no variables of its own.
+    pub(crate) fn module_inputs(&self) -> Inputs {
+        Inputs {
+            assignments: Vec::new(),
+            planned_values: None,
+            workspace: "default".to_owned(),
+            dialect: Dialect::default(),
+            plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),
+        }
+    }
+
+    /// Returns the directory in which Terraform keeps its own files, from the root.
+    pub(crate) fn data_directory(&self) -> String {
+        self.platform
+            .variable("TF_DATA_DIR")
+            .unwrap_or_else(|| ".terraform".to_owned())
     }
 }

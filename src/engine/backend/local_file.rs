@@ -4,8 +4,8 @@
 //! complete copy lies beside it during the write, and pravo's readers wait on a lock of the
 //! directory.
 
-use crate::context::Context;
 use crate::error::Error;
+use crate::storage::Storage;
 use pravo_spec::terraform::Tfstate;
 use serde::de::IgnoredAny;
 use std::fs::{self, File};
@@ -24,8 +24,8 @@ pub(crate) struct LockedFile {
 
 impl LockedFile {
     /// Locks the file, or returns `None` if somebody else has.
-    pub(crate) fn take(context: &Context, place: &Tfstate) -> Result<Option<Self>, Error> {
-        let path = real_path(context, place);
+    pub(crate) fn take(storage: &Storage, place: &Tfstate) -> Result<Option<Self>, Error> {
+        let path = real_path(storage, place);
         let is_new = !path.exists();
 
         match open(&path).and_then(|file| lock(&file).map(|()| file)) {
@@ -53,14 +53,14 @@ impl Drop for LockedFile {
 
 /// Returns the bytes of the file, unless it is absent.
 pub(crate) fn read(
-    context: &Context,
+    storage: &Storage,
     place: &Tfstate,
 ) -> Result<Option<Vec<u8>>, pravo_store::Error> {
-    let path = real_path(context, place);
+    let path = real_path(storage, place);
     // A failure to lock is harmless: pravo writes only into a directory that it can lock.
     let _turn = File::open(directory_of(&path)).inspect(|it| drop(it.lock_shared()));
 
-    let bytes = context.read_optional(&place.path)?;
+    let bytes = storage.read_optional(&place.path)?;
     let is_torn =
         |bytes: &Vec<u8>| !bytes.is_empty() && serde_json::from_slice::<IgnoredAny>(bytes).is_err();
     let copy = copy_of(&path);
@@ -78,13 +78,13 @@ pub(crate) fn read(
 
 /// Writes a text if the file has the `old` bytes, and returns false otherwise. The caller holds the
 /// lock.
-pub(super) fn replace(
-    context: &Context,
+pub(crate) fn replace(
+    storage: &Storage,
     place: &Tfstate,
     old: &[u8],
     text: &str,
 ) -> Result<bool, Error> {
-    replace_at(&real_path(context, place), old, text.as_bytes())
+    replace_at(&real_path(storage, place), old, text.as_bytes())
         .map_err(|error| Error::failed(format!("cannot write {place}: {error}")))
 }
 
@@ -158,8 +158,8 @@ fn lock(file: &File) -> io::Result<()> {
     Ok(file.try_lock()?)
 }
 
-fn real_path(context: &Context, place: &Tfstate) -> PathBuf {
-    let path = context.provider_dir.join(&place.path);
+fn real_path(storage: &Storage, place: &Tfstate) -> PathBuf {
+    let path = storage.provider_dir.join(&place.path);
     path.canonicalize().unwrap_or(path)
 }
 

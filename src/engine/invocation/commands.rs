@@ -1,12 +1,13 @@
 //! Tells the messages of an operation how to write addresses, and the commands that they suggest.
 
-use super::Context;
+use super::Invocation;
+use crate::project::Project;
 use pravo_model::diagnostic::shell_word;
 use pravo_model::{Commands, Spelling};
 use pravo_spec::generate::generated_sources;
 use pravo_terraform::Assignment;
 
-impl Context {
+impl Invocation {
     /// Returns the flags with which another command reaches the same root and state.
     pub(crate) fn commands(&self) -> Commands {
         let options = &self.options;
@@ -55,10 +56,24 @@ impl Context {
         // The types of `google-beta` begin with `google`.
         let starts = names.filter_map(|name| name.split('-').next());
         Spelling {
-            syntax: self.kind.syntax(),
+            syntax: self.syntax,
             types: starts.map(str::to_owned).collect(),
             commands: self.commands(),
             ..Spelling::default()
         }
+    }
+}
+
+impl Project {
+    /// Quotes a command that a message suggests, with the flags that reach this project.
+    #[doc(hidden)]
+    pub fn quote_command(&self, arguments: &str) -> String {
+        Invocation::new(self, None).command(arguments)
+    }
+
+    /// Returns the spelling of addresses in the language of the root, without loading the root.
+    #[doc(hidden)]
+    pub fn spelling(&self) -> Spelling {
+        Invocation::new(self, None).spelling()
     }
 }

@@ -2,11 +2,11 @@
 //!
 //! Read next: `hold.rs` says when a job does so.
 
-use super::init::write;
 use super::local_file::LockedFile;
 use super::server;
-use crate::context::Context;
 use crate::error::Error;
+use crate::invocation::write;
+use crate::storage::Storage;
 use pravo_bucket::LockPlace;
 use pravo_model::BucketLocation;
 use pravo_model::meta::Cloud;
@@ -32,22 +32,22 @@ enum Form {
 
 /// Fails while Terraform holds its lock. A lock of the state `own` does not count.
 pub(crate) fn refuse_if_locked(
-    context: &Context,
+    storage: &Storage,
     place: Option<&Tfstate>,
     own: Option<&State>,
 ) -> Result<(), Error> {
     for lock in place.map(Lock::all_of).unwrap_or_default() {
-        let Some(holder) = lock.holder(context)? else {
+        let Some(holder) = lock.holder(storage)? else {
             continue;
         };
 
         let list = own
-            .map(|it| context.wait(it.shared_lock()))
+            .map(|it| storage.wait(it.shared_lock()))
             .transpose()?
             .flatten();
         let is_own = list.is_some_and(|it| it.id == holder.id || holder.id.is_empty());
         // The last job of that state may have released the lock and deleted its list in between.
-        if !is_own && lock.holder(context)?.as_ref() == Some(&holder) {
+        if !is_own && lock.holder(storage)?.as_ref() == Some(&holder) {
             return Err(lock.refusal(&holder));
         }
     }
@@ -100,18 +100,18 @@ impl Lock {
     }
 
     /// Takes the lock, or checks that it still has the ID of `own`.
-    pub(super) fn take(&mut self, context: &Context, own: &LockInfo) -> Result<(), Error> {
+    pub(super) fn take(&mut self, storage: &Storage, own: &LockInfo) -> Result<(), Error> {
         let is_used = self.is_used();
         let holder = match &mut self.form {
-            _ if !is_used => self.holder(context)?.unwrap_or_else(|| own.clone()),
+            _ if !is_used => self.holder(storage)?.unwrap_or_else(|| own.clone()),
             Form::Disk(path, file) => {
                 if file.is_none() {
-                    *file = LockedFile::take(context, &self.place)?;
+                    *file = LockedFile::take(storage, &self.place)?;
                 }
-                match (file, context.read_optional(path)?) {
+                match (file, storage.read_optional(path)?) {
                     (Some(_), None) => {
                         write(
-                            &context.provider_dir.join(path),
+                            &storage.provider_dir.join(path),
                             own.to_text().as_bytes(),
                             0o600,
                         )?;
@@ -121,12 +121,12 @@ impl Lock {
                     (None, _) => return Err(self.refusal(&LockInfo::default())),
                 }
             }
-            Form::Bucket(bucket, place) => context.wait(
-                context
+            Form::Bucket(bucket, place) => storage.wait(
+                storage
                     .file_bucket(bucket)?
                     .take_lock(place.clone(), own.clone()),
             )?,
-            Form::Server(host) => match server::ask(context, &self.place, host, |it| it.lock(own))?
+            Form::Server(host) => match server::ask(storage, &self.place, host, |it| it.lock(own))?
             {
                 // Some servers do not say who holds their lock.
                 holder if holder.id.is_empty() && self.is_taken => own.clone(),
@@ -143,18 +143,18 @@ impl Lock {
     }
 
     /// Releases the lock if it has the ID of `own`.
-    pub(super) fn release(&mut self, context: &Context, own: &LockInfo) -> Result<(), Error> {
+    pub(super) fn release(&mut self, storage: &Storage, own: &LockInfo) -> Result<(), Error> {
         match &mut self.form {
-            Form::Bucket(bucket, place) => context.wait(
-                context
+            Form::Bucket(bucket, place) => storage.wait(
+                storage
                     .file_bucket(bucket)?
                     .release_lock(place.clone(), own.id.clone()),
             ),
             // A server may release its lock for any ID.
             _ if !self.is_taken => Ok(()),
-            Form::Server(host) => server::ask(context, &self.place, host, |it| it.unlock(own)),
+            Form::Server(host) => server::ask(storage, &self.place, host, |it| it.unlock(own)),
             Form::Disk(path, file) => {
-                let removed = std::fs::remove_file(context.provider_dir.join(&path));
+                let removed = std::fs::remove_file(storage.provider_dir.join(&path));
                 *file = None;
                 removed.map_err(|error| Error::failed(format!("cannot remove {path}: {error}")))
             }
@@ -162,18 +162,18 @@ impl Lock {
     }
 
     /// Returns the holder, as far as that can be seen without taking the lock.
-    fn holder(&self, context: &Context) -> Result<Option<LockInfo>, Error> {
+    fn holder(&self, storage: &Storage) -> Result<Option<LockInfo>, Error> {
         match &self.form {
-            Form::Disk(path, _) => Ok(context.read_optional(path)?.as_deref().map(LockInfo::parse)),
-            Form::Server(host) => Ok(server::holder(context, &self.place, host)),
+            Form::Disk(path, _) => Ok(storage.read_optional(path)?.as_deref().map(LockInfo::parse)),
+            Form::Server(host) => Ok(server::holder(storage, &self.place, host)),
             Form::Bucket(bucket, place) => {
-                let bucket = context.file_bucket(bucket)?;
-                context.wait(async {
+                let bucket = storage.file_bucket(bucket)?;
+                storage.wait(async {
                     match bucket.lock_holder(place.clone()).await {
                         Err(error)
                             if error.is_denial() && matches!(place, LockPlace::Item { .. }) =>
                         {
-                            context.warn_once(format!(
+                            storage.warn_once(format!(
                                 "pravo can't tell if Terraform is working on {}: {error}",
                                 self.place
                             ));

@@ -1,6 +1,6 @@
 //! Keeps what this machine has seen of each sealed state, in a file beside the identity.
 
-use super::Context;
+use super::Storage;
 use super::keys::{beside, read};
 use pravo_model::{StateLocation, hash, json};
 use pravo_seal::{Sealed, Seen};
@@ -14,7 +14,7 @@ type Opened = Vec<(PathBuf, Arc<Sealed>)>;
 /// The seals that a command has opened, each with the file for what it sees.
 pub(super) type Seals = Arc<Mutex<Opened>>;
 
-impl Context {
+impl Storage {
     /// Saves what the seal of a state has seen so far, and the rest at the end of the command.
     pub(super) fn watch(
         &self,

@@ -1,6 +1,6 @@
 //! Opens the state of a command, in a directory or a bucket.
 
-use super::Context;
+use super::Storage;
 use crate::error::Error;
 use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
@@ -26,7 +26,7 @@ pub(super) struct Buckets {
     logins: Logins,
 }
 
-impl Context {
+impl Storage {
     /// Returns the backend of a location, without any seal.
     pub(crate) fn objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, Error> {
         Ok(match location {
@@ -211,11 +211,6 @@ impl Context {
         }
     }
 
-    /// Opens the state of the root for reading, without creating it.
-    pub(crate) fn read_state(&self) -> Result<State, Error> {
-        self.open(&self.settings()?.state)
-    }
-
     /// Returns a locker for writing a state, and creates the state if needed.
     pub(crate) fn writer(&self, state: State) -> Result<Locker, Error> {
         if !state.is_sealed() {
@@ -224,14 +219,9 @@ impl Context {
         self.writer_for_protect(state)
     }
 
-    /// Like [`Context::writer`], also for a clear state in a checkout with a readers file.
+    /// Like [`Storage::writer`], also for a clear state in a checkout with a readers file.
     pub(crate) fn writer_for_protect(&self, state: State) -> Result<Locker, Error> {
         Ok(self.locker(self.wait(state.for_writing(&*self.machine))?))
-    }
-
-    /// Opens the state of the root for a manual edit. It fails if there is none.
-    pub(crate) fn writing_locker(&self) -> Result<Locker, Error> {
-        self.writer(Self::existing(self.read_state()?)?)
     }
 
     /// Returns a lock that an apply holds, or has held when it was killed.

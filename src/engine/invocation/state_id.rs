@@ -1,10 +1,10 @@
 //! Gives a state one identity, however its writer and its readers spell its location.
 
-use super::Context;
+use super::Invocation;
+use crate::other_roots::StateId;
 use crate::platform::real_path;
 use pravo_model::meta::Cloud;
 use pravo_model::{BucketLocation, StateLocation};
-use std::path::Path;
 
 /// The domains of the clouds' own endpoints, which all lead to the same buckets.
 const CLOUD_DOMAINS: [&str; 4] = [
@@ -14,29 +14,7 @@ const CLOUD_DOMAINS: [&str; 4] = [
     ".blob.core.windows.net",
 ];
 
-/// The identity of a state, which need not exist. Regions and credentials are no part of it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct StateId {
-    /// The real path of its directory, or the URL of its prefix.
-    pub(crate) path: String,
-    /// The host of its store, unless that is a cloud's own.
-    endpoint: Option<String>,
-}
-
-impl StateId {
-    /// Returns the name by which the state of the root at `reader` records this state. It is the
-    /// same in every clone.
-    pub(crate) fn key_for(&self, reader: &Path) -> String {
-        let place = if Path::new(&self.path).is_absolute() {
-            pravo_model::file_path::relative(&reader.to_string_lossy(), &self.path)
-        } else {
-            self.path.clone()
-        };
-        pravo_model::hash::sha256_hex(place.as_bytes())
-    }
-}
-
-impl Context {
+impl Invocation {
     pub(crate) fn state_id(&self, location: &StateLocation) -> StateId {
         match location {
             StateLocation::Local(path) => StateId {

@@ -1,14 +1,14 @@
 //! Holds Terraform's lock for a root that publishes, from before its first change until the file is
 //! written. Decision 18 says how jobs share the lock, and what a kill leaves.
 //!
-//! `changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context keeps it in
+//! `kind/folder/changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context keeps it in
 //! between.
 
 use super::lock::Lock;
 use crate::cancel::CancelToken;
-use crate::context::Context;
 use crate::error::Error;
 use crate::retry;
+use crate::storage::Storage;
 use pravo_model::holder::random_id;
 use pravo_model::terraform::LockInfo;
 use pravo_model::text::one_line;
@@ -46,7 +46,7 @@ pub(crate) fn takes_turns(place: &Tfstate) -> bool {
 impl Hold {
     /// Takes the lock, or joins the jobs that have it.
     pub(crate) fn begin(
-        context: &Context,
+        storage: &Storage,
         backend: &Backend,
         place: &Tfstate,
         state: State,
@@ -57,48 +57,48 @@ impl Hold {
             place: place.clone(),
             is_lost: false,
             locks: Lock::all_of(place),
-            locker: context.writer(state)?,
-            name: random_id(&*context.clock()),
+            locker: storage.writer(state)?,
+            name: random_id(&*storage.clock()),
             own: LockInfo::default(),
             cancel: cancel.clone(),
         };
         if !hold.locks.iter().any(Lock::is_used) {
-            context.warn_once(format!(
+            storage.warn_once(format!(
                 "{place} has no lock, so nothing keeps Terraform from applying beside pravo; set \
                  use_lockfile in the backend"
             ));
         }
 
-        context.emit(&Event::TfstateLockWanted);
-        match hold.renew(context) {
+        storage.emit(&Event::TfstateLockWanted);
+        match hold.renew(storage) {
             Ok(()) => Ok(hold),
-            Err(error) => Err(hold.back_out(context, error)),
+            Err(error) => Err(hold.back_out(storage, error)),
         }
     }
 
     /// Makes sure that the job has the lock. Others may have taken a slow job for stopped.
-    pub(crate) fn renew(&mut self, context: &Context) -> Result<(), Error> {
-        let id = self.enter(context)?;
+    pub(crate) fn renew(&mut self, storage: &Storage) -> Result<(), Error> {
+        let id = self.enter(storage)?;
         if id != self.own.id {
-            self.own = LockInfo::new(&id, self.locker.holder(), context.now());
+            self.own = LockInfo::new(&id, self.locker.holder(), storage.now());
         }
 
         let taken = self
             .locks
             .iter_mut()
-            .try_for_each(|it| it.take(context, &self.own));
+            .try_for_each(|it| it.take(storage, &self.own));
         self.is_lost = matches!(taken, Err(Error::Locked(_)));
         taken
     }
 
     /// Enters the list of jobs, and returns the ID of the lock.
-    fn enter(&self, context: &Context) -> Result<String, Error> {
+    fn enter(&self, storage: &Storage) -> Result<String, Error> {
         let place = &self.place;
         let started = Instant::now();
         let mut has_said_so = false;
         loop {
             let other =
-                match context.wait(self.locker.enter_list(&self.name, takes_turns(place)))? {
+                match storage.wait(self.locker.enter_list(&self.name, takes_turns(place)))? {
                     Entry::Admitted(id) => return Ok(id),
                     Entry::Closed => None,
                     Entry::Occupied(other) => Some(one_line(&other)),
@@ -112,7 +112,7 @@ impl Hold {
             }
             if let Some(other) = other.filter(|_| !has_said_so) {
                 let message = format!("Waiting for {other}, who holds the lock of {place}.");
-                context.emit(&Event::Waiting { message });
+                storage.emit(&Event::Waiting { message });
                 has_said_so = true;
             }
             retry::sleep(PAUSE, &self.cancel)?;
@@ -120,13 +120,13 @@ impl Hold {
     }
 
     /// Ends a hold that has not got the whole lock, and returns the error for that.
-    fn back_out(mut self, context: &Context, error: Error) -> Error {
+    fn back_out(mut self, storage: &Storage, error: Error) -> Error {
         // The lock of a stopped job has to stay, so those jobs are left in the list.
-        let left = self.leave(context, &StoppedJobs::default());
+        let left = self.leave(storage, &StoppedJobs::default());
         if left.is_err() {
-            context.wait(self.locker.give_up_entry(&self.name)).ok();
+            storage.wait(self.locker.give_up_entry(&self.name)).ok();
         }
-        context.emit(&Event::TfstateLockLeft);
+        storage.emit(&Event::TfstateLockLeft);
         if self.own.id.is_empty() || matches!(error, Error::Locked(_)) && left.is_ok() {
             return error;
         }
@@ -146,15 +146,15 @@ impl Hold {
     }
 
     /// Finds the jobs that will change nothing more.
-    pub(crate) fn stopped_jobs(&self, context: &Context) -> Result<StoppedJobs, Error> {
-        context.wait(self.locker.stopped_jobs())
+    pub(crate) fn stopped_jobs(&self, storage: &Storage) -> Result<StoppedJobs, Error> {
+        storage.wait(self.locker.stopped_jobs())
     }
 
     /// Ends the hold, once the file has the work of this job and of the `published` ones. The last
     /// job releases the lock.
-    pub(crate) fn end(mut self, context: &Context, published: &StoppedJobs) -> Result<(), Error> {
-        let Err(cause) = self.leave(context, published) else {
-            context.emit(&Event::TfstateLockLeft);
+    pub(crate) fn end(mut self, storage: &Storage, published: &StoppedJobs) -> Result<(), Error> {
+        let Err(cause) = self.leave(storage, published) else {
+            storage.emit(&Event::TfstateLockLeft);
             return Ok(());
         };
 
@@ -162,21 +162,21 @@ impl Hold {
             "{} is up to date, but its lock may not be released",
             self.place
         ));
-        let help = self.give_up(context);
+        let help = self.give_up(storage);
         Err(Error::Failed(vec![
             error.with_causes(cause.diagnostics()).with_help(help),
         ]))
     }
 
     /// Leaves the lock to the next apply. Returns a sentence that says so.
-    pub(crate) fn give_up(self, context: &Context) -> String {
+    pub(crate) fn give_up(self, storage: &Storage) -> String {
         // Without this mark, others find out later that the process has ended.
-        context.wait(self.locker.give_up_entry(&self.name)).ok();
-        context.emit(&Event::TfstateLockLeft);
+        storage.wait(self.locker.give_up_entry(&self.name)).ok();
+        storage.emit(&Event::TfstateLockLeft);
 
         let next = format!(
             "the next {} brings {} up to date",
-            context.command("apply"),
+            storage.command("apply"),
             self.place
         );
         if self.is_lost {
@@ -192,15 +192,15 @@ impl Hold {
         )
     }
 
-    fn leave(&mut self, context: &Context, published: &StoppedJobs) -> Result<(), Error> {
-        if !context.wait(self.locker.leave_list(&self.name, published))? {
+    fn leave(&mut self, storage: &Storage, published: &StoppedJobs) -> Result<(), Error> {
+        if !storage.wait(self.locker.leave_list(&self.name, published))? {
             return Ok(());
         }
 
         for lock in self.locks.iter_mut().rev() {
-            lock.release(context, &self.own)?;
+            lock.release(storage, &self.own)?;
         }
-        context.wait(self.locker.delete_list(&self.name))
+        storage.wait(self.locker.delete_list(&self.name))
     }
 
     fn way_out(&self) -> String {

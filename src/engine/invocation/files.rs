@@ -1,0 +1,85 @@
+//! Finds, reads and writes single files of the root.
+
+use super::Invocation;
+use crate::error::Error;
+use pravo_model::Syntax;
+use std::fs::{self, Permissions};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+impl Invocation {
+    /// Returns the directory in which `init` keeps the schemas of providers.
+    pub(crate) fn schema_directory(&self) -> PathBuf {
+        match self.syntax {
+            Syntax::Cue => pravo_spec::generate::generated_directory(&self.root),
+            Syntax::Terraform => self.root.join(".pravo/schemas"),
+        }
+    }
+
+    /// Returns the git pathspecs of the files whose edits make a checkout dirty.
+    pub(super) fn tracked_files(&self) -> &'static [&'static str] {
+        match self.syntax {
+            Syntax::Cue => &["*.cue", ":(exclude)cue.mod"],
+            Syntax::Terraform => &[
+                "*.cue",
+                ":(exclude)cue.mod",
+                "*.tf",
+                "*.tf.json",
+                "*.tofu",
+                "*.tofu.json",
+                "pravo.hcl",
+                "*.tfvars",
+                "*.tfvars.json",
+                ":(exclude).terraform",
+            ],
+        }
+    }
+
+    /// Returns the path from which a file or a directory of the specification is read.
+    pub(crate) fn locate(&self, path: PathBuf) -> PathBuf {
+        match &self.snapshot {
+            Some(snapshot) => snapshot.locate(&path),
+            None => path,
+        }
+    }
+
+    /// Reads a text file that the user has named.
+    pub(crate) fn read_text(&self, path: &Path) -> Result<String, String> {
+        let shown = path.display();
+        let bytes = fs::read(self.root.join(path))
+            .map_err(|error| format!("cannot read {shown}: {error}"))?;
+        let decoded = pravo_spec::decode(bytes);
+        match decoded.bad {
+            None => Ok(decoded.text),
+            Some(_) => Err(format!("{shown} is neither UTF-8 nor UTF-16")),
+        }
+    }
+
+    /// Reads a file of the root that need not exist.
+    pub(crate) fn read_optional(&self, path: &str) -> Result<Option<Vec<u8>>, pravo_store::Error> {
+        match fs::read(self.provider_dir.join(path)) {
+            Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(source) => Err(pravo_store::Error::Io {
+                what: format!("read {path}"),
+                source,
+            }),
+        }
+    }
+}
+
+/// Writes a file atomically, and makes its directory.
+pub(crate) fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Error> {
+    let directory = path.parent().unwrap_or(path);
+    let attempt = || -> io::Result<()> {
+        fs::create_dir_all(directory)?;
+        let mut file = tempfile::Builder::new()
+            .permissions(Permissions::from_mode(mode))
+            .tempfile_in(directory)?;
+        file.write_all(bytes)?;
+        file.persist(path)?;
+        Ok(())
+    };
+    attempt().map_err(|error| Error::failed(format!("cannot write {}: {error}", path.display())))
+}

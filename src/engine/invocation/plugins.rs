@@ -1,0 +1,80 @@
+//! The places in which plugins are looked for, with the choices that `init` has remembered.
+
+use crate::invocation::Invocation;
+use pravo_actors::plugins::{Bundled, ConfigLocations, Options as Places};
+use pravo_actors::plugins::{LOCK_FILE, LockFile};
+use std::fs;
+use std::path::PathBuf;
+
+/// A file that exists if `init` has shared the lock file with OpenTofu.
+pub(crate) const SHARED_LOCK: &str = ".pravo/shared-lock";
+
+/// The file with the values of `-plugin-dir`, one a line.
+pub(crate) const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
+
+pub(crate) fn places(invocation: &Invocation) -> Places {
+    let platform = &invocation.platform;
+    let host = &invocation.options.provider_host;
+    let names = pravo_bundled::names()
+        .into_iter()
+        .filter(|_| host.is_some());
+    let bundled = names.filter_map(|name| {
+        let version = pravo_bundled::version(name)?.to_owned();
+        Some(Bundled {
+            name: name.to_owned(),
+            version,
+        })
+    });
+
+    Places {
+        config: configuration(invocation),
+        own_binary: host.clone().unwrap_or_default(),
+        bundled: bundled.collect(),
+        reattach: platform.variable("TF_REATTACH_PROVIDERS"),
+        root: invocation.root.clone(),
+        lock_file: lock_file(invocation),
+        commands: invocation.commands(),
+        checksums: platform.cache_dir().map(|dir| dir.join("checksums")),
+    }
+}
+
+/// Warns of a CLI configuration that is named and not there.
+pub(crate) fn warn_of_missing_configuration(invocation: &Invocation) {
+    if let Some(file) = configuration(invocation).missing() {
+        invocation.warn(&format!(
+            "TF_CLI_CONFIG_FILE names {}, which does not exist; plugins are looked for without it",
+            file.display()
+        ));
+    }
+}
+
+/// Returns the possible locations of the CLI configuration.
+fn configuration(invocation: &Invocation) -> ConfigLocations {
+    let path = |name: &str| invocation.platform.path(name);
+    ConfigLocations {
+        root: invocation.provider_dir.clone(),
+        named: path("TF_CLI_CONFIG_FILE"),
+        home: path("HOME"),
+        xdg_config: path("XDG_CONFIG_HOME"),
+        plugin_dirs: plugin_dirs(invocation),
+    }
+}
+
+/// Returns the file that locks the providers of a root.
+pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
+    let root = &invocation.root;
+    let was_shared = root.join(SHARED_LOCK).exists() && !root.join(LOCK_FILE).exists();
+    if invocation.is_folder() && (invocation.options.shares_lock_file || was_shared) {
+        LockFile::Shared
+    } else {
+        LockFile::Own
+    }
+}
+
+/// Returns the directories that `init` was told to take providers from. They also hold for the CUE
+/// that `pravo adopt` makes of the folder.
+pub(crate) fn plugin_dirs(invocation: &Invocation) -> Vec<PathBuf> {
+    let text = fs::read_to_string(invocation.root.join(PLUGIN_DIRS)).unwrap_or_default();
+    let lines = text.lines().filter(|line| !line.is_empty());
+    lines.map(PathBuf::from).collect()
+}
