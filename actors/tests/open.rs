@@ -35,7 +35,7 @@ fn the_rest_is_planned_and_the_next_apply_makes_what_was_open() {
     let world = World::new();
     let planned = plan(&world, &sketch("yes"));
     assert_eq!(actions(&planned), ["create switch", "create other"]);
-    assert_eq!(planned.open, [OPEN]);
+    assert_eq!(planned.postponed.open, [OPEN]);
     assert_eq!(planned.warnings, [OPEN]);
     assert!(planned.has_work());
     assert_eq!(world.apply(&sketch("yes")).unwrap().error, None);
@@ -70,7 +70,7 @@ fn the_rounds_start_over_when_a_deciding_record_has_drifted() {
     // The plan of `extra` has `switch` read, which is gone.
     let planned = plan(&world, &sketch("yes"));
     assert_eq!(actions(&planned), ["create switch"]);
-    assert_eq!(planned.open, [OPEN]);
+    assert_eq!(planned.postponed.open, [OPEN]);
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn what_hangs_on_a_node_that_is_left_open_is_open_too() {
     let planned = plan(&world, &inner("no", "yes"));
     assert_eq!(actions(&planned), ["replace switch"]);
     let hosts = "hosts: which resources exist is known only after extra";
-    assert_eq!(planned.open, [OPEN, hosts]);
+    assert_eq!(planned.postponed.open, [OPEN, hosts]);
     assert!(planned.warnings.contains(&left("extra, hosts.a")));
 }
 
@@ -194,12 +194,12 @@ fn an_output_in_an_open_part_is_kept() {
     world.apply(&whole).unwrap();
     let planned = plan(&world, &sketch("yes"));
     assert!(
-        planned.outputs.contains_key("url"),
+        planned.outputs.changed.contains_key("url"),
         "nothing is open any more"
     );
     let mut next = sketch("yes");
     next.nodes[0].attributes.insert("force", text("1"));
-    assert!(plan(&world, &next).outputs.is_empty());
+    assert!(plan(&world, &next).outputs.changed.is_empty());
     world.apply(&next).unwrap();
     assert!(world.apply(&sketch("yes")).is_ok());
 }

@@ -18,6 +18,7 @@ fn outputs(world: &World) -> BTreeMap<String, String> {
     let state = world.plan(&pair("", "")).unwrap();
     let recorded = state
         .outputs
+        .changed
         .into_iter()
         .filter_map(|(name, change)| Some((name, change.before?.as_str()?.to_owned())));
     recorded.collect()

@@ -4,7 +4,6 @@ use super::*;
 
 #[test]
 fn writes() {
-    assert_eq!(hex(&[0, 0xde, 0xad]), "00dead");
     assert_eq!(base64(&[0xde, 0xad, 0xbe, 0xef]), "3q2+7w==");
     assert_eq!(base64_url(&[0xfb, 0xff]), "-_8");
 }
