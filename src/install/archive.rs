@@ -1,5 +1,6 @@
 //! Unpacks the archive of a package into a directory of its own.
 
+use crate::error::InstallError;
 use pravo_model::hash::hex;
 use pravo_provider::package::{checksum_of, executable, sha256};
 use std::fs::{self, File, Permissions};
@@ -30,7 +31,7 @@ pub(crate) struct Sums {
 ///
 /// # Errors
 /// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
-pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, String> {
+pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, InstallError> {
     let sums = unzip(file, directory)?;
     let program = executable(directory, kind)
         .ok_or_else(|| format!("it holds no executable terraform-provider-{kind}"))?;
@@ -40,11 +41,11 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
 }
 
 /// Unpacks a zip archive into an empty directory.
-pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
+pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallError> {
     let broken = |error: zip::result::ZipError| format!("it is not a usable archive: {error}");
     let mut archive = ZipArchive::new(file).map_err(broken)?;
     if archive.len() > LIMITS.0 {
-        return Err(format!("it holds more than {} files", LIMITS.0));
+        return Err(format!("it holds more than {} files", LIMITS.0).into());
     }
     let (mut files, mut entries, mut space) = (Vec::new(), Vec::new(), LIMITS.1);
     for index in 0..archive.len() {
@@ -54,7 +55,7 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
         let path = directory.join(&plain);
         if entry.is_dir() {
             fs::create_dir_all(&path).map_err(|error| format!("{name}: {error}"))?;
-            let nothing = sha256(io::empty()).map_err(|error| error.to_string())?;
+            let nothing = sha256(io::empty())?;
             entries.push((name, nothing));
         } else if entry.is_file() {
             let mode = entry.unix_mode().unwrap_or(0o644);
@@ -63,7 +64,7 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
             files.push((plain, sum));
             entries.push((name, sum));
         } else {
-            return Err(format!("its entry {name:?} is a link"));
+            return Err(format!("its entry {name:?} is a link").into());
         }
     }
     let sum = |files| checksum_of(files).map_err(|error| error.to_string());
@@ -74,12 +75,10 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, String> {
 }
 
 /// Returns the name of an entry without empty steps, if it stays inside its directory.
-pub(crate) fn plain_name(name: &str) -> Result<String, String> {
+pub(crate) fn plain_name(name: &str) -> Result<String, InstallError> {
     let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
     if !Path::new(name).components().all(inside) || name.contains(['\\', '\0']) {
-        return Err(format!(
-            "its entry {name:?} leaves the directory of the package"
-        ));
+        return Err(format!("its entry {name:?} leaves the directory of the package").into());
     }
     let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
     Ok(Vec::from_iter(parts).join("/"))

@@ -5,12 +5,29 @@ use pravo_provider::{FindError, Source, Version};
 use std::fmt;
 use std::path::Path;
 
-/// The error for a plugin that was not installed: a sentence, and perhaps a line for each source
-/// that was queried.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InstallError(String);
+/// The reason why a plugin or a module was not installed.
+#[derive(Debug, thiserror::Error)]
+pub enum InstallError {
+    /// The source, the constraint or the lock file of a provider is wrong.
+    #[error(transparent)]
+    Provider(#[from] FindError),
+    /// A request to a server failed.
+    #[error(transparent)]
+    Server(#[from] Fault),
+    /// The file system failed. The caller adds what was being installed.
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    /// A sentence, and perhaps a line for each source that was queried.
+    #[error("{0}")]
+    Failed(String),
+}
 
 impl InstallError {
+    /// Creates an [`InstallError::Failed`].
+    pub fn failed(problem: impl fmt::Display) -> Self {
+        Self::Failed(problem.to_string())
+    }
+
     /// Creates the error for a provider that no source has in a matching version. `looked` has the
     /// result of each.
     pub(crate) fn nowhere(source: &Source, constraint: &str, looked: &[String]) -> Self {
@@ -19,7 +36,7 @@ impl InstallError {
             constraint => format!(" in a version that meets {constraint:?}"),
         };
         let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();
-        Self(format!(
+        Self::Failed(format!(
             "the provider {source} was not found{which}{looked}"
         ))
     }
@@ -27,7 +44,7 @@ impl InstallError {
     /// No source has the version that the lock file names.
     pub(crate) fn locked_nowhere(source: &Source, version: &Version, looked: &[String]) -> Self {
         let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();
-        Self(format!(
+        Self::Failed(format!(
             "the provider {source} was not found in the version {version}, which the lock file \
              names; pass -upgrade to init to choose another{looked}"
         ))
@@ -38,53 +55,38 @@ impl InstallError {
         source: &Source,
         version: &Version,
         location: &str,
-        problem: &str,
+        problem: &Self,
     ) -> Self {
-        Self(format!(
+        Self::Failed(format!(
             "the provider {source} {version} was not installed\n  - {location}: {problem}"
         ))
     }
 
     /// A file or directory of this machine cannot be used.
     pub(crate) fn file(path: &Path, problem: impl fmt::Display) -> Self {
-        Self(format!("{}: {problem}", path.display()))
+        Self::Failed(format!("{}: {problem}", path.display()))
     }
 }
 
-impl fmt::Display for InstallError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+impl From<String> for InstallError {
+    fn from(problem: String) -> Self {
+        Self::Failed(problem)
     }
 }
 
-impl std::error::Error for InstallError {}
-
-impl From<FindError> for InstallError {
-    fn from(error: FindError) -> Self {
-        Self(error.to_string())
+impl From<&str> for InstallError {
+    fn from(problem: &str) -> Self {
+        Self::failed(problem)
     }
 }
 
 /// The reason why a source gave no result.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum SourceError {
     /// A request to a server failed.
-    Server(Fault),
+    #[error(transparent)]
+    Server(#[from] Fault),
     /// The source was not queried, for this reason.
+    #[error("{0}")]
     Unasked(String),
-}
-
-impl From<Fault> for SourceError {
-    fn from(fault: Fault) -> Self {
-        Self::Server(fault)
-    }
-}
-
-impl fmt::Display for SourceError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Server(fault) => fault.fmt(f),
-            Self::Unasked(reason) => f.write_str(reason),
-        }
-    }
 }

@@ -1,6 +1,7 @@
 //! From a package that was found to one that is installed.
 
 use crate::choose::Found;
+use crate::error::InstallError;
 use crate::installer::Installer;
 use crate::web::shown;
 use crate::{Event, Offer, archive};
@@ -35,29 +36,29 @@ impl Installer<'_> {
         version: &Version,
         found: Found,
         locked: &BTreeSet<String>,
-    ) -> Result<BTreeSet<String>, String> {
+    ) -> Result<BTreeSet<String>, InstallError> {
         let (mut archive, offer) = match found {
             Found::Ready(directory) => {
-                let sums = BTreeSet::from([self.checksum(&directory).map_err(text)?]);
+                let sums = BTreeSet::from([self.checksum(&directory)?]);
                 return self.check_locked(locked, &sums).map(|()| sums);
             }
             Found::Archive(path) => {
-                let file = File::open(path).map_err(text)?;
-                (Archive::new(file, None).map_err(text)?, None)
+                let file = File::open(path)?;
+                (Archive::new(file, None)?, None)
             }
             Found::Server(offer) => (self.download(source, version, &offer)?, Some(offer)),
         };
-        let size = archive.file.metadata().map_err(text)?.len();
+        let size = archive.file.metadata()?.len();
         if let Some(stated) = offer.as_ref().and_then(|offer| offer.size)
             && stated != size
         {
             return Err(format!(
                 "the archive has {size} bytes, but the registry says {stated}; report this to its operator"
-            ));
+            ).into());
         }
-        let plugin_dir = self.plugin_dir().map_err(text)?;
-        let shared = self.shared().map_err(text)?;
-        let staging = plugin_dir.staging(shared.as_deref()).map_err(text)?;
+        let plugin_dir = self.plugin_dir()?;
+        let shared = self.shared()?;
+        let staging = plugin_dir.staging(shared.as_deref())?;
         let package = archive::unpack(&mut archive.file, staging.path(), &source.kind)?;
         let mine = [archive.sum, package.unpacked];
         let sums: BTreeSet<String> = mine.iter().cloned().chain([package.packed]).collect();
@@ -65,13 +66,12 @@ impl Installer<'_> {
             && !offer.wanted.is_empty()
             && offer.wanted.is_disjoint(&sums)
         {
-            return Err(altered(offer));
+            return Err(altered(offer).into());
         }
         self.check_locked(locked, &sums)?;
-        let put = plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version);
-        put.map_err(text)?;
+        plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version)?;
         if let Some(path) = archive.left {
-            fs::remove_file(path).map_err(text)?;
+            fs::remove_file(path)?;
         }
         let known = offer.map(|offer| offer.known).unwrap_or_default();
         Ok(known.into_iter().chain(mine).collect())
@@ -82,7 +82,7 @@ impl Installer<'_> {
         &self,
         locked: &BTreeSet<String>,
         sums: &BTreeSet<String>,
-    ) -> Result<(), String> {
+    ) -> Result<(), InstallError> {
         if locked.is_empty() || !locked.is_disjoint(sums) {
             return Ok(());
         }
@@ -92,7 +92,8 @@ impl Installer<'_> {
              was written on another kind of machine from a mirror: if you trust the package, \
              remove the provider's block from {file} and run {} again",
             self.options.plugins.commands.quote("init")
-        ))
+        )
+        .into())
     }
 
     /// Downloads an archive. If its checksum is known, an earlier partial download is resumed.
@@ -101,9 +102,9 @@ impl Installer<'_> {
         source: &Source,
         version: &Version,
         offer: &Offer,
-    ) -> Result<Archive, String> {
-        let plugin_dir = self.plugin_dir().map_err(text)?;
-        let web = self.web().map_err(text)?;
+    ) -> Result<Archive, InstallError> {
+        let plugin_dir = self.plugin_dir()?;
+        let web = self.web().map_err(InstallError::failed)?;
         let read = |file: &mut File| {
             let mut progress = |done, total| {
                 self.emit(Event::Download {
@@ -113,36 +114,31 @@ impl Installer<'_> {
                     total,
                 });
             };
-            let read = web.download(&offer.address, offer.login, file, &mut progress);
-            read.map_err(text)
+            web.download(&offer.address, offer.login, file, &mut progress)
         };
         let Some(wanted) = offer.wanted.iter().find(|sum| sum.starts_with("zh:")) else {
-            let mut file = plugin_dir.scratch().map_err(text)?;
+            let mut file = plugin_dir.scratch()?;
             read(&mut file)?;
-            return Archive::new(file, None).map_err(text);
+            return Ok(Archive::new(file, None)?);
         };
-        let (path, mut file) = plugin_dir.archive(wanted).map_err(text)?;
+        let (path, mut file) = plugin_dir.archive(wanted)?;
         let is_right = |file: &mut File| archive::checksum(file).map(|sum| sum == *wanted);
-        let early = file.metadata().map_err(text)?.len() > 0;
-        if !early || !is_right(&mut file).map_err(text)? {
+        let early = file.metadata()?.len() > 0;
+        if !early || !is_right(&mut file)? {
             read(&mut file)?;
         }
-        if early && !is_right(&mut file).map_err(text)? {
+        if early && !is_right(&mut file)? {
             // The partial download was not the start of this archive.
-            file.set_len(0).map_err(text)?;
+            file.set_len(0)?;
             read(&mut file)?;
         }
-        let archive = Archive::new(file, Some(path.clone())).map_err(text)?;
+        let archive = Archive::new(file, Some(path.clone()))?;
         if archive.sum == *wanted {
             return Ok(archive);
         }
-        fs::remove_file(path).map_err(text)?;
-        Err(altered(offer))
+        fs::remove_file(path)?;
+        Err(altered(offer).into())
     }
-}
-
-fn text(error: impl std::fmt::Display) -> String {
-    error.to_string()
 }
 
 /// Returns the message for an archive with a wrong checksum.

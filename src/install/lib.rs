@@ -24,6 +24,7 @@ mod web;
 
 pub use error::InstallError;
 pub use installer::{Installer, Options, Taken};
+pub use web::Fault;
 
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;

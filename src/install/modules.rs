@@ -17,6 +17,7 @@ mod version;
 
 pub use bucket::{Buckets, Receiver};
 
+use crate::error::InstallError;
 use crate::{Event, Installer};
 use pravo_model::Commands;
 use serde::de::DeserializeOwned;
@@ -106,7 +107,7 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if one of the two files is damaged.
-    pub fn read(root: &Path, data_directory: &str) -> Result<Self, String> {
+    pub fn read(root: &Path, data_directory: &str) -> Result<Self, InstallError> {
         let directory = format!("{data_directory}/modules");
         Ok(Self {
             manifest: read_json(&root.join(&directory).join("modules.json"))?,
@@ -122,7 +123,7 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if no copy fits both the call and the lock file.
-    pub fn find(&self, wanted: Wanted<'_>, commands: &Commands) -> Result<String, String> {
+    pub fn find(&self, wanted: Wanted<'_>, commands: &Commands) -> Result<String, InstallError> {
         let request = Request::parse(wanted)?;
         match self.copy_for(&request) {
             Some(copy) => Ok(copy.dir.clone()),
@@ -130,7 +131,8 @@ impl Modules {
                 "{} is not installed in the version that is asked for; run {}",
                 request.source,
                 commands.quote("init")
-            )),
+            )
+            .into()),
         }
     }
 
@@ -142,7 +144,7 @@ impl Modules {
         &mut self,
         installer: &Installer<'_>,
         wanted: Wanted<'_>,
-    ) -> Result<String, String> {
+    ) -> Result<String, InstallError> {
         let request = Request::parse(wanted)?;
         let upgrades = installer.options.upgrade;
         let locked = self.pin_for(&request).filter(|_| !upgrades).cloned();
@@ -181,7 +183,7 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if that can't be written.
-    pub fn finish(mut self) -> Result<(), String> {
+    pub fn finish(mut self) -> Result<(), InstallError> {
         let before = self.lock.len();
         self.lock
             .retain(|key, _| self.used.contains(key) || cue::is_key(key));
@@ -222,7 +224,7 @@ impl Modules {
         installer: &Installer<'_>,
         request: &Request<'_>,
         pin: &mut Pin,
-    ) -> Result<String, String> {
+    ) -> Result<String, InstallError> {
         let all = self.root.join(&self.directory);
         let failed =
             |error: std::io::Error| format!("cannot write into {}: {error}", all.display());
@@ -253,12 +255,13 @@ impl Modules {
             )));
         }
 
-        let hash = Some(tree::checked_hash(&new).map_err(|error| error.to_string())?);
+        let hash = Some(tree::checked_hash(&new)?);
         if !agree(&pin.hash, &hash) {
             return Err(not_as_locked(
                 "its files differ from those",
                 &installer.options.plugins.commands,
-            ));
+            )
+            .into());
         }
         pin.hash = hash;
         let inner = tree::subdirectory(&new, &source.subdirectory)?;
@@ -289,12 +292,12 @@ impl Modules {
 }
 
 impl<'a> Request<'a> {
-    fn parse(wanted: Wanted<'a>) -> Result<Self, String> {
+    fn parse(wanted: Wanted<'a>) -> Result<Self, InstallError> {
         let source = Source::parse(wanted.source)?;
         if wanted.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
             return Err(
                 "only a module from a registry has a version; for git, add ?ref=TAG to the source"
-                    .to_owned(),
+                    .into(),
             );
         }
 
@@ -340,19 +343,19 @@ fn not_as_locked(what: &str, commands: &Commands) -> String {
     )
 }
 
-fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, String> {
+fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, InstallError> {
     match fs::read_to_string(path) {
         Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}'))
-            .map_err(|error| format!("{} is damaged: {error}", path.display())),
+            .map_err(|error| format!("{} is damaged: {error}", path.display()).into()),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(T::default()),
-        Err(error) => Err(format!("cannot read {}: {error}", path.display())),
+        Err(error) => Err(format!("cannot read {}: {error}", path.display()).into()),
     }
 }
 
-fn write_json(path: &Path, value: &impl Serialize) -> Result<(), String> {
-    let text = serde_json::to_string_pretty(value).map_err(|error| error.to_string())?;
+fn write_json(path: &Path, value: &impl Serialize) -> Result<(), InstallError> {
+    let text = serde_json::to_string_pretty(value).map_err(InstallError::failed)?;
     let new = path.with_extension(format!("{}.new", std::process::id()));
     fs::write(&new, text + "\n")
         .and_then(|()| fs::rename(new, path))
-        .map_err(|error| format!("cannot write {}: {error}", path.display()))
+        .map_err(|error| format!("cannot write {}: {error}", path.display()).into())
 }

@@ -64,20 +64,13 @@ pub trait StateServer {
 }
 
 /// The failure of a request. No text holds a login.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub enum ServerError {
     /// The login is missing, wrong, or lacks a right.
     Denied(String),
     /// Anything else.
     Failed(String),
-}
-
-impl fmt::Display for ServerError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Denied(text) | Self::Failed(text) => f.write_str(text),
-        }
-    }
 }
 
 impl From<Fault> for ServerError {

@@ -41,8 +41,9 @@ pub(crate) struct Web<'a> {
 }
 
 /// The error of a request.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fault {
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{address} {problem}")]
+pub struct Fault {
     /// The address, without what may be secret in it.
     pub(crate) address: String,
     /// The status of the answer, if there was one.
@@ -99,12 +100,6 @@ impl Fault {
     /// Returns true if the server says that there is no such thing.
     pub(crate) fn is_absent(&self) -> bool {
         matches!(self.status, Some(404 | 410))
-    }
-}
-
-impl fmt::Display for Fault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.address, self.problem)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Lets the installer read modules from buckets, with the clients that states use.
 
 use crate::storage::Storage;
+use pravo_install::InstallError;
 use pravo_install::modules::{Buckets, Receiver};
 use pravo_model::BucketLocation;
 use pravo_store::ObjectStore;
@@ -18,18 +19,22 @@ const OF_BACKEND: &[&str] = &[
 pub(super) struct ModuleBuckets(pub(super) Storage);
 
 impl Buckets for ModuleBuckets {
-    fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, String> {
+    fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, InstallError> {
         let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
         let found = self.0.wait(bucket.get(key));
-        Ok(found.map_err(|error| error.to_string())?.map(|it| it.bytes))
+        Ok(found.map_err(InstallError::failed)?.map(|it| it.bytes))
     }
 
-    fn read_all(&self, bucket: &BucketLocation, receive: &mut Receiver<'_>) -> Result<(), String> {
+    fn read_all(
+        &self,
+        bucket: &BucketLocation,
+        receive: &mut Receiver<'_>,
+    ) -> Result<(), InstallError> {
         let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
         let keys = self.0.wait(bucket.all_keys());
-        for key in keys.map_err(|error| error.to_string())? {
+        for key in keys.map_err(InstallError::failed)? {
             let found = self.0.wait(bucket.get(&key));
-            if let Some(object) = found.map_err(|error| error.to_string())? {
+            if let Some(object) = found.map_err(InstallError::failed)? {
                 receive(&key, &object.bytes)?;
             }
         }

@@ -1,6 +1,7 @@
 //! Reads the modules whose sources begin with `s3::` or `gcs::`.
 
 use crate::archive::{LIMITS, plain_name, store};
+use crate::error::InstallError;
 use percent_encoding::percent_decode_str;
 use pravo_model::meta::{Cloud, is_bucket_name, is_plain_name};
 use pravo_model::{BucketLocation, StaticKeys};
@@ -13,31 +14,35 @@ use url::Url;
 const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
 
 /// Receives the objects of a bucket, each with its key.
-pub type Receiver<'a> = dyn FnMut(&str, &[u8]) -> Result<(), String> + 'a;
+pub type Receiver<'a> = dyn FnMut(&str, &[u8]) -> Result<(), InstallError> + 'a;
 
 /// Reads buckets with the credentials of their clouds.
 pub trait Buckets: fmt::Debug + Send + Sync {
     /// Returns an object, if it exists.
     ///
     /// # Errors
-    /// Fails with a message if the bucket can't be read.
-    fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, String>;
+    /// Fails if the bucket can't be read.
+    fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, InstallError>;
 
     /// Passes on every object below the prefix of a location.
     ///
     /// # Errors
-    /// Fails with a message if the bucket can't be read, or `receive` fails.
-    fn read_all(&self, bucket: &BucketLocation, receive: &mut Receiver<'_>) -> Result<(), String>;
+    /// Fails if the bucket can't be read, or `receive` fails.
+    fn read_all(
+        &self,
+        bucket: &BucketLocation,
+        receive: &mut Receiver<'_>,
+    ) -> Result<(), InstallError>;
 }
 
 pub(super) fn read_object(
     buckets: &dyn Buckets,
     cloud: Cloud,
     url: &Url,
-) -> Result<Vec<u8>, String> {
+) -> Result<Vec<u8>, InstallError> {
     let (bucket, key) = locate(cloud, url)?;
     let found = buckets.read(&bucket, &key)?;
-    found.ok_or_else(|| format!("{bucket} has no object {key}"))
+    Ok(found.ok_or_else(|| format!("{bucket} has no object {key}"))?)
 }
 
 /// Copies all objects below a key into a new directory.
@@ -46,7 +51,7 @@ pub(super) fn copy_directory(
     cloud: Cloud,
     url: &Url,
     directory: &Path,
-) -> Result<(), String> {
+) -> Result<(), InstallError> {
     let (mut bucket, key) = locate(cloud, url)?;
     bucket.prefix = format!("{}/", key.trim_end_matches('/'));
 
@@ -55,19 +60,15 @@ pub(super) fn copy_directory(
     buckets.read_all(&bucket, &mut |name, mut bytes| {
         files += 1;
         if files > LIMITS.0 {
-            return Err(format!("it holds more than {} files", LIMITS.0));
+            return Err(format!("it holds more than {} files", LIMITS.0).into());
         }
-        let stored = store(
-            &mut bytes,
-            &directory.join(plain_name(name)?),
-            0o644,
-            &mut space,
-        );
-        stored.map(drop).map_err(|error| format!("{name}: {error}"))
+        let path = directory.join(plain_name(name)?);
+        store(&mut bytes, &path, 0o644, &mut space).map_err(|error| format!("{name}: {error}"))?;
+        Ok(())
     })?;
 
     if files == 0 {
-        return Err(format!("there is no object below {bucket}"));
+        return Err(format!("there is no object below {bucket}").into());
     }
     Ok(())
 }

@@ -8,6 +8,7 @@ mod oci;
 mod routes;
 
 use super::{LOCK_FILE, Pin, not_as_locked, read_json, tree, write_json};
+use crate::error::InstallError;
 use crate::{Installer, archive};
 use routes::Routes;
 use std::collections::BTreeMap;
@@ -50,7 +51,7 @@ pub fn install(
     installer: &Installer<'_>,
     settings: &Settings,
     modules: &[Wanted<'_>],
-) -> Result<Vec<Result<(), String>>, String> {
+) -> Result<Vec<Result<(), InstallError>>, InstallError> {
     let lock_file = installer.options.plugins.root.join(LOCK_FILE);
     let before: BTreeMap<String, Pin> = read_json(&lock_file)?;
 
@@ -96,7 +97,7 @@ impl Wanted<'_> {
         installer: &Installer<'_>,
         settings: &Settings,
         pinned: Option<&str>,
-    ) -> Result<String, String> {
+    ) -> Result<String, InstallError> {
         self.check_name()?;
         if !self.directory.exists() {
             self.download(installer, settings, pinned)?;
@@ -110,13 +111,13 @@ impl Wanted<'_> {
                 &format!("the files in {directory} differ from those"),
                 &installer.options.plugins.commands,
             );
-            return Err(format!("{problem}, and otherwise remove that directory"));
+            return Err(format!("{problem}, and otherwise remove that directory").into());
         }
         Ok(hash)
     }
 
     /// Refuses a path or version that could lead elsewhere as a part of a URL or of a directory.
-    fn check_name(&self) -> Result<(), String> {
+    fn check_name(&self) -> Result<(), InstallError> {
         let is_plain = |part: &str| {
             part.starts_with(|c: char| c.is_ascii_alphanumeric())
                 && part
@@ -126,7 +127,7 @@ impl Wanted<'_> {
         if self.path.split('/').all(is_plain) && is_plain(self.version) {
             return Ok(());
         }
-        Err("cue.mod/module.cue has to name it with a path like example.com/lib@v1 and a version like v1.2.0".to_owned())
+        Err("cue.mod/module.cue has to name it with a path like example.com/lib@v1 and a version like v1.2.0".into())
     }
 
     /// Unpacks the module beside its directory, checks it, and only then moves it there.
@@ -135,9 +136,9 @@ impl Wanted<'_> {
         installer: &Installer<'_>,
         settings: &Settings,
         pinned: Option<&str>,
-    ) -> Result<(), String> {
+    ) -> Result<(), InstallError> {
         if installer.options.offline {
-            return Err("it is not in the module cache, and PRAVO_OFFLINE is set".to_owned());
+            return Err("it is not in the module cache, and PRAVO_OFFLINE is set".into());
         }
         let routes =
             Routes::read(settings).map_err(|problem| format!("CUE_REGISTRY: {problem}"))?;
@@ -156,19 +157,20 @@ impl Wanted<'_> {
         let unpacked = temporary.path().join("module");
         let hash = archive::unzip(&mut zip, &unpacked)?.unpacked;
         if !unpacked.join("cue.mod/module.cue").is_file() {
-            return Err("its archive has no cue.mod/module.cue".to_owned());
+            return Err("its archive has no cue.mod/module.cue".into());
         }
         if pinned.is_some_and(|it| it != hash) {
             return Err(not_as_locked(
                 "the files in the registry differ from those",
                 &installer.options.plugins.commands,
-            ));
+            )
+            .into());
         }
 
         match fs::rename(&unpacked, self.directory) {
             // Another command was quicker. The caller checks its copy.
             Err(_) if self.directory.is_dir() => Ok(()),
-            moved => moved.map_err(cannot_write),
+            moved => Ok(moved.map_err(cannot_write)?),
         }
     }
 }

@@ -4,6 +4,7 @@ use super::resolve::Resolved;
 use super::source::{Package, take_parameter};
 use super::unpack::{FORMATS, unpack};
 use super::{Pin, bucket, checksum, git, tree};
+use crate::error::InstallError;
 use crate::tokens::Login;
 use crate::web::{Fault, Web, is_safe, shown};
 use crate::{Event, Installer};
@@ -18,7 +19,7 @@ pub(super) fn fetch(
     resolved: &Resolved,
     pin: &Pin,
     directory: &Path,
-) -> Result<Option<String>, String> {
+) -> Result<Option<String>, InstallError> {
     let progress = |done, total| {
         installer.emit(Event::Module {
             source: &pin.source,
@@ -77,7 +78,7 @@ pub(super) fn fetch(
             if is_archive(url) {
                 unpack_archive(url, directory, |_, file| {
                     let copied = File::open(&path).and_then(|mut it| io::copy(&mut it, file));
-                    copied.map(drop).map_err(unreadable)
+                    Ok(copied.map(drop).map_err(unreadable)?)
                 })?;
             } else {
                 tree::copy(&path, directory).map_err(unreadable)?;
@@ -88,11 +89,12 @@ pub(super) fn fetch(
             return Err(format!(
                 "pravo can't download from {kind} yet; it uses a copy that \"tofu get\" \
                  has installed"
-            ));
+            )
+            .into());
         }
     }
 
-    let size = tree::size(directory).map_err(|error| error.to_string())?;
+    let size = tree::size(directory)?;
     progress(size, Some(size));
     Ok(commit)
 }
@@ -102,8 +104,8 @@ pub(super) fn fetch(
 fn unpack_archive(
     url: &Url,
     directory: &Path,
-    download: impl FnOnce(&Url, &mut File) -> Result<(), String>,
-) -> Result<(), String> {
+    download: impl FnOnce(&Url, &mut File) -> Result<(), InstallError>,
+) -> Result<(), InstallError> {
     let mut url = url.clone();
     let format = format_of(&mut url).unwrap_or_default();
     let checksum = take_parameter(&mut url, "checksum").filter(|it| !it.is_empty());
@@ -117,11 +119,11 @@ fn unpack_archive(
         checksum::verify(&mut file, &wanted)?;
     }
     file.rewind().map_err(cannot_store)?;
-    unpack(file, &format, directory)
+    Ok(unpack(file, &format, directory)?)
 }
 
-fn cannot_store(error: io::Error) -> String {
-    format!("cannot store the archive: {error}")
+fn cannot_store(error: io::Error) -> InstallError {
+    format!("cannot store the archive: {error}").into()
 }
 
 fn is_archive(url: &Url) -> bool {
@@ -148,19 +150,13 @@ pub(super) fn warn_without_tls(installer: &Installer<'_>, url: &Url) {
     }
 }
 
-fn require_network(installer: &Installer<'_>) -> Result<(), String> {
+fn require_network(installer: &Installer<'_>) -> Result<(), InstallError> {
     if installer.options.offline {
         web(installer)?;
     }
     Ok(())
 }
 
-pub(super) fn web<'a, 'b>(installer: &'a Installer<'b>) -> Result<&'a Web<'b>, String> {
-    installer.web().map_err(|error| error.to_string())
-}
-
-impl From<Fault> for String {
-    fn from(fault: Fault) -> Self {
-        fault.to_string()
-    }
+pub(super) fn web<'a, 'b>(installer: &'a Installer<'b>) -> Result<&'a Web<'b>, InstallError> {
+    installer.web().map_err(InstallError::failed)
 }

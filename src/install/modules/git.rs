@@ -2,6 +2,7 @@
 
 use super::not_as_locked;
 use super::source::take_parameter;
+use crate::error::InstallError;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use pravo_model::Commands;
@@ -39,7 +40,7 @@ pub(super) fn check_out(
     directory: &Path,
     environment: &[(OsString, OsString)],
     commands: &Commands,
-) -> Result<String, String> {
+) -> Result<String, InstallError> {
     let mut url = url.clone();
     let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());
     let written = take("ref");
@@ -52,12 +53,10 @@ pub(super) fn check_out(
         key,
     };
 
-    fs::create_dir(directory).map_err(|error| error.to_string())?;
+    fs::create_dir(directory)?;
     let is_shallow = depth.is_some_and(|it| git.clone_shallow(&it, written.as_deref(), locked));
     if !is_shallow {
-        fs::remove_dir_all(directory)
-            .and_then(|()| fs::create_dir(directory))
-            .map_err(|error| error.to_string())?;
+        fs::remove_dir_all(directory).and_then(|()| fs::create_dir(directory))?;
         git.clone_with(&[])?;
     }
 
@@ -67,7 +66,8 @@ pub(super) fn check_out(
             return Err(not_as_locked(
                 &format!("the tag {name} has moved away from the commit"),
                 commands,
-            ));
+            )
+            .into());
         }
         (Some(tagged), _) => tagged,
         (None, Some(locked)) => git
@@ -83,22 +83,22 @@ pub(super) fn check_out(
     if directory.join(".gitmodules").exists() {
         git.run(&["submodule", "--quiet", "update", "--init", "--recursive"])?;
     }
-    fs::remove_dir_all(directory.join(".git")).map_err(|error| error.to_string())?;
+    fs::remove_dir_all(directory.join(".git"))?;
     Ok(commit)
 }
 
 /// Writes the value of `sshkey` into a file that only its owner can read.
-fn key_file(encoded: &str) -> Result<NamedTempFile, String> {
+fn key_file(encoded: &str) -> Result<NamedTempFile, InstallError> {
     // A plus sign that was not escaped in the URL has become a space.
     let key = STANDARD.decode(encoded.replace(' ', "+"));
     let key = key.map_err(|_| "sshkey: want a private key in Base64")?;
 
     let written = NamedTempFile::new().and_then(|mut file| file.write_all(&key).map(|()| file));
-    written.map_err(|error| format!("cannot store the sshkey: {error}"))
+    Ok(written.map_err(|error| format!("cannot store the sshkey: {error}"))?)
 }
 
 impl Git<'_> {
-    fn clone_with(&self, flags: &[&str]) -> Result<String, String> {
+    fn clone_with(&self, flags: &[&str]) -> Result<String, InstallError> {
         let start = ["clone", "--quiet", "--no-checkout"];
         self.run(&[&start, flags, &["--", self.url.as_str(), "."]].concat())
     }
@@ -136,7 +136,7 @@ impl Git<'_> {
     }
 
     /// Returns the output of a command.
-    fn run(&self, arguments: &[&str]) -> Result<String, String> {
+    fn run(&self, arguments: &[&str]) -> Result<String, InstallError> {
         let variables = self
             .environment
             .iter()
@@ -167,6 +167,6 @@ impl Git<'_> {
         if let Some(query) = self.url.query().filter(|it| !it.is_empty()) {
             said = said.replace(query, "(sensitive)");
         }
-        Err(format!("git {} failed: {said}", arguments[0]))
+        Err(format!("git {} failed: {said}", arguments[0]).into())
     }
 }

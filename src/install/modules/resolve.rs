@@ -6,6 +6,7 @@ use super::download::{format_of, warn_without_tls, web};
 use super::source::{Package, Source};
 use super::version::Version;
 use crate::Installer;
+use crate::error::InstallError;
 use crate::registry::{address_in, discover};
 use crate::tokens::Login;
 use crate::web::{Fault, Web};
@@ -68,7 +69,7 @@ pub(super) fn resolve(
     installer: &Installer<'_>,
     request: &Request<'_>,
     version: &mut Option<String>,
-) -> Result<Resolved, String> {
+) -> Result<Resolved, InstallError> {
     let mut resolved = Resolved {
         source: request.source.clone(),
         registry: None,
@@ -104,9 +105,7 @@ pub(super) fn resolve(
             web.with_either_login(&page, resolved.token(), |it| named_by(web, &page, it))?;
         resolved.follow(named_source(&page, named)?);
     }
-    Err(format!(
-        "its address leads through more than {MAX_PAGES} pages"
-    ))
+    Err(format!("its address leads through more than {MAX_PAGES} pages").into())
 }
 
 fn newest(
@@ -114,7 +113,7 @@ fn newest(
     base: &Url,
     login: Login<'_>,
     request: &Request<'_>,
-) -> Result<String, String> {
+) -> Result<String, InstallError> {
     let (_, listing): (_, Listing) = web.json(&address_in(base, "versions")?, login)?;
     let releases = listing
         .modules
@@ -131,7 +130,8 @@ fn newest(
         None => Err(format!(
             "the registry has no version that meets \"{}\"",
             request.constraint
-        )),
+        )
+        .into()),
     }
 }
 
@@ -152,7 +152,7 @@ fn named_by(web: &Web<'_>, page: &Url, login: Login<'_>) -> Result<String, Fault
     }
 }
 
-fn named_source(page: &Url, text: String) -> Result<Source, String> {
+fn named_source(page: &Url, text: String) -> Result<Source, InstallError> {
     let source = Source::parse(&text)?;
     match &source.package {
         Package::Registry { .. } => {

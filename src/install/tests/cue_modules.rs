@@ -2,6 +2,7 @@
 
 use super::server::{Reply, Request, Server};
 use super::shop::{Root, archive};
+use crate::InstallError;
 use crate::Installer;
 use crate::modules::cue::{Settings, Wanted, install};
 use crate::modules::{LOCK_FILE, Modules};
@@ -40,7 +41,7 @@ fn registry(
 }
 
 /// Installs the module as `init` would, and returns the text of its file.
-fn fetch(root: &Root, server: &Server) -> Result<String, String> {
+fn fetch(root: &Root, server: &Server) -> Result<String, InstallError> {
     let settings = Settings {
         registry: format!("127.0.0.1:{}", server.port),
         logins: Some(root.path("logins.json")),
@@ -59,8 +60,8 @@ fn fetch(root: &Root, server: &Server) -> Result<String, String> {
 }
 
 #[track_caller]
-fn assert_refused(result: Result<String, String>, expected: &str) {
-    let problem = result.unwrap_err();
+fn assert_refused(result: Result<String, InstallError>, expected: &str) {
+    let problem = result.unwrap_err().to_string();
     assert!(
         problem.contains(expected) && !problem.contains("hunter2"),
         "{problem}"

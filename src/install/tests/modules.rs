@@ -19,7 +19,8 @@ impl Root {
     /// Installs a module as `init` would, and returns the text of its `main.tf`.
     fn get(&self, source: &str, version: Option<&str>) -> Result<String, String> {
         let installer = Installer::new(self.options.clone(), &|_| {}).unwrap();
-        let directory = self.modules().install(&installer, call(source, version))?;
+        let directory = self.modules().install(&installer, call(source, version));
+        let directory = directory.map_err(|error| error.to_string())?;
         Ok(fs::read_to_string(self.path(&format!("root/{directory}/main.tf"))).unwrap())
     }
 

@@ -196,13 +196,22 @@ fn with_new_modules(
     let mut modules = Modules::read(&context.root, &context.data_directory())?;
     let configuration = Folder::of(context)
         .read_root()?
-        .with_modules(&mut |it| modules.install(installer, wanted(it)))
+        .with_modules(&mut installing(&mut modules, installer))
         .map_err(Error::Specification)?;
-    let of_tests = test_requirements(context, arguments, &mut |it| {
-        modules.install(installer, wanted(it))
-    });
+    let of_tests = test_requirements(context, arguments, &mut installing(&mut modules, installer));
     modules.finish()?;
     Ok((configuration, of_tests))
+}
+
+/// Returns a function that installs a module. The loader gives its error the position of the call.
+fn installing(
+    modules: &mut Modules,
+    installer: &Installer<'_>,
+) -> impl FnMut(&RemoteModule) -> Result<String, String> {
+    move |module| {
+        let directory = modules.install(installer, wanted(module));
+        directory.map_err(|error| error.to_string())
+    }
 }
 
 /// Reads a folder with the modules that are installed already.
@@ -229,8 +238,7 @@ pub(crate) fn install_called(
 
     let mut requirements = Vec::new();
     for source in sources {
-        let configuration =
-            loader.read(source, &mut |it| modules.install(installer, wanted(it)))?;
+        let configuration = loader.read(source, &mut installing(&mut modules, installer))?;
         for warning in super::version_warnings(&configuration) {
             context.report(warning);
         }

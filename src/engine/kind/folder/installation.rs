@@ -6,6 +6,7 @@ use crate::init::InitOptions;
 use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
 use pravo_actors::{FoundProvider, Functions, Installer};
+use pravo_install::InstallError;
 use pravo_install::modules::{Modules, Wanted};
 use pravo_model::{Data, OutputNames, ProviderSchema};
 use pravo_terraform::{
@@ -16,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 pub(crate) struct Installed {
     context: Context,
-    modules: OnceLock<Result<Modules, String>>,
+    modules: OnceLock<Result<Modules, InstallError>>,
     /// The plugins whose schemas were asked for, by source.
     plugins: Mutex<HashMap<String, Plugin>>,
 }
@@ -38,14 +39,18 @@ impl Installed {
         }
     }
 
-    fn read_modules(&self) -> Result<Modules, String> {
+    fn read_modules(&self) -> Result<Modules, InstallError> {
         let context = &self.context;
         let root = context.locate(context.provider_dir.clone());
         Modules::read(&root, &context.data_directory())
     }
 
     /// Installs a module for another commit. The modules of the checkout are not touched.
-    fn install_for(&self, snapshot: &Snapshot, module: &RemoteModule) -> Result<String, String> {
+    fn install_for(
+        &self,
+        snapshot: &Snapshot,
+        module: &RemoteModule,
+    ) -> Result<String, InstallError> {
         let context = &self.context;
         let data = context.provider_dir.join(context.data_directory());
         snapshot
@@ -55,8 +60,7 @@ impl Installed {
 
         let options = crate::init::options(&context.storage, &InitOptions::default());
         let listener = |event: pravo_install::Event<'_>| crate::init::emit(&context.storage, event);
-        let installer = pravo_install::Installer::new(options, &listener);
-        let installer = installer.map_err(|error| error.to_string())?;
+        let installer = pravo_install::Installer::new(options, &listener)?;
         self.read_modules()?.install(&installer, wanted(module))
     }
 
@@ -68,15 +72,13 @@ impl Installed {
 impl Installation for Installed {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
         let modules = self.modules.get_or_init(|| self.read_modules());
-        match (
-            modules
-                .as_ref()?
-                .find(wanted(module), &self.context.commands()),
-            &self.context.snapshot,
-        ) {
-            (Err(_), Some(snapshot)) => self.install_for(snapshot, module),
-            (found, _) => found,
+        let modules = modules.as_ref().map_err(ToString::to_string)?;
+
+        let mut found = modules.find(wanted(module), &self.context.commands());
+        if let Some(snapshot) = &self.context.snapshot {
+            found = found.or_else(|_| self.install_for(snapshot, module));
         }
+        found.map_err(|error| error.to_string())
     }
 
     fn remote_outputs(

@@ -2,6 +2,7 @@
 
 use super::Wanted;
 use super::routes::Location;
+use crate::error::InstallError;
 use crate::web::{SILENCE, innermost, is_safe};
 use crate::{Event, Installer};
 use futures_util::TryStreamExt;
@@ -37,7 +38,7 @@ pub(super) fn pull(
     location: &Location,
     credentials: &RegistryAuth,
     file: &mut File,
-) -> Result<(), String> {
+) -> Result<(), InstallError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -73,7 +74,7 @@ pub(super) fn pull(
                 retries += 1;
             }
             Err(Failure::Passing(problem) | Failure::Lasting(problem)) => {
-                return Err(format!("{location}: {problem}"));
+                return Err(format!("{location}: {problem}").into());
             }
             Err(Failure::Unauthorized) => {
                 let host = &location.host;
@@ -83,7 +84,8 @@ pub(super) fn pull(
                 };
                 return Err(format!(
                     "{location}: {problem}; run \"cue login {host}\" or \"docker login {host}\""
-                ));
+                )
+                .into());
             }
         }
     }
