@@ -5,6 +5,7 @@ use crate::error::Error;
 use crate::kind::folder::take_over::link;
 use crate::project::Project;
 use crate::schemas::Schemas;
+use crate::storage::Storage;
 use pravo_model::{
     Record, Spelling, StateLocation, Status, Transaction, TransactionId, TransactionKind,
 };
@@ -158,7 +159,7 @@ impl Protection {
         }
         let mut stored = self.stored.clone();
         if work != Work::Init {
-            stored = crate::storage::Storage::existing(stored)?;
+            stored = Storage::existing(stored)?;
         } else if !stored.is_sealed() {
             context.storage.forget_seen(location);
         }

@@ -69,7 +69,7 @@ fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Resul
 }
 
 /// Returns a record with its value and the paths of its sensitive parts.
-pub(crate) fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, String> {
+pub(crate) fn unchanged(record: &Record, schemas: &mut Schemas) -> Result<Unchanged, Error> {
     let schema = schemas.of(
         &record.origin.provider,
         record.mode,

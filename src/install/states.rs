@@ -13,7 +13,6 @@ use crate::Options;
 use crate::tokens::Tokens;
 use crate::web::{Call, Fault, Reply, Web, is_here, shown};
 use pravo_model::terraform::LockInfo;
-use std::fmt;
 use url::Url;
 
 /// A state file on a server.

@@ -12,7 +12,6 @@ use reqwest::blocking::{Client, Response};
 use reqwest::header::{CONTENT_RANGE, DATE, HeaderMap, LOCATION, RANGE, RETRY_AFTER};
 use serde::de::DeserializeOwned;
 use std::error::Error;
-use std::fmt;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::time::Duration;

@@ -20,7 +20,8 @@ pub(super) struct ModuleBuckets(pub(super) Storage);
 
 impl Buckets for ModuleBuckets {
     fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, InstallError> {
-        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
+        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND);
+        let bucket = bucket.map_err(InstallError::failed)?;
         let found = self.0.wait(bucket.get(key));
         Ok(found.map_err(InstallError::failed)?.map(|it| it.bytes))
     }
@@ -30,7 +31,8 @@ impl Buckets for ModuleBuckets {
         bucket: &BucketLocation,
         receive: &mut Receiver<'_>,
     ) -> Result<(), InstallError> {
-        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND)?;
+        let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND);
+        let bucket = bucket.map_err(InstallError::failed)?;
         let keys = self.0.wait(bucket.all_keys());
         for key in keys.map_err(InstallError::failed)? {
             let found = self.0.wait(bucket.get(&key));

@@ -45,14 +45,14 @@ impl Invocation {
     }
 
     /// Reads a text file that the user has named.
-    pub(crate) fn read_text(&self, path: &Path) -> Result<String, String> {
+    pub(crate) fn read_text(&self, path: &Path) -> Result<String, Error> {
         let shown = path.display();
         let bytes = fs::read(self.root.join(path))
             .map_err(|error| format!("cannot read {shown}: {error}"))?;
         let decoded = pravo_spec::decode(bytes);
         match decoded.bad {
             None => Ok(decoded.text),
-            Some(_) => Err(format!("{shown} is neither UTF-8 nor UTF-16")),
+            Some(_) => Err(format!("{shown} is neither UTF-8 nor UTF-16").into()),
         }
     }
 

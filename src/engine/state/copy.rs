@@ -5,6 +5,7 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::folder::take_over::link;
+use crate::storage::Storage;
 use pravo_model::meta::TakeOver;
 use pravo_model::{Standing, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
@@ -153,10 +154,10 @@ fn overwrite(force: bool) -> Overwrite {
 
 /// Opens an existing state without opening its seal.
 fn as_stored(context: &Context, location: &StateLocation) -> Result<State, Error> {
-    crate::storage::Storage::existing(context.storage.open_as_stored(location)?)
+    Storage::existing(context.storage.open_as_stored(location)?)
 }
 
-fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), String> {
+fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), Error> {
     // The copy itself reports a directory that can't be read.
     let entries = std::fs::read_dir(context.root.join(dir))
         .into_iter()
@@ -167,10 +168,10 @@ fn refuse_other_files(context: &Context, dir: &Path) -> Result<(), String> {
         .filter(|name| !name.starts_with('.') && !NAMES.iter().any(|own| name.starts_with(own)))
         .min()
     {
-        Some(name) => Err(format!(
+        Some(name) => Err(Error::failed(format!(
             "{} holds {name}, which is not part of a state; choose an empty directory",
             dir.display()
-        )),
+        ))),
         None => Ok(()),
     }
 }

@@ -5,6 +5,7 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Access;
+use crate::storage::Storage;
 use pravo_store::{Locker, State, moves};
 
 /// The state that an edit works on.
@@ -86,7 +87,7 @@ impl Edited<'_> {
 
         let locker = context
             .storage
-            .writer(crate::storage::Storage::existing(self.state.clone())?)?;
+            .writer(Storage::existing(self.state.clone())?)?;
         if let Some((folder, backend)) = context.folder().zip(context.settings()?.backend) {
             folder.begin_changes(&backend, locker.state(), &CancelToken::default())?;
         }

@@ -2,6 +2,7 @@
 
 use super::State;
 use crate::error::Error;
+use crate::storage::Storage;
 use pravo_model::Address;
 use serde::Serialize;
 
@@ -45,7 +46,7 @@ impl State {
     /// # Errors
     /// Fails if the state can't be read.
     pub fn verify(&self) -> Result<Verification, Error> {
-        let state = crate::storage::Storage::existing(self.state.clone())?;
+        let state = Storage::existing(self.state.clone())?;
         let mut verified = self.context.wait(state.verify())?;
         if self
             .seal

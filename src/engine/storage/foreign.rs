@@ -23,6 +23,12 @@ impl From<String> for Unreadable {
     }
 }
 
+impl From<crate::Error> for Unreadable {
+    fn from(error: crate::Error) -> Self {
+        Self::Failed(error.to_string())
+    }
+}
+
 impl From<Error> for Unreadable {
     fn from(error: Error) -> Self {
         if error.is_denial() {
@@ -57,7 +63,10 @@ impl Storage {
             .map_err(|_| format!("{location}/{META} can't be read by this version of pravo").into())
     }
 
-    fn foreign_objects(&self, location: &StateLocation) -> Result<Arc<dyn ObjectStore>, String> {
+    fn foreign_objects(
+        &self,
+        location: &StateLocation,
+    ) -> Result<Arc<dyn ObjectStore>, Unreadable> {
         Ok(match location {
             StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
             StateLocation::Bucket(bucket) => self.file_bucket(bucket)?,

@@ -140,7 +140,7 @@ impl Storage {
     }
 
     /// Returns this command's keys and trusted readers for a state.
-    pub(crate) fn access(&self, location: &StateLocation) -> Result<Access, String> {
+    pub(crate) fn access(&self, location: &StateLocation) -> Result<Access, Error> {
         let access = self.access_for(location, Readers::default())?;
         let readers = read(&self.readers_file())?.ok_or_else(|| {
             format!(
@@ -158,7 +158,7 @@ impl Storage {
         &self,
         location: &StateLocation,
         readers: Readers,
-    ) -> Result<Access, String> {
+    ) -> Result<Access, Error> {
         let (identity, file) = (self.identity()?, self.seen_file(location)?);
         Ok(Access {
             identity,
@@ -171,18 +171,16 @@ impl Storage {
     }
 
     /// Loads the identity of the user.
-    pub(crate) fn identity(&self) -> Result<Identity, String> {
+    pub(crate) fn identity(&self) -> Result<Identity, Error> {
         platform::forbid_core_dumps()
             .map_err(|error| format!("core dumps cannot be turned off: {error}"))?;
         // The value may be a damaged secret, so no message repeats it.
         let named = self.platform.variable(platform::IDENTITY);
         let (path, shown) = match &named {
             Some(text) if text.contains("AGE-SECRET-KEY") => {
-                return Identity::parse(text).ok_or_else(|| {
-                    "PRAVO_IDENTITY is not an identity; want all lines of the file that \"pravo \
-                     id new\" writes"
-                        .to_owned()
-                });
+                let problem = "PRAVO_IDENTITY is not an identity; want all lines of the file that \
+                               \"pravo id new\" writes";
+                return Identity::parse(text).ok_or_else(|| Error::failed(problem));
             }
             Some(_) => (
                 self.platform.path(platform::IDENTITY).unwrap_or_default(),
@@ -194,9 +192,9 @@ impl Storage {
             }
         };
         let text = match (read(&path), named) {
-            (Ok(None) | Err(_), Some(_)) => {
-                Err("PRAVO_IDENTITY holds neither an identity nor the path of one".to_owned())
-            }
+            (Ok(None) | Err(_), Some(_)) => Err(Error::failed(
+                "PRAVO_IDENTITY holds neither an identity nor the path of one",
+            )),
             (text, _) => text,
         };
         let text = text?.ok_or_else(|| {
@@ -208,22 +206,23 @@ impl Storage {
         if fs::metadata(&path).is_ok_and(|about| about.mode() & 0o004 != 0) {
             self.warn_once(format!("everybody may read {shown}; give it the mode 600"));
         }
-        Identity::parse(&text)
-            .ok_or_else(|| format!("{shown} is not an identity as \"pravo id new\" writes it"))
+        Identity::parse(&text).ok_or_else(|| {
+            format!("{shown} is not an identity as \"pravo id new\" writes it").into()
+        })
     }
 
     /// Writes a new identity, never over another. Returns its path.
-    pub(crate) fn save_identity(&self, identity: &Identity) -> Result<PathBuf, String> {
+    pub(crate) fn save_identity(&self, identity: &Identity) -> Result<PathBuf, Error> {
         let path = self.config_dir()?.join(IDENTITY);
         match beside(&path, &identity.to_text()).and_then(|file| Ok(file.persist_noclobber(&path)?))
         {
             Ok(_) => Ok(path),
-            Err(_) if path.exists() => Err(format!(
+            Err(_) if path.exists() => Err(Error::failed(format!(
                 "{} exists and may be the only key to a state; set PRAVO_CONFIG_DIR to make \
                  another identity",
                 path.display()
-            )),
-            Err(error) => Err(format!("cannot write {}: {error}", path.display())),
+            ))),
+            Err(error) => Err(format!("cannot write {}: {error}", path.display()).into()),
         }
     }
 
@@ -237,29 +236,26 @@ impl Storage {
         if !file::is_sealed(marked) {
             return Ok(bytes);
         }
-        file::open(
-            &self
-                .identity()
-                .map_err(|problem| format!("is sealed, and {problem}"))?,
-            marked,
-        )
+        let identity = self
+            .identity()
+            .map_err(|problem| format!("is sealed, and {problem}"))?;
+        file::open(&identity, marked)
     }
 
-    pub(super) fn config_dir(&self) -> Result<PathBuf, String> {
-        let dir = self
-            .platform
-            .config_dir()
-            .ok_or("there is no directory for an identity; set PRAVO_CONFIG_DIR")?;
+    pub(super) fn config_dir(&self) -> Result<PathBuf, Error> {
+        let dir = self.platform.config_dir().ok_or_else(|| {
+            Error::failed("there is no directory for an identity; set PRAVO_CONFIG_DIR")
+        })?;
         Ok(dir)
     }
 }
 
 /// Reads a text file in whatever encoding it was saved in. Returns `None` if it does not exist.
-pub(super) fn read(path: &Path) -> Result<Option<String>, String> {
+pub(super) fn read(path: &Path) -> Result<Option<String>, Error> {
     match fs::read(path) {
         Ok(bytes) => Ok(Some(pravo_spec::decode(bytes).text)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(format!("{} cannot be read: {error}", path.display())),
+        Err(error) => Err(format!("{} cannot be read: {error}", path.display()).into()),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::Storage;
 use super::keys::{beside, read};
+use crate::error::Error;
 use pravo_model::{StateLocation, hash, json};
 use pravo_seal::{Sealed, Seen};
 use std::fs::{self, File};
@@ -20,7 +21,7 @@ impl Storage {
         &self,
         location: &StateLocation,
         sealed: &Arc<Sealed>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Error> {
         let file = self.seen_file(location)?;
         self.save_seen(&file, sealed);
         self.opened().push((file, Arc::clone(sealed)));
@@ -47,7 +48,7 @@ impl Storage {
         }
     }
 
-    pub(super) fn seen_file(&self, location: &StateLocation) -> Result<PathBuf, String> {
+    pub(super) fn seen_file(&self, location: &StateLocation) -> Result<PathBuf, Error> {
         let name = match location {
             StateLocation::Local(path) => self.root.join(path).display().to_string(),
             StateLocation::Bucket(_) => location.full_name(),
@@ -75,10 +76,10 @@ impl Storage {
 }
 
 /// Reads the file that remembers a sealed state. Returns `None` if there is none.
-pub(super) fn load(file: &Path) -> Result<Option<Seen>, String> {
+pub(super) fn load(file: &Path) -> Result<Option<Seen>, Error> {
     let seen = read(file)?.map(|text| json::parse(text.as_bytes()));
     seen.transpose()
-        .map_err(|problem| format!("{} {problem}; remove it", file.display()))
+        .map_err(|problem| format!("{} {problem}; remove it", file.display()).into())
 }
 
 fn add(file: &Path, news: Seen) -> io::Result<()> {

@@ -65,7 +65,7 @@ impl Storage {
     }
 
     /// Returns a bucket for single files, such as Terraform's, the same one for the whole command.
-    pub(crate) fn file_bucket(&self, location: &BucketLocation) -> Result<Arc<Bucket>, String> {
+    pub(crate) fn file_bucket(&self, location: &BucketLocation) -> Result<Arc<Bucket>, Error> {
         let mut used = self
             .buckets
             .of_files
@@ -90,7 +90,7 @@ impl Storage {
         &self,
         location: &BucketLocation,
         cache: Option<PathBuf>,
-    ) -> Result<Arc<Bucket>, String> {
+    ) -> Result<Arc<Bucket>, Error> {
         self.new_bucket_without(location, cache, &[])
     }
 
@@ -100,14 +100,14 @@ impl Storage {
         location: &BucketLocation,
         cache: Option<PathBuf>,
         unset: &[&str],
-    ) -> Result<Arc<Bucket>, String> {
+    ) -> Result<Arc<Bucket>, Error> {
         let attempts = self
             .platform
             .variable("AWS_MAX_ATTEMPTS")
             .filter(|_| location.cloud == Cloud::Aws)
             .map(|text| text.parse::<std::num::NonZeroU32>())
             .transpose()
-            .map_err(|_| "AWS_MAX_ATTEMPTS: want a positive integer")?;
+            .map_err(|_| Error::failed("AWS_MAX_ATTEMPTS: want a positive integer"))?;
         let variables = self
             .platform
             .public_variables()
@@ -126,10 +126,9 @@ impl Storage {
                 .any(|name| self.platform.variable(name).is_some()),
             clock: self.clock(),
         };
-        let bucket = Bucket::new(location.clone(), options);
-        bucket
-            .map(Arc::new)
-            .map_err(|error| format!("cannot open {location}: {error}"))
+        let bucket = Bucket::new(location.clone(), options)
+            .map_err(|error| format!("cannot open {location}: {error}"))?;
+        Ok(Arc::new(bucket))
     }
 
     fn used_buckets(&self) -> MutexGuard<'_, Used> {

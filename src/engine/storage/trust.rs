@@ -3,6 +3,7 @@
 use super::Storage;
 use super::foreign::wait;
 use super::keys::read;
+use crate::error::Error;
 use crate::storage::Unreadable;
 use pravo_model::StateLocation;
 use pravo_seal::{Access, READERS_FILE, Readers, Sealed};
@@ -42,19 +43,19 @@ impl Storage {
     }
 
     /// Refuses the clear outputs of a state that this machine has seen sealed.
-    pub(super) fn refuse_unsealed_foreign(&self, location: &StateLocation) -> Result<(), String> {
+    pub(super) fn refuse_unsealed_foreign(&self, location: &StateLocation) -> Result<(), Error> {
         match self.seen_file(location).ok().filter(|file| file.exists()) {
-            Some(file) => Err(format!(
+            Some(file) => Err(Error::failed(format!(
                 "state at {location} was sealed and is not any more; if an admin meant that, remove {}",
                 file.display()
-            )),
+            ))),
             None => Ok(()),
         }
     }
 
     /// Reads the files that may name the admins of a state: the two of this checkout, and for a
     /// directory the readers file of the root that it lies in.
-    fn trust_files(&self, location: &StateLocation) -> Result<Vec<Readers>, String> {
+    fn trust_files(&self, location: &StateLocation) -> Result<Vec<Readers>, Error> {
         let mut paths = vec![PathBuf::from(TRUSTED_FILE), PathBuf::from(READERS_FILE)];
         if let StateLocation::Local(dir) = location
             && let Ok(dir) = self.root.join(dir).canonicalize()
@@ -80,9 +81,9 @@ impl Storage {
     }
 }
 
-fn read_readers(root: &Path, path: &Path) -> Result<Option<Readers>, String> {
+fn read_readers(root: &Path, path: &Path) -> Result<Option<Readers>, Error> {
     let parsed = read(&root.join(path))?
         .map(|text| Readers::parse(&text))
         .transpose();
-    parsed.map_err(|problem| problem.replacen(READERS_FILE, &path.display().to_string(), 1))
+    Ok(parsed.map_err(|problem| problem.replacen(READERS_FILE, &path.display().to_string(), 1))?)
 }

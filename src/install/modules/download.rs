@@ -6,7 +6,7 @@ use super::unpack::{FORMATS, unpack};
 use super::{Pin, bucket, checksum, git, tree};
 use crate::error::InstallError;
 use crate::tokens::Login;
-use crate::web::{Fault, Web, is_safe, shown};
+use crate::web::{Web, is_safe, shown};
 use crate::{Event, Installer};
 use std::fs::{self, File};
 use std::io::{self, Seek, Write};

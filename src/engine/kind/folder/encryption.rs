@@ -45,7 +45,7 @@ impl Folder<'_> {
         for key in keys.iter().flatten() {
             match self
                 .key_of(&envelope, key)
-                .and_then(|it| envelope.open(&it, &key.aad))
+                .and_then(|it| Ok(envelope.open(&it, &key.aad)?))
             {
                 Ok(clear) => {
                     opened().insert(digest, clear.clone());
@@ -144,13 +144,13 @@ impl Folder<'_> {
         ]))
     }
 
-    fn key_of(&self, envelope: &Envelope, key: &StateKey) -> Result<Vec<u8>, String> {
+    fn key_of(&self, envelope: &Envelope, key: &StateKey) -> Result<Vec<u8>, Error> {
         let text = |name: &str| key.settings.get(name).and_then(Data::as_str);
         let required = |name: &str| text(name).ok_or_else(|| format!("{name} is not set"));
         let name_in_file = text("encrypted_metadata_alias").unwrap_or(&key.address);
 
         if key.kind == "pbkdf2" {
-            return envelope.derive_key(name_in_file, required("passphrase")?);
+            return Ok(envelope.derive_key(name_in_file, required("passphrase")?)?);
         }
 
         let wrapped = envelope.wrapped_key(name_in_file)?;
@@ -158,6 +158,6 @@ impl Folder<'_> {
             .storage
             .new_bucket(&kms_login(&key.settings, self.host())?, None)?;
         let answer = self.wait(kms.decrypt(required("kms_key_id")?, &wrapped));
-        decoded(&answer.map_err(|error| error.to_string())?)
+        Ok(decoded(&answer?)?)
     }
 }

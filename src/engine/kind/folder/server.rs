@@ -7,7 +7,7 @@ use pravo_install::states::Workspace;
 use pravo_model::Diagnostic;
 use pravo_model::meta::TakeOver;
 use pravo_spec::Settings;
-use pravo_spec::terraform::{Backend, Server, Tfstate};
+use pravo_spec::terraform::{Backend, Tfstate};
 
 /// The execution mode in which a server starts no run.
 const LOCAL: &str = "local";

@@ -8,6 +8,7 @@ use crate::kind::Access;
 use crate::kind::folder::take_over::{last_version, link};
 use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
+use crate::storage::Storage;
 
 use crate::tfstate::{self, Restored};
 use pravo_model::terraform::Stamp;
@@ -43,7 +44,7 @@ impl StateEditor {
                 "Terraform's state is up to date, so there is nothing to export",
             ));
         }
-        let state = crate::storage::Storage::existing(opened.state)?;
+        let state = Storage::existing(opened.state)?;
         let Contents {
             records,
             outputs,
