@@ -44,7 +44,7 @@ use doubt::Neighbours;
 use job::{Job, take_jobs};
 use pravo_model::transaction::Renewal;
 use pravo_model::{
-    Address, Diagnostic, Event, OutputChanges, Outputs, Revision, Status, TransactionId,
+    Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
     TransactionKind,
 };
 use pravo_plan::order::Order;
@@ -145,7 +145,7 @@ async fn apply_part(
     // An empty plan needs a transaction only if it is saved and has reads to mark as done.
     if plan.is_empty() && (unused.is_empty() || !is_saved) {
         let state = context.locker.state();
-        let outputs = state.merge_outputs(&OutputChanges::default()).await?;
+        let outputs = state.merge_outputs(&OutputEdits::default()).await?;
         if is_last {
             turn::finish(context, &plan).await?;
         }

@@ -52,7 +52,7 @@ pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
 pub use newest::Newest;
 pub use number::Number;
-pub use output::{Output, OutputChanges, OutputNames, Outputs, Published};
+pub use output::{Output, OutputEdits, OutputNames, Outputs, Published};
 pub use path::{AttributePath, PathStep};
 pub use record::{
     Attributes, Deposed, Fit, Mode, Opaque, Origin, ProviderConfig, Rare, Record, RecordExtras,

@@ -89,7 +89,7 @@ pub struct Outputs(pub BTreeMap<String, Output>);
 
 /// The changes that one run makes to the outputs. All other outputs are left as they are.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct OutputChanges {
+pub struct OutputEdits {
     /// New or changed outputs.
     pub set: BTreeMap<String, Output>,
     /// Outputs that are gone.
@@ -182,7 +182,7 @@ impl Outputs {
     }
 
     /// Applies the changes of a run.
-    pub fn merge(&mut self, changes: &OutputChanges) {
+    pub fn merge(&mut self, changes: &OutputEdits) {
         for name in &changes.removed {
             self.0.remove(name);
         }

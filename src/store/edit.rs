@@ -8,7 +8,7 @@ pub(crate) mod take_over;
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
 use pravo_model::{
-    Action, Address, OutputChanges, Record, Status, Touched, Transaction, TransactionId,
+    Action, Address, OutputEdits, Record, Status, Touched, Transaction, TransactionId,
     TransactionKind,
 };
 use std::collections::BTreeSet;
@@ -40,7 +40,7 @@ impl Locker {
     pub async fn import_records(
         &self,
         records: &[&Record],
-        outputs: &OutputChanges,
+        outputs: &OutputEdits,
     ) -> Result<(), LockError> {
         let addrs = records.iter().map(|record| record.addr.clone()).collect();
         let (mut edit, open) = Edit::begin(self, &addrs, TransactionKind::Import).await?;
@@ -58,7 +58,7 @@ impl Locker {
         &self,
         written: &[Pushed<'_>],
         removed: &[Versioned<Record>],
-        outputs: Option<&OutputChanges>,
+        outputs: Option<&OutputEdits>,
     ) -> Result<(), LockError> {
         let addrs = written.iter().map(|(new, _)| &new.addr);
         let addrs = addrs
@@ -170,11 +170,7 @@ impl Edit {
         }
     }
 
-    async fn import(
-        &mut self,
-        records: &[&Record],
-        outputs: &OutputChanges,
-    ) -> Result<usize, Error> {
+    async fn import(&mut self, records: &[&Record], outputs: &OutputEdits) -> Result<usize, Error> {
         for record in records {
             let first = Record {
                 revision: 1,

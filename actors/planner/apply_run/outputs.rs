@@ -5,7 +5,7 @@ use super::ApplyRun;
 use crate::evaluator::EvaluateOutputs;
 use crate::planner::gather::recorded_outputs;
 use crate::run::RunError;
-use pravo_model::{Address, Output, OutputChanges, Outputs, json};
+use pravo_model::{Address, Output, OutputEdits, Outputs, json};
 use pravo_plan::OutputValue;
 use std::collections::HashSet;
 
@@ -23,7 +23,7 @@ impl ApplyRun<'_> {
 
     /// Returns the outputs that a destroy removes: all of them if everything is gone, and else
     /// those that read a destroyed resource.
-    fn destroyed(&self) -> OutputChanges {
+    fn destroyed(&self) -> OutputEdits {
         let all_gone = self.unfinished().next().is_none();
         let jobs = self.jobs.iter();
         let gone: HashSet<&Address> = jobs
@@ -36,17 +36,17 @@ impl ApplyRun<'_> {
             .map(|output| output.address.as_str())
             .collect();
         let names = self.plan.outputs.changed.keys();
-        OutputChanges {
+        OutputEdits {
             removed: names
                 .filter(|name| all_gone || readers.contains(name.as_str()))
                 .cloned()
                 .collect(),
-            ..OutputChanges::default()
+            ..OutputEdits::default()
         }
     }
 
-    async fn changed(&self) -> Result<OutputChanges, RunError> {
-        let mut changes = OutputChanges::default();
+    async fn changed(&self) -> Result<OutputEdits, RunError> {
+        let mut changes = OutputEdits::default();
         if self.plan.outputs.to_write().next().is_none() {
             return Ok(changes);
         }

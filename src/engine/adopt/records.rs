@@ -10,7 +10,7 @@ use crate::state::exchange::record_of;
 use pravo_actors::Secrets;
 use pravo_adopt::{Instances, Job, full_source, has_block, has_import, is_forgotten, left_file};
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, AttributePath, Mode, OutputChanges, Record, Step};
+use pravo_model::{Address, AttributePath, Mode, OutputEdits, Record, Step};
 use pravo_plan::decide::value_at;
 use pravo_spec::generate::Category;
 use pravo_spec::{NodeDecl, Specification};
@@ -136,9 +136,9 @@ pub(super) fn import(
             specification.dependencies(&node.address).to_vec(),
         ))
     }));
-    let outputs = OutputChanges {
+    let outputs = OutputEdits {
         set: recorded.outputs.0.clone(),
-        ..OutputChanges::default()
+        ..OutputEdits::default()
     };
     let context = &Context::begin(&draft.project);
     let locker = context.storage.writer(context.read_state()?)?;

@@ -14,7 +14,7 @@ pub(super) use export::{lacks_type, records_for_file};
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::tfstate::{self, LeftOut, Tfstate};
-use pravo_model::{Address, Mode, OutputChanges, Record};
+use pravo_model::{Address, Mode, OutputEdits, Record};
 use pravo_spec::{CachedConfig, NodeDecl, Specified};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -46,7 +46,7 @@ struct Import {
     /// Providers that have another source in the file, and the source in the specification.
     renamed: BTreeSet<(String, String)>,
     /// The imported outputs.
-    outputs: OutputChanges,
+    outputs: OutputEdits,
 }
 
 impl StateEditor {

@@ -39,7 +39,7 @@ fn a_run_changes_only_its_own_outputs() {
             .map(|(k, v)| (k.to_owned(), output(json!(v))))
             .into(),
     );
-    outputs.merge(&OutputChanges {
+    outputs.merge(&OutputEdits {
         set: [
             ("b".to_owned(), output(json!(20))),
             ("d".to_owned(), output(json!(4))),

@@ -7,7 +7,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use pravo_model::meta::{Dialect, TakeOver};
 use pravo_model::terraform::Stamp;
 use pravo_model::{
-    Action, Address, OutputChanges, Outputs, Record, Step, Transaction, TransactionId,
+    Action, Address, OutputEdits, Outputs, Record, Step, Transaction, TransactionId,
     TransactionKind,
 };
 use std::collections::BTreeMap;
@@ -137,7 +137,7 @@ impl Edit {
             .into_keys()
             .collect();
         state
-            .merge_outputs(&OutputChanges {
+            .merge_outputs(&OutputEdits {
                 set: file.outputs.0.clone(),
                 removed,
             })

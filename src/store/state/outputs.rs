@@ -2,7 +2,7 @@
 
 use super::{OUTPUTS, State};
 use crate::{Error, Written};
-use pravo_model::{OutputChanges, Outputs};
+use pravo_model::{OutputEdits, Outputs};
 
 /// The maximum number of retries after losing a race.
 const ROUNDS: usize = 100;
@@ -27,7 +27,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the object is damaged, or can't be read or written.
-    pub async fn merge_outputs(&self, changes: &OutputChanges) -> Result<Outputs, Error> {
+    pub async fn merge_outputs(&self, changes: &OutputEdits) -> Result<Outputs, Error> {
         for _ in 0..ROUNDS {
             let kept = self.objects.get(OUTPUTS).await?;
             let (mut outputs, version) = match &kept {

@@ -4,7 +4,7 @@ use super::*;
 use crate::testing::{TestClock, address, record};
 use crate::{DirStore, Fault, MemoryStore};
 use pravo_model::transaction::{Action, Status, Touched, Transaction, TransactionKind};
-use pravo_model::{Address, Holder, Host, Output, OutputChanges, Record, TransactionId};
+use pravo_model::{Address, Holder, Host, Output, OutputEdits, Record, TransactionId};
 use proptest::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -194,7 +194,7 @@ async fn a_state_on_disk(path: &Path) -> State {
     let objects = Arc::new(DirStore::new(path, "./state"));
     let state = State::open_write(objects, &TestClock::new()).await.unwrap();
     state.put_record(&record("a"), None).await.unwrap();
-    let outputs = OutputChanges::default();
+    let outputs = OutputEdits::default();
     state.merge_outputs(&outputs).await.unwrap();
     state.log(&run("T1")).await.unwrap();
     state
@@ -379,8 +379,8 @@ async fn a_write_whose_answer_is_lost_is_read_back() {
     assert_eq!(state.record(&a.addr).await.unwrap(), None);
 }
 
-fn set(name: &str, value: serde_json::Value) -> OutputChanges {
-    OutputChanges {
+fn set(name: &str, value: serde_json::Value) -> OutputEdits {
+    OutputEdits {
         set: [(name.to_owned(), Output::new(value, false).unwrap())].into(),
         removed: Vec::new(),
     }
@@ -391,10 +391,7 @@ async fn outputs_of_runs_that_meet_are_all_there() {
     let memory = Arc::new(MemoryStore::new());
     let state = state(&memory).await.unwrap();
     assert_eq!(state.outputs().await.unwrap(), None);
-    state
-        .merge_outputs(&OutputChanges::default())
-        .await
-        .unwrap();
+    state.merge_outputs(&OutputEdits::default()).await.unwrap();
     assert_eq!(memory.contents()["outputs.json"], b"{}\n");
     let mut runs = tokio::task::JoinSet::new();
     for at in 0..20 {

@@ -15,7 +15,7 @@ use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
 use pravo_model::meta::TakeOver;
 use pravo_model::terraform::Stamp;
-use pravo_model::{OutputChanges, Record, TransactionId};
+use pravo_model::{OutputEdits, Record, TransactionId};
 use pravo_plan::decide::same;
 use serde_json::Value;
 use std::collections::{HashMap, HashSet};
@@ -143,7 +143,7 @@ fn push(
         refuse_unless_newer(&file.stamp, &present.stamp)?;
     }
 
-    let outputs = OutputChanges {
+    let outputs = OutputEdits {
         set: file.outputs.0.clone(),
         removed: present.outputs.0.into_keys().collect(),
     };
