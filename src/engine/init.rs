@@ -12,7 +12,8 @@ use pravo_model::meta::Dialect;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The options of [`Project::init`](crate::Project::init). Start from the default and set the fields that you need.
+/// The options of [`Project::init`](crate::Project::init). Start from the default and set the
+/// fields that you need.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct InitOptions {
@@ -34,7 +35,8 @@ pub struct InitOptions {
     pub test_directory: Option<String>,
 }
 
-/// Tells [`Project::init`](crate::Project::init) how to handle a Terraform folder whose backend has changed.
+/// Tells [`Project::init`](crate::Project::init) how to handle a Terraform folder whose backend has
+/// changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BackendChange {
@@ -71,7 +73,8 @@ impl InstalledProvider {
     }
 }
 
-/// The result of [`Project::init_with_report`](crate::Project::init_with_report). It serialises as `pravo init --json`.
+/// The result of [`Project::init_with_report`](crate::Project::init_with_report). It serialises as
+/// `pravo init --json`.
 #[derive(Clone, Debug, serde::Serialize)]
 #[non_exhaustive]
 pub struct InitReport {

@@ -8,8 +8,7 @@ pub(crate) mod folder;
 
 pub(crate) use pravo_spec::terraform::Variables;
 
-use crate::context::Context;
-use crate::context::{ContextGuard, RootKind};
+use crate::context::{Context, ContextGuard, RootKind};
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::invocation::Invocation;
@@ -25,8 +24,7 @@ use pravo_spec::{Declarations, Language, Settings};
 use pravo_store::State;
 use pravo_terraform::Inputs;
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 
 /// The use that an operation makes of the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

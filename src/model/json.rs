@@ -11,7 +11,7 @@ pub(crate) use canonical::compact;
 pub use canonical::{canonical, depth, pretty};
 pub(crate) use direct::from_text;
 pub use fields::{Fields, Writer};
-pub use plain::{from_plain, infer_type, to_document, to_plain};
+pub use plain::{from_plain, infer_type, to_plain};
 pub use typed::{from_json, to_json};
 pub use types::{type_from_json, type_to_json};
 

@@ -292,11 +292,6 @@ fn hide(data: &mut Data, path: &[PathStep]) {
     }
 }
 
-/// Formats a document with two spaces of indentation and a final newline.
-pub fn text(document: &Value) -> String {
-    format!("{document:#}\n")
-}
-
 /// Converts a value to JSON with sorted keys. An unknown value becomes `{"$unknown": true}`.
 pub fn value(data: &Data) -> Value {
     match data {

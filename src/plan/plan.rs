@@ -204,7 +204,8 @@ pub struct Plan {
     /// The work that is left to a later plan.
     #[serde(flatten)]
     pub postponed: Postponed,
-    /// The policies that change. Only a plan for the root's own state has any.
+    /// The policies that change. Only a plan for the root's own state has any. The engine reads
+    /// them after the resources are planned, so that a policy recorded meanwhile counts.
     #[serde(default)]
     pub policies: Vec<PolicyChange>,
 

@@ -198,15 +198,6 @@ pub fn drift_in(record: &Record) -> Option<Reason> {
     known.then(|| Reason::DriftIn(record.extras.drifted_in.clone()))
 }
 
-/// Returns true if a record needs no upgrade, because its type, provider and schema version are
-/// unchanged.
-pub fn fits(record: &Record, now: &Present<'_>) -> bool {
-    record.mode == now.mode
-        && record.origin.type_name == now.type_name
-        && record.origin.provider == now.source
-        && record.schema_version == now.schema_version
-}
-
 /// The facts that decide if one record is refreshed.
 #[derive(Clone, Copy, Debug)]
 pub struct Look<'a> {

@@ -5,8 +5,7 @@
 
 use super::ApplyRun;
 use crate::run::RunError;
-use futures_util::StreamExt;
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use pravo_model::Record;
 use pravo_store::Versioned;
 

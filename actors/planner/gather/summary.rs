@@ -6,13 +6,12 @@ use crate::graph::open::{name_of, path_of, prefixes};
 use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
-use pravo_plan::Postponed;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
+use pravo_plan::{Change, Postponed, Refresh, Summary};
 use std::time::Duration;
 
 use pravo_model::{Address, Mode};
-use pravo_plan::{Change, Refresh, Summary};
 use std::collections::BTreeSet;
 
 /// A plan names the age of its oldest unread record from this age on. The age is there to show that

@@ -1,8 +1,7 @@
 //! Passes the replacements and deposed objects of a plan through the [`Gate`].
 
 use super::{LAST, PlanRun};
-use crate::node::instance::instance_of_deposed;
-use crate::node::instance::missing;
+use crate::node::instance::{instance_of_deposed, missing};
 use crate::node::plan::Entry;
 use crate::planner::findings::Spared;
 use crate::planner::gate::{Gate, advice};

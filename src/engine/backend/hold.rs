@@ -1,8 +1,8 @@
 //! Holds Terraform's lock for a root that publishes, from before its first change until the file is
 //! written. Decision 18 says how jobs share the lock, and what a kill leaves.
 //!
-//! `kind/folder/changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context keeps it in
-//! between.
+//! `kind/folder/changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context
+//! keeps it in between.
 
 use super::lock::Lock;
 use crate::cancel::CancelToken;

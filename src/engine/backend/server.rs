@@ -5,8 +5,7 @@
 
 use crate::error::Error;
 use crate::init::{InitOptions, options};
-use crate::storage::Storage;
-use crate::storage::Unreadable;
+use crate::storage::{Storage, Unreadable};
 use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
 use pravo_model::meta::TakeOver;
 use pravo_model::terraform::LockInfo;

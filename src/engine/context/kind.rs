@@ -4,21 +4,18 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::Unreadable;
-use pravo_model::Published;
 use pravo_model::meta::Dialect;
-use pravo_model::{Address, Diagnostic, Record, StateLocation};
+use pravo_model::{Address, Diagnostic, Published, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
-use pravo_spec::terraform::Tfstate;
-use pravo_spec::terraform::Variables;
+use pravo_spec::terraform::{Tfstate, Variables};
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_store::State;
 use pravo_terraform::Installation;
 use std::collections::HashMap;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 /// The steps of an operation that depend on the kind of root.
 pub(crate) trait RootKind: Sync {

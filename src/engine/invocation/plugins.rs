@@ -1,8 +1,7 @@
 //! The places in which plugins are looked for, with the choices that `init` has remembered.
 
 use crate::invocation::Invocation;
-use pravo_actors::plugins::{Bundled, ConfigLocations, Options as Places};
-use pravo_actors::plugins::{LOCK_FILE, LockFile};
+use pravo_actors::plugins::{Bundled, ConfigLocations, LOCK_FILE, LockFile, Options as Places};
 use std::fs;
 use std::path::PathBuf;
 

@@ -10,17 +10,15 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::Unreadable;
-use pravo_model::Published;
-use pravo_model::{Diagnostic, Severity};
+use pravo_model::{Diagnostic, Published, Severity};
 use pravo_plan::Plan;
 use pravo_plan::saved::TerraformInputs;
 use pravo_render::terraform_json::Surroundings;
-use pravo_spec::Specified;
 use pravo_spec::settings::LoadScope;
-use pravo_spec::terraform::Tfstate;
-use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE};
+use pravo_spec::terraform::{CUE_FILE, SETTINGS_FILE, Tfstate};
 use pravo_spec::{
     CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch, Specification,
+    Specified,
 };
 use pravo_store::State;
 use pravo_terraform::Installation;

@@ -35,21 +35,17 @@ use crate::storage::Unreadable;
 use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::plugins::{Constraint, Version};
-use pravo_model::Published;
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Diagnostic, Record, StateLocation};
+use pravo_model::{Address, Diagnostic, Published, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
-use pravo_spec::terraform::Options;
-use pravo_spec::terraform::Tfstate;
+use pravo_spec::terraform::{Options, Tfstate};
 use pravo_spec::{CachedConfig, Language, LoadOptions, NodeDecl, RemoteRead, Settings, Sketch};
 use pravo_store::State;
-use pravo_terraform::Installation;
-use pravo_terraform::{Configuration, Inputs};
+use pravo_terraform::{Configuration, Inputs, Installation};
 use std::ops::{Deref, RangeInclusive};
-use std::sync::Arc;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard, PoisonError};
 
 /// The minor releases, from OpenTofu 1.11 to Terraform 1.15, whose language pravo evaluates.
 const LANGUAGES: RangeInclusive<u32> = 11..=15;

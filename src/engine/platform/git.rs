@@ -15,11 +15,10 @@ use pravo_model::Time;
 use pravo_model::transaction::Commit;
 use std::collections::BTreeSet;
 use std::ffi::OsString;
-use std::fmt;
-use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::{fmt, fs};
 
 /// The endings of the files whose edits show in the evaluation.
 const SOURCES: [&str; 8] = [

@@ -1,7 +1,6 @@
 //! Shares schemas and validations between all runs of a command.
 
-use crate::context::Context;
-use crate::context::RunPlugins;
+use crate::context::{Context, RunPlugins};
 use crate::error::Error;
 use pravo_actors::plugin::{Mocking, Plugins, Validator};
 use pravo_actors::{FoundPlugins, Installed, Processes};

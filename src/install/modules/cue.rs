@@ -12,9 +12,8 @@ use crate::error::InstallError;
 use crate::{Installer, archive};
 use routes::Routes;
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// The settings that the `cue` command takes from the environment.
 pub struct Settings {

@@ -2,10 +2,9 @@
 
 use super::server::{Reply, Request, Server};
 use super::shop::{Root, archive};
-use crate::InstallError;
-use crate::Installer;
 use crate::modules::cue::{Settings, Wanted, install};
 use crate::modules::{LOCK_FILE, Modules};
+use crate::{InstallError, Installer};
 use pravo_model::hash::hex;
 use pravo_provider::package::sha256;
 use serde_json::json;

@@ -2,8 +2,10 @@
 
 use super::server::{Reply, Request, Server};
 use crate::{Event, InstallError, Installer, Options, Taken};
-use pgp::composed::{ArmorOptions, DetachedSignature, KeyType, SecretKeyParamsBuilder};
-use pgp::composed::{SignedPublicKey, SignedSecretKey};
+use pgp::composed::{
+    ArmorOptions, DetachedSignature, KeyType, SecretKeyParamsBuilder, SignedPublicKey,
+    SignedSecretKey,
+};
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::ser::Serialize;
 use pgp::types::Password;

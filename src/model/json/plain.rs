@@ -1,45 +1,36 @@
-//! Converts values to and from JSON without a type, for outputs and plan documents.
+//! Converts values to and from JSON without a type, for outputs.
 
 use super::typed::json_number;
 use super::{Error, MAX_DEPTH};
 use crate::{Data, Number, Type};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Converts a value to JSON, for outputs.
 ///
 /// # Errors
 /// Fails if it contains an unknown value or is nested more than 100 levels deep.
 pub fn to_plain(data: &Data) -> Result<Value, Error> {
-    write(data, false, MAX_DEPTH)
+    write(data, MAX_DEPTH)
 }
 
-/// Returns the JSON form of a value in a plan document: an unknown part is `{"$unknown": true}`.
-///
-/// # Errors
-/// Fails if it is nested more than 100 levels deep.
-pub fn to_document(data: &Data) -> Result<Value, Error> {
-    write(data, true, MAX_DEPTH)
-}
-
-fn write(data: &Data, unknowns: bool, levels: usize) -> Result<Value, Error> {
+fn write(data: &Data, levels: usize) -> Result<Value, Error> {
     let levels = deeper(levels)?;
     match data {
         Data::Null => Ok(Value::Null),
         Data::Bool(value) => Ok(Value::Bool(*value)),
         Data::Number(number) => Ok(Value::Number(json_number(number))),
         Data::String(text) => Ok(Value::String(text.clone())),
-        Data::Dynamic(_, value) => write(value, unknowns, levels),
-        Data::Unknown if unknowns => Ok(json!({"$unknown": true})),
+        Data::Dynamic(_, value) => write(value, levels),
         Data::Unknown => Err(Error::new("is not known")),
         Data::List(items) => items
             .iter()
             .enumerate()
-            .map(|(at, item)| write(item, unknowns, levels).map_err(|e| e.below(&at.to_string())))
+            .map(|(at, item)| write(item, levels).map_err(|e| e.below(&at.to_string())))
             .collect(),
         Data::Map(entries) => entries
             .iter()
             .map(|(key, item)| {
-                let item = write(item, unknowns, levels).map_err(|e| e.below(key))?;
+                let item = write(item, levels).map_err(|e| e.below(key))?;
                 Ok((key.to_owned(), item))
             })
             .collect(),

@@ -94,10 +94,6 @@ fn unknown_values_have_no_kept_form() {
         "a is not known"
     );
     assert_eq!(to_plain(&data).unwrap_err().to_string(), "a is not known");
-    assert_eq!(
-        to_document(&data).unwrap(),
-        json!({"a": {"$unknown": true}})
-    );
 }
 
 #[test]

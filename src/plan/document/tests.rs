@@ -1,6 +1,6 @@
 //! Tests for the fields of the document.
 
-use super::{Shown, document, text};
+use super::{Shown, document};
 use crate::*;
 use pravo_model::schema::Block;
 use pravo_model::{Address, Data};
@@ -99,7 +99,7 @@ fn plan() -> Plan {
 #[test]
 fn a_created_node_has_the_fields_that_apply_in_their_order() {
     let document = document(&plan(), Shown::Planned);
-    let entry = text(&document["changes"][0]);
+    let entry = format!("{:#}\n", document["changes"][0]);
     let expected = r#"{
   "addr": "deploy.a",
   "mode": "managed",

@@ -1,6 +1,6 @@
 //! Tests for the reasons to plan and to refresh.
 
-use super::{Age, Look, Present, ReadCause, causes, fits, not_read, read_cause};
+use super::{Age, Look, Present, ReadCause, causes, not_read, read_cause};
 use crate::{Reason, Refresh};
 use pravo_model::{
     Address, Host, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
@@ -50,7 +50,6 @@ fn present(dependencies: &[Address]) -> Present<'_> {
 fn a_record_that_holds_everything_is_skipped() {
     let deps = [address("b")];
     assert_eq!(causes(Some(&record()), &present(&deps), false), []);
-    assert!(fits(&record(), &present(&deps)));
 }
 
 #[test]

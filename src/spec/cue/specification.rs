@@ -242,11 +242,6 @@ impl Specification {
         &self.rules
     }
 
-    /// Returns the attributes that each edge reads.
-    pub fn attribute_reads(&self) -> &AttributeReads {
-        &self.reads
-    }
-
     /// Returns the number of declarations of each kind.
     pub fn counts(&self) -> Counts {
         self.counts

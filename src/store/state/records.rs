@@ -271,22 +271,6 @@ impl State {
             source: std::io::Error::other(stopped.to_string()),
         }
     }
-
-    /// Returns the pairs of addresses that would collide in a case-insensitive backend.
-    pub fn case_pairs<'a>(addrs: impl IntoIterator<Item = &'a Address>) -> Vec<(Address, Address)> {
-        let mut seen: BTreeMap<Arc<str>, &Address> = BTreeMap::new();
-        let mut pairs = Vec::new();
-        for addr in addrs {
-            let folded: Arc<str> = name::encode(addr).to_ascii_lowercase().into();
-            match seen.get(&folded) {
-                Some(first) => pairs.push(((*first).clone(), addr.clone())),
-                None => {
-                    seen.insert(folded, addr);
-                }
-            }
-        }
-        pairs
-    }
 }
 
 pub(crate) fn record_key(addr: &Address) -> String {

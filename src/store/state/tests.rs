@@ -293,11 +293,6 @@ async fn names_that_differ_only_in_case_collide_where_the_place_joins_them() {
         let web = state.record(&address("web")).await.unwrap().unwrap();
         assert_eq!(web.addr.as_str(), "web");
     }
-    let pairs = State::case_pairs(&["a", "B", "b", "A"].map(address));
-    assert_eq!(
-        pairs,
-        [(address("B"), address("b")), (address("a"), address("A"))]
-    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -238,16 +238,8 @@ impl Evaluator {
         };
         let info = self.after_reads(conjunct.info, key);
         let info = self.info_below(info, key, Turn::Computed);
-        self.declare(
-            v,
-            label,
-            arc,
-            Conjunct {
-                item: Item::Decl(d),
-                env,
-                info,
-            },
-        );
+        let item = Item::Decl(d);
+        self.declare(v, label, arc, Conjunct { item, env, info });
         Ok(())
     }
 

@@ -176,16 +176,8 @@ impl Evaluator {
             match self.program.decl(d) {
                 Decl::Field { label, arc, .. } => {
                     is_struct |= label.is_string() && arc == ArcType::Member;
-                    self.declare(
-                        v,
-                        label,
-                        arc,
-                        Conjunct {
-                            item: Item::Decl(d),
-                            env,
-                            info,
-                        },
-                    );
+                    let item = Item::Decl(d);
+                    self.declare(v, label, arc, Conjunct { item, env, info });
                 }
                 Decl::Dynamic { key, arc, .. } => {
                     is_struct |= arc == ArcType::Member;

@@ -3,8 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::require_same_text;
-use crate::schemas::Schemas;
-use crate::schemas::fill;
+use crate::schemas::{Schemas, fill};
 use pravo_model::Address;
 use pravo_model::diagnostic::few;
 use pravo_plan::Plan;

@@ -6,16 +6,14 @@
 //! The state can be found only by reading the folder. So what merely finds or shows the state
 //! reads it in the dialect that this machine knows.
 
-use super::Folder;
 use super::compare::read_if_changed;
 use super::initialised::Initialised;
 use super::take_over::link;
-use super::workspace;
+use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::Whole;
-use pravo_actors::plugins::Lock;
-use pravo_actors::plugins::TERRAFORM_LOCK_FILE;
+use pravo_actors::plugins::{Lock, TERRAFORM_LOCK_FILE};
 use pravo_model::meta::{Dialect, TakeOver};
 use pravo_spec::Settings;
 use pravo_spec::terraform::SETTINGS_FILE;

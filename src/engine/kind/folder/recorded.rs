@@ -2,8 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::Variables;
-use crate::kind::require_same_text;
+use crate::kind::{Variables, require_same_text};
 use crate::schemas::Schemas;
 use pravo_model::{Address, AttributePath, Output, Outputs, Record, json};
 use pravo_plan::Plan;

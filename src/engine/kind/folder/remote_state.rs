@@ -5,8 +5,7 @@
 
 use super::pointer::Pointer;
 use crate::backend::{local_file, server};
-use crate::context::name_of;
-use crate::context::{Context, Upstream};
+use crate::context::{Context, Upstream, name_of};
 use crate::storage::Unreadable;
 use crate::tfstate::version_of;
 use pravo_model::terraform::Stamp;

@@ -1,9 +1,8 @@
 //! Finds the states that a folder reads and writes, even if it is broken or not initialised.
 
-use super::Folder;
 use super::initialised::Initialised;
 use super::installation::Installed;
-use super::workspace;
+use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
