@@ -89,7 +89,12 @@ impl Lowerer<'_> {
 
                 // In a list each round has a struct of its own, so no `let` is shared.
                 let value = self.open_scope("for[]", value, !is_in_list);
-                let key = key.map_or(Label::NONE, |it| self.variable(it));
+
+                // Of two variables with one name, the value hides the key.
+                let key = key
+                    .map(|key| self.variable(key))
+                    .filter(|key| *key != value)
+                    .unwrap_or(Label::NONE);
                 Clause::For {
                     key,
                     value,

@@ -58,7 +58,7 @@ const STRUCT: Param = Param::of(Kind::STRUCT);
 const STRING: Param = Param::of(Kind::STRING);
 const SIZED: Param = Param::of(Kind(Kind::STRING.0 | Kind::BYTES.0 | Kind::COMPOSITE.0));
 
-static FUNCTIONS: [Func; 13] = [
+static FUNCTIONS: [Func; 14] = [
     function("len", &[SIZED], Kind::INT, length),
     function("div", &[INT, INT], Kind::INT, |call| {
         divide(call, Number::int_div)
@@ -71,6 +71,9 @@ static FUNCTIONS: [Func; 13] = [
     }),
     function("rem", &[INT, INT], Kind::INT, |call| {
         divide(call, Number::int_rem)
+    }),
+    function("__test_experiment", &[ANY], Kind::TOP, |call| {
+        Ok(call.args[0])
     }),
     form("close", &[STRUCT]),
     form("and", &[LIST]),
