@@ -22,12 +22,15 @@ pub(super) struct Decision {
 /// The decisions that lead to a survivor, the last first.
 pub(super) type Way = SmallVec<[Decision; 2]>;
 
-/// Adds more ways to the same survivor. A way adds nothing if another takes all its marked picks.
+/// Returns true if `way` takes all the marked picks of `other`.
+fn covers(way: &[Decision], other: &[Decision]) -> bool {
+    other
+        .iter()
+        .all(|decision| !decision.is_marked || way.contains(decision))
+}
+
+/// Adds more ways to the same survivor. A way adds nothing if another covers it.
 pub(super) fn add_ways(ways: &mut SmallVec<[Way; 1]>, more: SmallVec<[Way; 1]>) {
-    let covers = |a: &Way, b: &Way| {
-        b.iter()
-            .all(|decision| !decision.is_marked || a.contains(decision))
-    };
     for way in more {
         if !ways.iter().any(|known| covers(known, &way)) {
             ways.retain(|known| !covers(&way, known));
@@ -38,26 +41,66 @@ pub(super) fn add_ways(ways: &mut SmallVec<[Way; 1]>, more: SmallVec<[Way; 1]>) 
 
 /// Returns for each survivor whether it is a default.
 pub(super) fn find(survivors: &[Survivor]) -> Vec<bool> {
-    let mut votes = Votes {
-        survivors,
-        has_default: FxHashMap::default(),
-    };
+    let mut votes = Votes::new(survivors, &[]);
+    let found = select(survivors, |way| votes.within(way, Key::NONE) == Some(true));
+
+    let is_inherited = |decision: &Decision| decision.is_marked && decision.around != Key::NONE;
+    if found.contains(&true) || !all_ways(survivors).flatten().any(is_inherited) {
+        return found;
+    }
+    select(survivors, |way| votes.in_turn(way))
+}
+
+fn select(survivors: &[Survivor], mut takes_defaults: impl FnMut(&Way) -> bool) -> Vec<bool> {
     let is_default = |survivor: &Survivor| {
         let mut marked = survivor
             .ways
             .iter()
             .filter(|way| way.iter().any(|decision| decision.is_marked));
-        survivors.len() > 1 && marked.any(|way| votes.within(way, Key::NONE) == Some(true))
+        survivors.len() > 1 && marked.any(&mut takes_defaults)
     };
     survivors.iter().map(is_default).collect()
 }
 
+fn all_ways(survivors: &[Survivor]) -> impl Iterator<Item = &Way> {
+    survivors.iter().flat_map(|survivor| &survivor.ways)
+}
+
 struct Votes<'a> {
     survivors: &'a [Survivor],
+    /// Only the ways that cover these decisions count.
+    given: &'a [Decision],
     has_default: FxHashMap<(Key, Key), bool>,
 }
 
-impl Votes<'_> {
+impl<'a> Votes<'a> {
+    fn new(survivors: &'a [Survivor], given: &'a [Decision]) -> Self {
+        Self {
+            survivors,
+            given,
+            has_default: FxHashMap::default(),
+        }
+    }
+
+    /// Returns true if a way takes all defaults but the inherited ones that its earlier defaults
+    /// rule out. With `_a: *2 | int`, that makes `1` the default of `(*1 | int) & (*_a | int)`.
+    fn in_turn(&mut self, way: &Way) -> bool {
+        let mut takes_any = false;
+        for (index, decision) in way.iter().enumerate().rev() {
+            if decision.around != Key::NONE || !self.has_default(decision) {
+                continue;
+            }
+
+            let mut rest = Votes::new(self.survivors, &way[index + 1..]);
+            if rest.takes_default(way, decision) {
+                takes_any = true;
+            } else if decision.has_marks || rest.has_default(decision) {
+                return false;
+            }
+        }
+        takes_any
+    }
+
     /// Returns true if a way takes a default of each choice that stands directly in an alternative.
     /// Returns `None` if none of those choices has a default.
     fn within(&mut self, way: &Way, around: Key) -> Option<bool> {
@@ -87,10 +130,9 @@ impl Votes<'_> {
         }
 
         self.has_default.insert(key, false);
-        let found = self
-            .survivors
-            .iter()
-            .flat_map(|survivor| &survivor.ways)
+        let given = self.given;
+        let found = all_ways(self.survivors)
+            .filter(|way| covers(way, given))
             .any(|way| {
                 let same = way.iter().find(|other| (other.around, other.choice) == key);
                 same.is_some_and(|same| self.takes_default(way, same))
