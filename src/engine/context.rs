@@ -28,7 +28,6 @@ use crate::invocation::Invocation;
 use crate::other_roots::OtherRoots;
 use crate::project::Project;
 use crate::storage::Storage;
-use pravo_actors::Ancestry;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_model::Time;
 use pravo_plan::saved::Saved;

@@ -3,7 +3,6 @@
 use crate::context::Context;
 use crate::invocation::plugins::{self, warn_of_missing_configuration};
 use pravo_actors::Installer;
-use pravo_actors::plugin::Plugins;
 use pravo_actors::plugins::LaunchOptions;
 use pravo_spec::{CachedConfig, ProviderDecl, Specified};
 use pravo_store::Records;

@@ -4,7 +4,6 @@ use super::{Context, Upstream};
 use crate::platform;
 use pravo_model::{OutputNames, Published, StateLocation};
 use pravo_spec::{ExternalValues, RemoteRead};
-use pravo_store::ObjectStore;
 use std::env::VarError;
 
 impl ExternalValues for Context {
