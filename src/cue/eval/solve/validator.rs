@@ -1,10 +1,13 @@
 //! Runs validators on the whole value of a vertex, and has the two that take schemas.
 
+use rustc_hash::FxHashMap;
+
 use crate::eval::Evaluator;
 use crate::eval::model::error::{Arg, ErrId, args};
 use crate::eval::model::kind::Code;
 use crate::eval::model::notes::WaitId;
-use crate::eval::model::value::{Data, Val, Validator, ValidatorId};
+use crate::eval::model::program::XId;
+use crate::eval::model::value::{Data, FuncId, Val, Validator, ValidatorId};
 use crate::eval::model::vertex::{Conjunct, VId};
 use crate::eval::model::work::Wait;
 use crate::eval::solve::call;
@@ -75,7 +78,7 @@ impl Evaluator {
         args.insert(0, value);
 
         self.at_pos(self.program.pos(call), |ev| {
-            let error = match ev.invoke(func, call, args, true) {
+            let error = match ev.invoke_validator(func, call, args) {
                 Ok(result) if result.data != Data::Bool(false) => return Ok(()),
                 Ok(_) => ev.errf(REFUSED, args![value, shown]),
                 Err(unknown) if ev.is_unknown(unknown) => return Err(unknown),
@@ -87,6 +90,38 @@ impl Evaluator {
             ev.point_at(error, positions);
             Err(error)
         })
+    }
+
+    /// Runs a validator on its first argument. If the same call is checking the same data further
+    /// up, then the schema has brought that data, and would bring it again without end.
+    fn invoke_validator(&mut self, func: FuncId, call: XId, args: Vec<Val>) -> Result<Val, ErrId> {
+        if !self.func(func).non_concrete {
+            return self.invoke(func, call, args, true);
+        }
+
+        let v = self.reg.vertex;
+        let data = match args[0].vertex() {
+            Some(checked) => self.data_key(checked, &mut FxHashMap::default()),
+            None => self.value_key(args[0]),
+        };
+        let key = data.with(call.0);
+        let mut running = self.stack.validators.iter();
+        if running.any(|(other, outer)| *other == key && self.is_below_path(v, *outer)) {
+            return Err(self.structural_cycle(v));
+        }
+
+        self.stack.validators.push((key, v));
+        let result = self.invoke(func, call, args, true);
+        self.stack.validators.pop();
+        result
+    }
+
+    /// Returns true if an ancestor of `v` has the path of `outer`.
+    fn is_below_path(&self, v: VId, outer: VId) -> bool {
+        let mut ancestors = self.vertices.upwards(v).skip(1);
+        ancestors
+            .find(|above| self.vertices[*above].depth == self.vertices[outer].depth)
+            .is_some_and(|above| self.path_key(above) == self.path_key(outer))
     }
 
     fn wrap_first(&mut self, cause: ErrId, template: &'static str, args: Vec<Arg>) -> ErrId {

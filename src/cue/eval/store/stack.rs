@@ -101,6 +101,8 @@ pub(crate) struct Stack {
     runs: u32,
     /// The running calls that take a schema, with their arguments.
     pub(crate) calls: FxHashSet<Key>,
+    /// The running validators that take a schema: a key for the call and the data, and the vertex.
+    pub(crate) validators: Vec<(Key, VId)>,
     /// The reads that have a promise, each with the run that will check it.
     pub(crate) promised: FxHashSet<(Read, TId)>,
     /// For a step, the steps during which it must not run, each with its path.
