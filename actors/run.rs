@@ -201,9 +201,10 @@ impl std::error::Error for RunError {}
 /// A plan that was made without writing moves and imports.
 #[derive(Debug)]
 pub enum Trial {
-    /// It has none, and can be applied.
+    /// The plan has no unwritten moves or imports, so it can be applied.
     Final(pravo_plan::Plan),
-    /// It can be checked, and has to be made again before it is applied.
+    /// The plan has unwritten moves or imports. Policies can check it, but an apply needs a new
+    /// plan.
     Unwritten(pravo_plan::Plan),
 }
 

@@ -90,7 +90,7 @@ impl Lowerer<'_> {
                 // In a list each round has a struct of its own, so no `let` is shared.
                 let value = self.open_scope("for[]", value, !is_in_list);
 
-                // Of two variables with one name, the value hides the key.
+                // If the key and the value have the same name, that name refers to the value.
                 let key = key
                     .map(|key| self.variable(key))
                     .filter(|key| *key != value)
