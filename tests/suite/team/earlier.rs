@@ -18,7 +18,8 @@ const ARCHIVES: [&str; 5] = [
 ];
 
 /// The archives of Terraform folders. Their plans each replace a resource by giving a variable.
-const FOLDERS: [&str; 4] = [
+const FOLDERS: [&str; 5] = [
+    "0777512-pointer",
     "3e36180-folder",
     "3e36180-named",
     "6c8348e-folder",
@@ -37,10 +38,16 @@ impl Earlier {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/earlier");
         for (path, text) in Archive::read(directory.join(format!("{name}.txtar"))).sections {
             match path.strip_prefix("bucket/") {
-                Some(key) => drop(server.store().plant(key, text.into())),
+                Some(key) => drop(server.store().plant(key, with_old_heartbeat(&text).into())),
                 None => world.write(&path, text),
             }
         }
+        // An endpoint in a variable would be a part of the place that a state is tied to.
+        world.write(
+            ".aws/config",
+            format!("[default]\nendpoint_url = {}\n", server.endpoint()),
+        );
+
         let earlier = Self { world, server };
         earlier.ok("init");
         earlier
@@ -51,7 +58,7 @@ impl Earlier {
         command
             .args(line.split(' '))
             .env("PRAVO_CONFIG_DIR", "people/ada")
-            .env("AWS_ENDPOINT_URL_S3", self.server.endpoint());
+            .env("HTTPS_PROXY", self.server.endpoint());
         command.output().unwrap()
     }
 
@@ -100,6 +107,12 @@ impl Earlier {
         self.ok("plan -detailed-exitcode");
         self.ok("state verify");
     }
+}
+
+/// The locks of another machine count until their heartbeat is old, whatever today's date is.
+fn with_old_heartbeat(text: &str) -> String {
+    let heartbeat = regex::Regex::new(r#"((?:renewed|entered)_at": ")\d{4}"#).unwrap();
+    heartbeat.replace_all(text, "${1}2020").into_owned()
 }
 
 /// Fails unless a document has all that an earlier one had. It may have more fields.
@@ -208,7 +221,7 @@ fn plans_that_read_another_root_apply_only_while_its_outputs_hold() {
 #[test]
 fn an_earlier_mark_orders_jobs() {
     let job = |number: u32| format!("apply -auto-approve -var release=2 -sequence {number}");
-    for name in ["6c8348e-folder", "c853448-published"] {
+    for name in ["6c8348e-folder", "c853448-published", "0777512-pointer"] {
         let earlier = Earlier::unpack(name);
         has(&earlier.ok(&job(6)), "superseded by job 7 of commit");
         has(&earlier.ok(&job(8)), "1 added, 0 changed, 1 destroyed");
@@ -246,4 +259,29 @@ fn the_objects_of_an_earlier_test_are_cleaned_up() {
     earlier.ok("test -cleanup");
     assert!(!earlier.world.dir.join("made.txt").exists());
     assert_eq!(earlier.world.holding(".pravo/tests", "made"), [""; 0]);
+}
+
+#[test]
+fn an_earlier_pointer_prevents_a_second_state() {
+    let earlier = Earlier::unpack("0777512-pointer");
+    earlier.world.write("pravo.hcl", "");
+    std::fs::remove_dir_all(earlier.world.dir.join(".terraform")).unwrap();
+
+    earlier.run("init");
+    let refused = earlier.run("plan");
+    assert!(!refused.status.success());
+    has(&text(&refused.stderr), "/elsewhere");
+}
+
+#[test]
+fn an_apply_releases_the_lock_of_terraform_that_an_earlier_job_has_left() {
+    let earlier = Earlier::unpack("0777512-locked");
+    let locks = || earlier.server.keys("web.tfstate.tflock").len();
+    assert_eq!(locks(), 1);
+
+    has(
+        &earlier.ok("apply -auto-approve -var release=2 -sequence 9"),
+        "No changes",
+    );
+    assert_eq!(locks(), 0);
 }
