@@ -1,4 +1,6 @@
 //! Resolves import paths to packages.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 pub(crate) mod members;
 mod places;

@@ -1,4 +1,6 @@
 //! The module of a directory: `cue.mod/module.cue`.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod contradiction;
 

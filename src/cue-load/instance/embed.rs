@@ -1,4 +1,6 @@
 //! `@embed`: files of the module whose contents become values of fields.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::args::Schema;
 use crate::data::{self, Encoding};

@@ -1,4 +1,6 @@
 //! Formats and parses floats in Go's formats: `e`, `f`, `g`, `x` and `b`.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// Digits of a float: `0.d1d2d3… · 10^point`, without trailing zeros where shortest.
 struct Digits {

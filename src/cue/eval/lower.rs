@@ -1,4 +1,6 @@
 //! Lowers syntax trees to a `Program`, and resolves every name to a frame and a label.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod clause;
 mod expr;

@@ -1,4 +1,6 @@
 //! Arithmetic at 34 digits, half up, with the exponent limits ±100,000 of the reference.
+//!
+//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::coefficient::Coefficient;
 use super::decimal::{Decimal, Form};

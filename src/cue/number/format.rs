@@ -1,4 +1,6 @@
 //! Formats decimals, as plain digits or as the to-scientific-string of General Decimal Arithmetic.
+//!
+//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::decimal::{Decimal, Form};
 use std::fmt;

@@ -1,4 +1,6 @@
 //! Exponential, logarithms, powers and roots at 34 digits.
+//!
+//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::arith::{ArithmeticError, PRECISION, Result};
 use super::decimal::{Decimal, Form};

@@ -1,5 +1,7 @@
 //! Writes data as YAML in the layout of the reference implementation: block style, two spaces, and
 //! indented sequences.
+//!
+//! Contains code ported from go-yaml (MIT and Apache-2.0), with changes. See `NOTICE`.
 
 use std::fmt::Write;
 

@@ -1,4 +1,6 @@
 //! Decides how a string is written in YAML: plain, quoted or as a block.
+//!
+//! Contains code ported from go-yaml (MIT and Apache-2.0), with changes. See `NOTICE`.
 
 use crate::decode::yaml::reads_as_string;
 use crate::number::parse_literal;

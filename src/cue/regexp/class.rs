@@ -1,4 +1,6 @@
 //! Character classes: brackets, POSIX names, Perl letters, Unicode groups.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::escape::parse_escape;
 use super::parse::{Failed, error};

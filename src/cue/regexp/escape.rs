@@ -1,4 +1,6 @@
 //! Escapes of single characters.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::parse::{Failed, error};
 

@@ -1,4 +1,6 @@
 //! Checks a regular expression in Go's syntax, and translates it to explicit syntax for the engine.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::RegexpError;
 use super::class;

@@ -1,4 +1,6 @@
 //! Splits source into tokens, and inserts the commas that newlines stand for.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod number;
 mod strings;

@@ -1,4 +1,6 @@
 //! Double-quoted texts inside messages, with the escapes of Go's `%q`.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::fmt::Write;
 

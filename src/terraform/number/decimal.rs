@@ -1,4 +1,6 @@
 //! Prints numbers as decimals.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::{COUNT_PRECISION, Form, Number};
 use num_bigint::BigUint;

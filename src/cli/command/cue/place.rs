@@ -1,4 +1,6 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::flags::Flags;
 use super::plan::{Item, Plan, expression, format_report};

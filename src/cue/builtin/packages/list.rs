@@ -1,4 +1,6 @@
 //! `list`: slices, checks and sums of lists, sorting by a comparator struct.
+//!
+//! The declarations in CUE come from CUE (Apache-2.0). See `NOTICE`.
 
 use super::strings::repeat_count;
 use crate::builtin::call::Call;

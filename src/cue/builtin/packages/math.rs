@@ -1,4 +1,6 @@
 //! `math`: rounding and decimal functions at 34 digits.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};

@@ -1,4 +1,6 @@
 //! `regexp`.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};

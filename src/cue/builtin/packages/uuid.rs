@@ -1,6 +1,8 @@
 //! `uuid`.
 //!
 //! The schemas are those of CUE (Apache-2.0). See `NOTICE`.
+//!
+//! Contains code ported from google/uuid (BSD-3-Clause), with changes. See `NOTICE`.
 
 pub(super) static PACKAGE: Package = Package {
     path: "uuid",

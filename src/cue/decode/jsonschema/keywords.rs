@@ -1,4 +1,6 @@
 //! The keywords of JSON Schema: the versions that have each, and its constraint.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod object;
 

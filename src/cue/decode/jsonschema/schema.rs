@@ -1,4 +1,6 @@
 //! Collects the constraints of one schema by kind, and builds its expression.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::Decoder;
 use super::keywords::{self, Version};

@@ -1,4 +1,6 @@
 //! Converts YAML nodes to CUE expressions.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 

@@ -1,4 +1,6 @@
 //! Resolves the type of an unquoted scalar.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::number::parse_literal;
 use crate::syntax::tree::LitKind;

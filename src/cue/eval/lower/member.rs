@@ -1,4 +1,6 @@
 //! Lowers the members of structs and files.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::scope::{Frame, Step, Target};
 use super::{Lowerer, label};

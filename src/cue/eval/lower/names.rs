@@ -1,4 +1,6 @@
 //! Resolves identifiers.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::scope::{Alias, Step, Target};
 use super::{Lowerer, label};

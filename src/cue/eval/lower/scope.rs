@@ -1,4 +1,6 @@
 //! The scopes during lowering, and the names that each declares.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use rustc_hash::FxHashMap;
 

@@ -1,4 +1,6 @@
 //! The kinds of values, the types of arcs and the codes of errors.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::fmt;
 

@@ -1,4 +1,6 @@
 //! Field labels, which are interned as numbers.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::syntax::names::{Name, Names};
 

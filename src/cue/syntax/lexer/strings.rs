@@ -1,4 +1,6 @@
 //! Reads string and bytes tokens, and the pieces of interpolations.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::{Lexer, Token, code_point};
 use crate::syntax::source::Rel;

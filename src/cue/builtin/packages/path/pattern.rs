@@ -1,4 +1,6 @@
 //! Shell patterns: `*`, `?`, `[a-z]`, and a backslash before a character that means itself.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::system::System;
 

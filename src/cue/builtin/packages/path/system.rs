@@ -1,4 +1,6 @@
 //! The path rules of each operating system.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// A family of operating systems.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

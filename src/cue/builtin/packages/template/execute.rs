@@ -1,4 +1,6 @@
 //! Executes templates.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::functions;
 use super::lexer::line_of;

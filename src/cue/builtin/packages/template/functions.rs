@@ -1,4 +1,6 @@
 //! The functions of templates.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 use std::fmt::Write;

@@ -1,4 +1,6 @@
 //! Durations such as `1h2m3.5s`.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::text::quote::quote_go;
 

@@ -1,4 +1,6 @@
 //! Go's layouts: a reference time whose parts stand for those of the value.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 mod parse;
 

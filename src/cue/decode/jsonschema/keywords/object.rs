@@ -1,4 +1,6 @@
 //! The keywords for objects.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::super::Decoder;
 use super::super::made::{Label, Made, MadeField, Member, What};

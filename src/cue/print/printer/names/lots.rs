@@ -1,5 +1,7 @@
 //! Generates the same pseudo-random names as the reference implementation. It uses a 128-bit
 //! permuted congruential generator (O'Neill 2014, variant DXSM) with the same seed for each file.
+//!
+//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 /// The generator. Its seed, multiplier and increment are those of the reference implementation.
 #[derive(Debug)]

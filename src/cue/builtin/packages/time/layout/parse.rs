@@ -1,4 +1,6 @@
 //! Parses a time by a layout.
+//!
+//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::super::civil::{Moment, days_in, is_leap};
 use super::{DAYS, Element, MONTHS, next_part};
