@@ -5,16 +5,22 @@
 //! their responses (`legacy`). Their violations are only logged.
 
 mod applied;
-mod equal;
+mod parts;
+mod pattern;
 mod plan;
+mod result;
 mod sets;
 mod values;
 
 pub use applied::{CheckedResult, check_applied};
 pub use plan::check_plan;
-pub use values::{check_result, clear_write_only, unknowns, write_only};
+pub use result::check_result;
+pub use values::{clear_write_only, unknowns, write_only};
 
-use pravo_model::AttributePath;
+use pattern::Mismatch;
+use pravo_model::{AttributePath, Data, Type};
+use pravo_proto::value::canonical;
+use std::borrow::Cow;
 use std::fmt;
 
 /// A rule that a plugin broke.
@@ -24,6 +30,19 @@ pub struct Violation {
     pub path: AttributePath,
     /// The problem.
     pub problem: String,
+}
+
+impl Violation {
+    fn all(
+        mismatches: Vec<(AttributePath, Mismatch)>,
+        describe: fn(Mismatch) -> String,
+    ) -> Vec<Self> {
+        let violation = |(path, mismatch)| Self {
+            path,
+            problem: describe(mismatch),
+        };
+        mismatches.into_iter().map(violation).collect()
+    }
 }
 
 impl fmt::Display for Violation {
@@ -37,7 +56,26 @@ impl fmt::Display for Violation {
 }
 
 /// The block of a schema, and its implied type.
-pub type Typed<'a> = (&'a pravo_model::Block, &'a pravo_model::Type);
+pub type Typed<'a> = (&'a pravo_model::Block, &'a Type);
+
+/// Brings values into the form in which they can be compared. Each has to fit the type.
+fn all_canonical<'a, const N: usize>(
+    values: [&'a Data; N],
+    kind: &Type,
+) -> Result<[Cow<'a, Data>; N], Vec<Violation>> {
+    let mut report = Report::default();
+    let values = values.map(|value| {
+        canonical(value, kind).unwrap_or_else(|error| {
+            report.add(&error.path(), error.problem);
+            Cow::Borrowed(value)
+        })
+    });
+    if report.0.is_empty() {
+        Ok(values)
+    } else {
+        Err(report.0)
+    }
+}
 
 /// Collects violations.
 #[derive(Default)]

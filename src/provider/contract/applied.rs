@@ -1,6 +1,7 @@
 //! Decides what to record after an apply call, whatever the plugin returned.
 
-use super::values::{check_result, clear_write_only, report_write_only, unknowns};
+use super::result::check_result;
+use super::values::{clear_write_only, report_write_only, unknowns};
 use super::{Report, Typed, Violation};
 use crate::Applied;
 use pravo_model::{AttributePath, Data, Severity};

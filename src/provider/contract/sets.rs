@@ -1,6 +1,6 @@
 //! Matches the planned elements of a set with the actual ones.
 
-use super::equal::part;
+use super::parts::part;
 use pravo_model::Data;
 use std::collections::{HashMap, HashSet};
 

@@ -1,18 +1,8 @@
-//! Equality of values, and how they are taken apart.
+//! Takes values apart, and extends paths.
 
-use pravo_model::{AttributePath, Data, PathStep, Type};
-use pravo_proto::types::of_value;
-use std::borrow::Cow;
+use pravo_model::{AttributePath, Data, PathStep};
 
 static NULL: Data = Data::Null;
-
-/// Returns the type of a value that may be of any type, and the value without it.
-pub(super) fn own_type(value: &Data) -> (Cow<'_, Type>, &Data) {
-    match value {
-        Data::Dynamic(own, inner) => (Cow::Borrowed(own), inner),
-        bare => (Cow::Owned(of_value(bare).unwrap_or(Type::Dynamic)), bare),
-    }
-}
 
 /// Returns true if a value is null, of whatever type.
 pub(super) fn is_null(value: &Data) -> bool {
