@@ -4,7 +4,10 @@
 //! default, which have 990 resources). DIR is a filesystem mirror with the released AWS provider.
 //! `tofu` and `moto_server`, a mock of AWS, have to be on the path. With `first`, only pravo's
 //! first plan is measured, which needs no objects. `PRAVO_BENCH_BEFORE` adds an earlier build to
-//! that row. With `role`, only the edit of a role is measured, which the chart shows.
+//! that row. With `role`, only the edit of a role is measured.
+//!
+//! With `folder DIR FILE OLD NEW`, it applies a copy of DIR to the mock, replaces the first OLD in
+//! FILE, measures that plan and draws the README's chart. The apply runs the folder's provisioners.
 //!
 //! With `roots`, the modules of ten teams are cut into 50 roots, and the peer is `terragrunt`.
 //!
@@ -18,11 +21,11 @@
 
 mod chart;
 mod folder;
+mod given;
 mod roots;
 mod tool;
 mod usage;
 
-use chart::Bar;
 use folder::{Estate, RESOURCES_OF_TEAM};
 use tool::{Cloud, Cost, Tool};
 
@@ -35,6 +38,9 @@ const CHART: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/estate.svg");
 
 fn main() -> Result<()> {
     let words = Vec::from_iter(std::env::args().skip(1));
+    if words.first().is_some_and(|it| it == "folder") {
+        return given::run(&words[1..]);
+    }
     if words.iter().any(|it| it == "roots") {
         return roots::run();
     }
@@ -47,16 +53,9 @@ fn main() -> Result<()> {
 
     let cloud = Cloud::start()?;
     let pravo = Tool::new(PRAVO, &cloud, plain)?;
-    println!(
-        "{:<26} elapsed  engine  plugin  engine plugin    calls  cloud bucket | OpenTofu's, as a multiple",
-        ""
-    );
-    println!(
-        "{:<26}       s   CPU s   CPU s     MiB    MiB                        | elapsed    CPU  cloud",
-        ""
-    );
+    print_header();
 
-    println!("the first plan of {teams} teams");
+    println!("the first plan of {} resources", teams * RESOURCES_OF_TEAM);
     if let Ok(earlier) = std::env::var("PRAVO_BENCH_BEFORE") {
         print_row(
             "the earlier build",
@@ -116,7 +115,7 @@ fn main() -> Result<()> {
         }
         println!("{title}: {} edges", pravo.edges()?);
 
-        let (theirs, ours) = compare(&pravo, &peer, estate)?;
+        let theirs = compare(&pravo, &peer, estate)?;
         let scoped = pravo.plan(
             Estate {
                 is_scoped: true,
@@ -130,7 +129,6 @@ fn main() -> Result<()> {
             // Without any read, only the start of the plugin and the engine's own work are left.
             let floor = pravo.plan(estate, "-refresh=false")?;
             print_row("pravo, -refresh=false", &floor, Some(&theirs));
-            draw(teams, &theirs, &ours, &scoped)?;
         }
         if is_only_role {
             break;
@@ -139,35 +137,25 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Plans an estate with the default settings of both tools, and returns the costs of OpenTofu and
-/// of pravo.
-fn compare(pravo: &Tool<'_>, peer: &Tool<'_>, estate: Estate) -> Result<(Cost, Cost)> {
+/// Plans an estate with the default settings of both tools, and returns the cost of OpenTofu.
+fn compare(pravo: &Tool<'_>, peer: &Tool<'_>, estate: Estate) -> Result<Cost> {
     let theirs = peer.plan(estate, "")?;
     print_row("OpenTofu", &theirs, None);
 
     let ours = pravo.plan(estate, "")?;
     print_row("pravo", &ours, Some(&theirs));
-    Ok((theirs, ours))
+    Ok(theirs)
 }
 
-fn draw(teams: usize, theirs: &Cost, ours: &Cost, scoped: &Cost) -> Result<()> {
-    let bar = |name, cost: &Cost, is_peer| Bar {
-        name,
-        seconds: cost.usage.cpu_seconds(),
-        is_peer,
-    };
-    let bars = [
-        bar("tofu plan", theirs, true),
-        bar("pravo plan", ours, false),
-        bar("with -minimal-refresh", scoped, false),
-    ];
-
-    let resources = teams * RESOURCES_OF_TEAM;
-    let title =
-        format!("CPU time of a plan after one edit, in a folder with {resources} AWS resources");
-    std::fs::write(CHART, chart::svg(&title, &bars)?)?;
-    println!("  The chart is in {CHART}");
-    Ok(())
+fn print_header() {
+    println!(
+        "{:<26} elapsed  engine  plugin  engine plugin    calls  cloud bucket | OpenTofu's, as a multiple",
+        ""
+    );
+    println!(
+        "{:<26}       s   CPU s   CPU s     MiB    MiB                        | elapsed    CPU  cloud",
+        ""
+    );
 }
 
 fn print_row(name: &str, cost: &Cost, theirs: Option<&Cost>) {
@@ -189,7 +177,9 @@ fn print_row(name: &str, cost: &Cost, theirs: Option<&Cost>) {
         usage.plugins.cpu_seconds,
         usage.engine.mebibytes,
         usage.plugins.mebibytes,
-        cost.provider_calls,
+        cost.provider_calls
+            .map(|it| it.to_string())
+            .unwrap_or_default(),
         cost.cloud_requests,
         cost.bucket_requests,
     );

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::net::{TcpListener, TcpStream};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tempfile::{NamedTempFile, TempDir};
@@ -17,6 +18,8 @@ const LATENCY: Duration = Duration::from_millis(30);
 
 /// A plan that takes fewer seconds is run five times, and the median counts.
 const SHORT: f64 = 10.0;
+
+const STATE_KEY: &str = "estate.tfstate";
 
 /// The mock of AWS, which logs one line for each request.
 pub(crate) struct Cloud {
@@ -37,7 +40,7 @@ pub(crate) struct Cost {
     /// The line that begins with `Plan:`.
     pub(crate) summary: String,
     pub(crate) usage: Usage,
-    pub(crate) provider_calls: usize,
+    pub(crate) provider_calls: Option<usize>,
     pub(crate) cloud_requests: usize,
     pub(crate) bucket_requests: usize,
 }
@@ -81,15 +84,31 @@ impl Drop for Cloud {
 impl<'a> Tool<'a> {
     pub(crate) fn new(program: &str, cloud: &'a Cloud, estate: Estate) -> Result<Self> {
         let tool = Self::empty(program, cloud)?;
-        let backend = json!({"terraform": {"backend": {"s3": tool.backend("estate.tfstate")}}});
-        fs::write(
-            tool.directory.path().join("backend.tf.json"),
-            backend.to_string(),
-        )?;
-
         tool.write(estate)?;
-        tool.run("init")?;
-        Ok(tool)
+        tool.init()
+    }
+
+    /// Returns a tool in a copy of a folder, without what an `init` has left there.
+    pub(crate) fn with_copy_of(folder: &Path, program: &str, cloud: &'a Cloud) -> Result<Self> {
+        let tool = Self::empty(program, cloud)?;
+        copy_files(folder, tool.directory.path())?;
+        tool.init()
+    }
+
+    /// Overrides any backend with the tool's own bucket, and runs `init`.
+    fn init(self) -> Result<Self> {
+        let backend = json!({"terraform": {"backend": {"s3": self.backend(STATE_KEY)}}});
+        self.write_file("zz_override.tf.json", &backend.to_string())?;
+        self.run("init")?;
+        Ok(self)
+    }
+
+    pub(crate) fn write_file(&self, name: &str, text: &str) -> Result<()> {
+        Ok(fs::write(self.directory.path().join(name), text)?)
+    }
+
+    pub(crate) fn plant_tfstate(&self, text: &str) {
+        self.bucket.store().plant(STATE_KEY, text.into());
     }
 
     /// Returns a tool whose directory has no configuration yet.
@@ -156,16 +175,25 @@ impl<'a> Tool<'a> {
     pub(crate) fn plan(&self, estate: Estate, flags: &str) -> Result<Cost> {
         let words = format!("plan -no-color {flags}");
         self.write(estate)?;
-        let mut runs = vec![self.timed(&words)?];
+        let mut cost = self.median(&words)?;
+        cost.provider_calls = Some(self.count_calls(&words)?);
+        Ok(cost)
+    }
+
+    /// Like [`Tool::timed`], but repeats a short plan.
+    pub(crate) fn median(&self, words: &str) -> Result<Cost> {
+        let mut runs = vec![self.timed(words)?];
         while runs[0].usage.seconds < SHORT && runs.len() < 5 {
-            runs.push(self.timed(&words)?);
+            runs.push(self.timed(words)?);
         }
 
         runs.sort_by(|a, b| a.usage.cpu_seconds().total_cmp(&b.usage.cpu_seconds()));
-        Ok(Cost {
-            provider_calls: self.count_calls(&words)?,
-            ..runs.swap_remove(runs.len() / 2)
-        })
+        Ok(runs.swap_remove(runs.len() / 2))
+    }
+
+    /// Measures a command that makes no plan.
+    pub(crate) fn usage(&self, words: &str) -> Result<Usage> {
+        Usage::of(self.command(words).stdout(Stdio::null()))
     }
 
     /// Measures a command that makes one plan with changes.
@@ -185,7 +213,7 @@ impl<'a> Tool<'a> {
         Ok(Cost {
             summary: summary.to_owned(),
             usage,
-            provider_calls: 0,
+            provider_calls: None,
             cloud_requests: self.cloud.requests()? - earlier_requests,
             bucket_requests: self.bucket.store().log.len(),
         })
@@ -232,8 +260,39 @@ impl<'a> Tool<'a> {
             ("AWS_SECRET_ACCESS_KEY", "pravo-test-secret"),
             ("AWS_EC2_METADATA_DISABLED", "true"),
             ("AWS_ENDPOINT_URL", &self.cloud.endpoint),
+            ("HTTP_PROXY", &self.cloud.endpoint),
             ("HTTPS_PROXY", &self.cloud.endpoint),
+            ("NO_PROXY", "127.0.0.1"),
         ]);
         command
     }
+}
+
+/// Copies a folder without its states, and without the settings that could name another one.
+fn copy_files(from: &Path, to: &Path) -> Result<()> {
+    const LEFT_OUT: [&str; 7] = [
+        ".git",
+        ".pravo",
+        ".terraform",
+        "_pravo.cue",
+        "pravo.hcl",
+        "pravo.state",
+        "terraform.tfstate",
+    ];
+
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let name = entry?.file_name();
+        if LEFT_OUT.iter().any(|it| name == *it) {
+            continue;
+        }
+
+        let path = from.join(&name);
+        if path.is_dir() {
+            copy_files(&path, &to.join(name))?;
+        } else {
+            fs::copy(path, to.join(name))?;
+        }
+    }
+    Ok(())
 }

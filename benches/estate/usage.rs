@@ -57,6 +57,18 @@ impl Usage {
         })
     }
 
+    /// Adds a command that ran before this one.
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.seconds += other.seconds;
+        for (own, other) in [
+            (&mut self.engine, other.engine),
+            (&mut self.plugins, other.plugins),
+        ] {
+            own.cpu_seconds += other.cpu_seconds;
+            own.mebibytes = own.mebibytes.max(other.mebibytes);
+        }
+    }
+
     pub(crate) fn cpu_seconds(&self) -> f64 {
         self.engine.cpu_seconds + self.plugins.cpu_seconds
     }
