@@ -378,6 +378,8 @@ pub(crate) struct Declared {
     pub(crate) age: Arc<Age>,
     /// True if that age is set on the node, and not only in `$settings`.
     pub(crate) own_age: bool,
+    /// True if its record keeps a digest of the files that its configuration names.
+    pub(crate) tracks_files: bool,
 }
 
 /// The configuration that an object should have.
@@ -444,12 +446,24 @@ fn declared_nodes(
 
     for (index, decl) in declared.nodes.iter().enumerate() {
         let typed = find_type(decl, installed, types, spelling)?;
-        let own_age = decl.extras.refresh.as_ref().map(age);
+        let sees_local_changes =
+            declared.conventions.sees_local_changes || decl.extras.sees_local_changes;
+        let mut own_age = decl.extras.refresh.as_ref().map(age);
+        if sees_local_changes && known_types::changes_by_itself(&decl.resource_type.type_name) {
+            own_age.get_or_insert(Age::Always);
+        }
+
         let usual_age = match decl.mode {
             Mode::Managed => default_age,
             Mode::Data => &data_age,
         };
+        let is_always_read = match &own_age {
+            Some(age) => *age == Age::Always,
+            None => decl.mode == Mode::Data && **usual_age == Age::Always,
+        };
+
         nodes.push(Declared {
+            tracks_files: sees_local_changes && !is_always_read,
             dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
             own_age: own_age.is_some(),

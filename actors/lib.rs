@@ -26,6 +26,7 @@ mod known;
 mod loaded;
 mod local_exec;
 mod lock;
+mod named_files;
 mod node;
 mod options;
 mod planner;

@@ -19,6 +19,7 @@ use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
 use crate::graph::{Installed, ResourceGraph, Skipped};
 use crate::loaded::Loaded;
+use crate::named_files::NamedFiles;
 use crate::node::context::NodeContext;
 use crate::options::{ApplyOptions, Goal, Imported, Options};
 use crate::planner::context::RunContext;
@@ -347,7 +348,9 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
     let supervisor = planner.clone().recipient();
 
     let guard = EndGuard::new(Who::Evaluator, supervisor.clone());
-    let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask);
+    let files = Arc::new(NamedFiles::new(&job.root));
+    let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask)
+        .with_files(Arc::clone(&files));
     let evaluator = Evaluator::new(state, guard).start();
 
     // Whatever a plugin says passes the evaluator, which knows the secrets to mask.
@@ -393,6 +396,7 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
         locker: job.locker.clone(),
         unwritten: Unwritten::new(job.options.writes),
         clock: job.clock,
+        files,
         apply_follows: job.options.apply_follows,
         local_exec: job.options.local_exec.clone(),
     });

@@ -21,9 +21,10 @@ mod unused;
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
 use crate::known::Known;
+use crate::named_files::NamedFiles;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
-use pravo_model::{Address, AttributePath, Data, Lock, Record, Revision, Term, Time};
+use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Revision, Term, Time};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{OutputValue, Reason, Refresh};
 use pravo_provider::ImportKey;
@@ -69,6 +70,8 @@ pub(crate) struct PlanInput {
     pub(crate) requests: Arc<FxHashMap<Address, Vec<Reason>>>,
     /// True if `-full` plans every resource.
     pub(crate) full: bool,
+    /// True if the command applies its own plan.
+    pub(crate) apply_follows: bool,
     /// The resources that an earlier part of this command has applied, with their revisions.
     pub(crate) done: Arc<BTreeMap<Address, Revision>>,
 }
@@ -86,6 +89,7 @@ impl PlanInput {
             now,
             requests: Arc::default(),
             full: false,
+            apply_follows: false,
             done: Arc::default(),
         }
     }
@@ -102,6 +106,10 @@ pub(crate) struct Task {
     pub(crate) causes: Vec<Reason>,
     /// The reason to refresh its record.
     pub(crate) read: Option<ReadCause>,
+    /// True to skip that refresh if the provider plans no change for the recorded values.
+    pub(crate) plans_first: bool,
+    /// The digest of the files that the configuration names.
+    pub(crate) files: Option<Name>,
     /// The object to import, if the node has `$import` and no record.
     pub(crate) import: Option<ImportKey>,
     /// True if `pravo import` asks for the import.
@@ -215,6 +223,8 @@ pub(crate) struct EvalState {
     spec: Box<dyn Specified>,
     graph: Arc<ResourceGraph>,
     input: PlanInput,
+    /// The checkout, unless the specification is that of another commit.
+    files: Option<Arc<NamedFiles>>,
 
     nodes: Vec<NodeEvalState>,
     groups: FxHashMap<usize, groups::GroupState>,
@@ -242,6 +252,7 @@ impl EvalState {
     ) -> Self {
         let mut state = Self {
             log_mask,
+            files: None,
             hidden: Secrets::default(),
             flow: SecretFlow::default(),
             ephemerals: Vec::new(),
@@ -258,6 +269,12 @@ impl EvalState {
         };
         state.use_graph(graph);
         state
+    }
+
+    /// Lets it compare the files that configurations name.
+    pub(crate) fn with_files(mut self, files: Arc<NamedFiles>) -> Self {
+        self.files = Some(files);
+        self
     }
 
     /// Switches to another graph, and resets everything that is indexed by node.

@@ -50,6 +50,7 @@ pub(super) async fn run(
         part,
         written_record: None,
         triggers: Triggers::default(),
+        files: work.subject.planned_state.files.clone(),
         applied_at: None,
         report: StepReport::new(Outcome::Done),
         permit: None,
@@ -106,6 +107,8 @@ struct Run<'a> {
     written_record: Option<Box<Versioned<Record>>>,
     /// The current values of `replace_triggered_by`.
     triggers: Triggers,
+    /// The digest of the files that the provider has seen, in the plan or in this step.
+    files: Option<pravo_model::Name>,
     /// The time of the object's last change, from the record that this step wrote.
     applied_at: Option<Time>,
     report: StepReport,

@@ -5,6 +5,7 @@ use crate::ephemeral::Ephemerals;
 use crate::evaluator::client::EvaluatorClient;
 use crate::graph::current::CurrentGraph;
 use crate::local_exec::LocalExec;
+use crate::named_files::NamedFiles;
 use crate::progress::Progress;
 use crate::provider::Providers;
 use crate::writes::Unwritten;
@@ -28,6 +29,7 @@ pub(crate) struct NodeContext {
     pub(crate) locker: Locker,
     pub(crate) unwritten: Unwritten,
     pub(crate) clock: Arc<dyn ClockAndRng>,
+    pub(crate) files: Arc<NamedFiles>,
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
     pub(crate) local_exec: Option<LocalExec>,

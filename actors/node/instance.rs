@@ -213,7 +213,7 @@ fn unconfigured(graph: &ResourceGraph, record: &Record) -> Option<ProviderNow> {
     })
 }
 
-fn is_configurable(graph: &ResourceGraph, record: &Record) -> bool {
+pub(crate) fn is_configurable(graph: &ResourceGraph, record: &Record) -> bool {
     let plugin = graph.installed.get(record.origin.provider.as_str());
     let block = plugin.map(|plugin| &plugin.schema.provider.block);
     block.is_none_or(|block| !block.attributes.is_empty() || !block.blocks.is_empty())

@@ -60,8 +60,13 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
 
     let has_drifted =
         work.mode == Mode::Managed && refreshed.found.is_some_and(ReadResult::is_drift);
-    let had_cause =
-        matches!(&work.aim, Aim::Declared(task) if has_drifted || !task.causes.is_empty());
+    let had_cause = match &work.aim {
+        Aim::Declared(_) if work.only_lacks_hash() => {
+            refreshed.found.is_some_and(ReadResult::is_drift)
+        }
+        Aim::Declared(task) => has_drifted || !task.causes.is_empty(),
+        _ => false,
+    };
     let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
 
     WorkReport {
@@ -164,6 +169,12 @@ async fn plan_declared(
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
 ) -> Result<Planned, Problem> {
+    if task.plans_first
+        && let Some(entry) = Box::pin(plan_without_refresh(context, work, task, asked)).await?
+    {
+        return Ok(Planned::Entry(Box::new(entry)));
+    }
+
     let prior = match refreshed.imported.clone() {
         Some(object) => Prior::from(object),
         None => Prior::load(context, work, asked).await?,
@@ -180,17 +191,18 @@ async fn plan_declared(
         warn_of_terraform_references(context, &work.address, &task.config).await;
     }
 
-    let proposed = if has_cause || is_read || work.has_other_provider_config() {
-        let wanted = Wanted {
-            config: &task.config,
-            ignored: ignored(context, work),
-            anew: task.causes.iter().any(Reason::forces_replacement),
+    let proposed =
+        if has_cause || is_read || work.has_other_provider_config() || work.has_other_files() {
+            let wanted = Wanted {
+                config: &task.config,
+                ignored: ignored(context, work),
+                anew: task.causes.iter().any(Reason::forces_replacement),
+            };
+            let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
+            asked.propose(&prior.object, tainted, wanted).await
+        } else {
+            Ok(no_change(&prior.object))
         };
-        let tainted = work.record.as_ref().is_some_and(|record| record.tainted);
-        asked.propose(&prior.object, tainted, wanted).await
-    } else {
-        Ok(no_change(&prior.object))
-    };
 
     // The read is recorded before an error of the plan is returned.
     prior
@@ -226,6 +238,38 @@ async fn plan_declared(
     let found = work.found(refreshed.found);
     let entry = entry(work, task, &prior, proposal, reasons, found);
     Ok(Planned::Entry(Box::new(entry)))
+}
+
+/// Returns the entry of a resource whose provider plans no change for the recorded values.
+async fn plan_without_refresh(
+    context: &NodeContext,
+    work: &PlanWork,
+    task: &Task,
+    asked: &ResourceClient<'_>,
+) -> Result<Option<Entry>, Problem> {
+    let Some(record) = &work.record else {
+        return Ok(None);
+    };
+    let prior = asked.stored(record).await?;
+    let wanted = Wanted {
+        config: &task.config,
+        ignored: ignored(context, work),
+        anew: false,
+    };
+
+    // An error may come from outdated values, so it counts only after the refresh.
+    let proposal = match asked.propose(&prior, false, wanted).await {
+        Ok(proposal) if proposal.action == Action::NoOp => proposal,
+        Err(problem) if problem.is_lost() => return Err(problem),
+        Ok(_) | Err(_) => return Ok(None),
+    };
+    context
+        .progress
+        .warn(&work.address, proposal.warnings.clone());
+
+    let mut reasons = task.causes.clone();
+    reasons.push(Reason::MatchesTfstate);
+    Ok(Some(entry(work, task, &prior, proposal, reasons, None)))
 }
 
 /// Plans the delete of a record. If its object is gone already, the record is only forgotten.
@@ -526,6 +570,7 @@ fn entry(
             schema_version: work.typed.schema.version,
             tainted,
             config_hash: task.hash.as_deref().map(Box::from),
+            files: task.files.clone(),
         }),
     }
 }

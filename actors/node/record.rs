@@ -29,6 +29,8 @@ pub(crate) struct Writer<'a> {
     /// The parts that are made from sensitive values.
     pub(crate) sensitive: &'a [AttributePath],
     pub(crate) triggers: &'a Triggers,
+    /// The digest of the files that the provider has seen.
+    pub(crate) files: Option<&'a Name>,
     /// True if the record gets `prevent_destroy`, which may come from another one of its object.
     pub(crate) protects: bool,
 }
@@ -77,6 +79,7 @@ impl Writer<'_> {
         let by_schema = sensitive(&node.typed.schema.block, &object.data);
         let paths: BTreeSet<&AttributePath> = by_schema.iter().chain(self.sensitive).collect();
         record.extras.triggers = self.triggers.known();
+        record.extras.files = self.files.cloned();
         record.extras.ignored_keys = pravo_plan::ignored::map_keys(&node.ignored);
         record.extras.destroy_commands = decl.extras.destroy_commands.clone();
         record.set_lifecycle(decl.extras.lifecycle.recorded_lifecycle(old));

@@ -239,6 +239,7 @@ impl Findings {
             planned_private: private,
             schema_version: record.schema_version,
             config_hash: Some(record.config_hash.as_str().into()),
+            files: record.extras.files.clone(),
             ..PlannedState::default()
         };
         let entry = Entry {
@@ -289,6 +290,10 @@ impl Findings {
             planned: Arc::clone(&answer),
             schema_version: node.typed.schema.version,
             config_hash: Some(hash.into()),
+            files: graph.nodes[index]
+                .tracks_files
+                .then(crate::named_files::unknown)
+                .flatten(),
             ..PlannedState::default()
         };
         let entry = Entry {

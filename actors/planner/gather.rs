@@ -13,6 +13,7 @@ mod announce;
 mod change;
 pub(super) mod commands;
 mod expected;
+mod minimal_refresh;
 mod needs;
 mod outputs;
 mod postponed;
@@ -115,6 +116,18 @@ pub(super) async fn gather(
         &postponed.awaiting_provider,
     ));
     warnings.extend(announce::warnings(findings));
+    warnings.extend(minimal_refresh::unseen_providers(graph, findings, &changes));
+    if graph.conventions.explains_wide_refresh
+        && options.refresh == Refresh::Age
+        && options.goal == Goal::Match
+        && !options.full
+    {
+        warnings.extend(minimal_refresh::wide_refresh(
+            graph,
+            findings,
+            options.apply_follows,
+        ));
+    }
 
     Ok(Work {
         changes,

@@ -380,6 +380,7 @@ impl<'a> PlanRun<'a> {
             now: self.findings.now,
             requests: Arc::new(self.requests.clone()),
             full: self.options.full,
+            apply_follows: self.options.apply_follows,
             done: Arc::clone(&self.options.done),
         }
     }

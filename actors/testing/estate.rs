@@ -517,6 +517,7 @@ impl Sketch {
                     action_triggers: Vec::new(),
                     inherits_create_first: false,
                     dependents_see: None,
+                    sees_local_changes: false,
                     awaited: None,
                     may_fail: false,
                     refresh: node.refresh.clone(),

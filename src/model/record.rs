@@ -237,6 +237,8 @@ pub struct RecordExtras {
     pub destroy_commands: Option<String>,
     /// The git commit of the apply that last changed its configuration.
     pub commit: Option<Name>,
+    /// The digest of the files that its configuration names, as the provider last saw them.
+    pub files: Option<Name>,
     /// The identity the provider gave it.
     pub identity: Option<Attributes>,
     /// The schema version of the identity.
@@ -267,6 +269,7 @@ impl Usual for RecordExtras {
         ignored_keys: Vec::new(),
         destroy_commands: None,
         commit: None,
+        files: None,
         identity: None,
         identity_schema_version: None,
         sensitive: Vec::new(),
@@ -500,6 +503,7 @@ impl Record {
             out.put("before_moves", serde_json::json!(trail));
         }
         out.put_some("commit", self.extras.commit.as_ref());
+        out.put_some("files_hash", self.extras.files.as_ref());
         if let Some(module) = &self.extras.destroy_commands {
             out.put("destroy_commands", module.as_str());
         }
@@ -601,6 +605,7 @@ impl RecordExtras {
             trail: fields.optional("before_moves")?,
             destroy_commands: fields.optional("destroy_commands")?,
             commit: fields.optional("commit")?,
+            files: fields.optional("files_hash")?,
             ignored_keys: fields.optional("ignored_keys")?.unwrap_or_default(),
             identity: fields.optional("identity")?,
             identity_schema_version: fields.optional("identity_schema_version")?,

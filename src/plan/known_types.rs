@@ -2,7 +2,7 @@
 //!
 //! Equal arguments do not mean equal answers: two random passwords must differ, and `archive_file`
 //! reads the disk. The protocol does not tell such types apart, so every type that is not listed
-//! here is read for each node, in every plan. Add a row only after reading the source of its type.
+//! here is read for each node, in every plan. Add a data source only after reading its source.
 
 use pravo_model::Mode;
 use pravo_model::terraform::public_name;
@@ -38,6 +38,53 @@ const DATA_SOURCES: [(&str, &str, Answer); 6] = [
     // It sorts its arguments into JSON, and never uses the plugin's client.
     ("hashicorp/google", "google_iam_policy", Answer::OfArguments),
 ];
+
+/// The types whose objects change although nobody touches the cloud.
+const SELF_CHANGING: [&str; 20] = [
+    // They read or write the disk of this machine.
+    "archive_file",
+    "local_file",
+    "local_sensitive_file",
+    "template_dir",
+    // They expire, or become due for renewal.
+    "cloudflare_origin_ca_certificate",
+    "gitlab_group_access_token",
+    "gitlab_personal_access_token",
+    "gitlab_project_access_token",
+    "aws_acm_certificate",
+    "time_rotating",
+    "tls_locally_signed_cert",
+    "tls_self_signed_cert",
+    "vault_approle_auth_backend_login",
+    "vault_approle_auth_backend_role_secret_id",
+    "vault_aws_auth_backend_login",
+    "vault_pki_secret_backend_cert",
+    "vault_pki_secret_backend_sign",
+    "vault_token",
+    "tailscale_tailnet_key",
+    "acme_certificate",
+];
+
+/// The resources that upload a file, and whose refresh asks only the cloud.
+const UPLOADS: [(&str, &str); 6] = [
+    ("hashicorp/aws", "aws_lambda_function"),
+    ("hashicorp/aws", "aws_lambda_layer_version"),
+    ("hashicorp/aws", "aws_s3_bucket_object"),
+    ("hashicorp/aws", "aws_s3_object"),
+    ("hashicorp/azurerm", "azurerm_storage_blob"),
+    ("hashicorp/google", "google_storage_bucket_object"),
+];
+
+/// Returns true for a type that depends on this machine's disk or on the clock. A needless refresh
+/// does no harm, so the type counts in a fork or a private copy of its provider too.
+pub fn changes_by_itself(type_name: &str) -> bool {
+    SELF_CHANGING.contains(&type_name)
+}
+
+/// Returns true if a refresh of this type is known not to read the files that it names.
+pub fn refresh_ignores_files(source: &str, type_name: &str) -> bool {
+    public_name(source).is_some_and(|provider| UPLOADS.contains(&(provider, type_name)))
+}
 
 /// Returns what the answer of a type depends on, if it is a data source of the table.
 pub fn answer(mode: Mode, source: &str, type_name: &str) -> Option<Answer> {

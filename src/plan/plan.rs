@@ -140,6 +140,9 @@ pub struct PlannedState {
     pub tainted: bool,
     /// The hash of the configuration, when that is wholly known.
     pub config_hash: Option<Box<str>>,
+    /// The digest of the files that the configuration names, as the provider saw them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<pravo_model::Name>,
 }
 
 /// The planned object of a node that decided which other nodes exist.

@@ -105,6 +105,12 @@ fn configuration_cause(record: &Record, now: &Present<'_>) -> Option<Reason> {
     (hash != recorded).then(|| Reason::SpecificationChanged(recorded.into(), hash.into()))
 }
 
+/// Returns true if the only cause is that a record comes from Terraform's file. That has no hash,
+/// so only the provider can tell if the configuration has changed.
+pub fn only_lacks_hash(record: &Record, causes: &[Reason]) -> bool {
+    record.is_taken_over() && matches!(causes, [Reason::Imported(_)])
+}
+
 /// Compares the type, the provider and the schema with those that wrote the record.
 fn provider_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
     let type_name = record.origin.type_name.as_str();
@@ -257,7 +263,9 @@ pub fn has_other_provider_config(record: &Record, now: &ProviderConfig) -> bool 
     if recorded.digest.is_none() && (record.is_from_tfstate() || now.is_hidden()) {
         return false;
     }
-    recorded.digest != now.digest || recorded.has_other_origins(now)
+    recorded.digest != now.digest
+        || recorded.has_other_origins(now)
+        || recorded.plain_parts != now.plain_parts
 }
 
 /// Returns the reason why a plan refreshes a record, or `None` if it does not.

@@ -91,6 +91,10 @@ pub enum Reason {
     LockLeft(Box<[String; 3]>),
     /// The configuration of the provider instance has changed.
     ProviderConfigChanged,
+    /// The files that the configuration names are not known to be as the provider last saw them.
+    FilesChanged,
+    /// The provider plans no change for the values of Terraform's file, so they were not refreshed.
+    MatchesTfstate,
     /// The record is read, because it is converted to another type or provider.
     ReadForConversion,
     /// The record has no time of a refresh.
@@ -305,6 +309,12 @@ impl Reason {
             ),
             Self::ProviderConfigChanged => {
                 f.write_str("the non-sensitive configuration of its provider changed")
+            }
+            Self::FilesChanged => {
+                f.write_str("a file that its configuration names may have changed")
+            }
+            Self::MatchesTfstate => {
+                f.write_str("not refreshed: its configuration matches Terraform's state")
             }
             Self::ReadForConversion => f.write_str("refreshed because it is converted"),
             Self::OutcomeUnknown => f.write_str(OUTCOME_UNKNOWN),

@@ -25,6 +25,12 @@ pub struct Conventions {
     pub starts_unused_providers: bool,
     /// True if a `time_rotating` without a refresh age of its own gets a warning.
     pub warns_of_rotation: bool,
+    /// True if a plan refreshes what depends on the clock, on the disk, or on an edited file.
+    pub sees_local_changes: bool,
+    /// True if the name of a login's session is no part of a provider's digest.
+    pub ignores_session_labels: bool,
+    /// True if a minimal refresh that reads most resources says why.
+    pub explains_wide_refresh: bool,
     /// True if the refresh age of the root holds for data sources too. One that reads a file of the
     /// checkout would then hide an edit.
     pub age_covers_data_sources: bool,
@@ -77,6 +83,9 @@ impl Conventions {
         test: None,
         starts_unused_providers: true,
         warns_of_rotation: true,
+        sees_local_changes: false,
+        ignores_session_labels: false,
+        explains_wide_refresh: false,
         age_covers_data_sources: true,
         replaces_groups: true,
         hides_unused_answers: false,
@@ -103,6 +112,9 @@ impl Conventions {
         test: None,
         starts_unused_providers: false,
         warns_of_rotation: false,
+        sees_local_changes: true,
+        ignores_session_labels: true,
+        explains_wide_refresh: true,
         age_covers_data_sources: false,
         replaces_groups: false,
         hides_unused_answers: true,

@@ -120,6 +120,11 @@ pub trait Language: Send {
         SecretOrigins::default()
     }
 
+    /// Returns a digest of the text and the plain values that are combined with those secrets.
+    fn plain_parts_of_secrets(&mut self, _key: &str, _secrets: &[AttributePath]) -> Option<String> {
+        None
+    }
+
     /// Fills in the secrets from outside of the root, and returns them for masking.
     ///
     /// # Errors

@@ -57,6 +57,8 @@ pub struct NodeExtras {
     pub inherits_create_first: bool,
     /// Says how references to it are resolved, if that differs from the convention of the root.
     pub dependents_see: Option<NodeView>,
+    /// True if [`crate::Conventions::sees_local_changes`] holds for it, whatever the root says.
+    pub sees_local_changes: bool,
 }
 
 impl Usual for NodeExtras {
@@ -73,6 +75,7 @@ impl Usual for NodeExtras {
         action_triggers: Vec::new(),
         inherits_create_first: false,
         dependents_see: None,
+        sees_local_changes: false,
     };
 }
 

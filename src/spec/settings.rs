@@ -52,6 +52,8 @@ impl Age {
 pub struct Settings {
     /// `$settings.refresh`, which defaults to `always`.
     pub refresh: Age,
+    /// The refresh ages that a Terraform folder gives to types and addresses.
+    pub refresh_ages: Vec<(String, Age)>,
     /// True if the plans of a Terraform folder refresh only what an edit reaches. A refresh age
     /// implies that.
     pub minimal_refresh: Option<bool>,
@@ -75,6 +77,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             refresh: Age::Always,
+            refresh_ages: Vec::new(),
             minimal_refresh: None,
             is_in_cue: false,
             is_state_named: false,

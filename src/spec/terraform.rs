@@ -7,6 +7,7 @@ mod backend;
 mod declare;
 pub(crate) mod flow;
 mod opinion;
+mod refresh_ages;
 mod settings;
 mod watched;
 
@@ -293,6 +294,11 @@ impl Language for Folder {
 
     fn provider_secrets(&mut self, key: &str) -> Vec<AttributePath> {
         self.sensitive_provider_inputs(key).paths
+    }
+
+    fn plain_parts_of_secrets(&mut self, key: &str, secrets: &[AttributePath]) -> Option<String> {
+        self.evaluation
+            .plain_parts_of_secrets(self.provider(key).ok()?, secrets)
     }
 
     fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {

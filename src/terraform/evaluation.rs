@@ -21,6 +21,7 @@ mod items;
 mod judge;
 mod lifecycle;
 mod outline;
+mod plain_parts;
 mod provider_functions;
 mod remote_reads;
 mod remote_state;

@@ -89,6 +89,14 @@ pub(crate) fn evaluate(expression: &Expression, scope: &dyn Scope) -> Result<Val
     Evaluator::new(Some(scope)).evaluate(expression)
 }
 
+/// Evaluates a part of an expression by itself. It fails if it reads the variable of a loop around
+/// it.
+pub(crate) fn evaluate_part(whole: &Expression, part: &Expr, scope: &dyn Scope) -> Result<Value> {
+    let mut evaluator = Evaluator::new(Some(scope));
+    evaluator.source = Some(&whole.source);
+    evaluator.value(part)
+}
+
 /// Evaluates an expression that may have neither references nor functions.
 pub(crate) fn constant(expression: &Expression) -> Result<Value> {
     Evaluator::new(None).evaluate(expression)

@@ -15,6 +15,7 @@ mod order;
 mod partial;
 mod parts;
 mod processes;
+mod quick;
 mod random;
 mod reads;
 mod saved;

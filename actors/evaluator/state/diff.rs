@@ -4,7 +4,8 @@ use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, PublishedValue,
 use crate::graph::ResourceGraph;
 use crate::graph::ephemerals::Reader;
 use crate::graph::is_foreign;
-use pravo_model::{Address, Data, Groups, Mode, ProviderConfig, Record, hash};
+use crate::named_files;
+use pravo_model::{Address, Data, Groups, Mode, Name, ProviderConfig, Record, hash};
 use pravo_plan::normal::without_write_only;
 use pravo_plan::reach::{self, Look, Present, ReadCause};
 use pravo_plan::{Reason, Refresh, known_types, propose};
@@ -103,8 +104,26 @@ impl EvalState {
         // A provider whose configuration is not final can plan, but it can't read.
         let summary = provider.is_usable().then_some(&provider.summary);
         let record = record.filter(|_| summary.is_some());
-        let read = record.and_then(|record| self.resource_read(index, record, &causes, summary));
-        let must_plan = record.is_some_and(|record| self.must_plan(record, summary));
+        let mut read =
+            record.and_then(|record| self.resource_read(index, record, &causes, summary));
+        let mut must_plan = record.is_some_and(|record| self.must_plan(record, summary));
+
+        let mut files = self.files_of(index, &config);
+        let plans_first = read == Some(ReadCause::Older)
+            && self.may_plan_before_refresh(index, &causes, files.is_some());
+        if read.is_none()
+            && self.has_other_files(index, files.as_ref())
+            && !self.input.read.contains(address)
+        {
+            if record.is_some() && self.input.refresh != Refresh::Nothing {
+                read = Some(ReadCause::Forced(Reason::FilesChanged));
+            } else {
+                // The provider may notice the files only in a refresh, which a later plan has to make.
+                files = named_files::unknown();
+                must_plan = record.is_some();
+            }
+        }
+
         let decision = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
         Ok(decision.unwrap_or_else(|| {
             NodeDecision::Reach(Box::new(Task {
@@ -112,6 +131,8 @@ impl EvalState {
                 hash,
                 causes,
                 read,
+                plans_first,
+                files,
                 import,
                 shares_answer: false,
                 is_by_hand: false,
@@ -119,6 +140,37 @@ impl EvalState {
                 provider,
             }))
         }))
+    }
+
+    /// Returns true if a quick plan may do without the refresh of a record from Terraform's file.
+    /// An apply may not, because it records which provider configuration the object belongs to.
+    fn may_plan_before_refresh(&self, index: usize, causes: &[Reason], names_files: bool) -> bool {
+        let node = &self.graph.nodes[index];
+        let of = &node.decl.resource_type;
+
+        self.input.refresh == Refresh::Age
+            && !self.input.apply_follows
+            && !self.input.full
+            && !node.own_age
+            && self
+                .record(index)
+                .is_some_and(|it| reach::only_lacks_hash(it, causes))
+            && (!names_files || known_types::refresh_ignores_files(&of.source, &of.type_name))
+    }
+
+    /// Returns the digest of the files that a configuration names, if its record keeps one.
+    fn files_of(&self, index: usize, config: &Data) -> Option<Name> {
+        if !self.graph.nodes[index].tracks_files {
+            return None;
+        }
+        self.files.as_ref()?.digest(config)
+    }
+
+    fn has_other_files(&self, index: usize, now: Option<&Name>) -> bool {
+        let differs = |it: &Record| !named_files::are_unchanged(it.extras.files.as_ref(), now);
+        self.graph.nodes[index].tracks_files
+            && self.files.is_some()
+            && self.record(index).is_some_and(differs)
     }
 
     /// Returns the hash of a configuration, if all that goes into it is known.
@@ -267,13 +319,19 @@ impl EvalState {
                 answer: Arc::clone(answer),
             };
         }
-        let read = self.data_read(index, Some(&provider.summary));
+        let files = self.files_of(index, &config);
+        let mut read = self.data_read(index, Some(&provider.summary));
+        if self.has_other_files(index, files.as_ref()) {
+            read.get_or_insert(ReadCause::Forced(Reason::FilesChanged));
+        }
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
             NodeDecision::Reach(Box::new(Task {
                 config,
                 hash: Some(hash),
                 causes,
                 read: Some(read.unwrap_or(ReadCause::Older)),
+                plans_first: false,
+                files,
                 import: None,
                 shares_answer: self.may_share_answer(index),
                 is_by_hand: false,

@@ -3,6 +3,7 @@
 use super::EvalState;
 use crate::graph::Instance;
 use crate::graph::ephemerals::Reader;
+use pravo_model::schema::Members;
 use pravo_model::{
     Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
 };
@@ -162,6 +163,9 @@ impl EvalState {
             return Ok(None);
         }
 
+        if self.graph.conventions.ignores_session_labels {
+            clear_session_labels(block.members(), &mut rest);
+        }
         let digest = hash::provider_config(&rest, block)
             .map_err(|problem| {
                 SpecErrors::one(format!(
@@ -174,12 +178,34 @@ impl EvalState {
             return Ok(Some(ProviderConfig::EMPTY));
         }
 
+        let plain_parts = self.spec.language()?.plain_parts_of_secrets(key, &secrets);
         secrets.extend(sensitive(block, &rest));
         let origins = self.spec.language()?.secret_origins(key, &secrets);
         Ok(Some(ProviderConfig {
             digest,
             secrets: Some(Arc::new(origins)),
+            plain_parts,
         }))
+    }
+}
+
+/// Removes the names of sessions from an object, or from each object of a list.
+fn clear_session_labels(members: Members<'_>, value: &mut Data) {
+    match value {
+        Data::List(items) => {
+            for item in items {
+                clear_session_labels(members, item);
+            }
+        }
+        Data::Map(entries) => {
+            entries.retain(|name, _| !ProviderConfig::SESSION_LABELS.contains(&name));
+            for (name, _, inner) in members.nested() {
+                if let Some(nested) = entries.get_mut(name) {
+                    clear_session_labels(inner, nested);
+                }
+            }
+        }
+        _ => {}
     }
 }
 

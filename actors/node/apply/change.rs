@@ -84,6 +84,11 @@ impl Run<'_> {
         self.enforce_policies(&proposal.planned).await?;
         self.confirm_lock().await?;
 
+        // An update was planned from a refresh with the plan's files, so their digest stays.
+        if approved == Action::Create || self.work.subject.planned_state.config_hash.is_none() {
+            self.hash_files(node, &config);
+        }
+
         let inputs = Inputs {
             config: &config,
             hash: &hash,
@@ -301,6 +306,7 @@ impl Run<'_> {
         result.configured = stored.configured;
         let object = (!stored.lines.is_empty()).then(|| result.object.clone());
 
+        self.check_files(node, config);
         self.record_result(node, result, prior, inputs).await?;
         drop(permit);
 

@@ -55,6 +55,20 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// Hashes the files that a provider is about to be given.
+    pub(super) fn hash_files(&mut self, node: &Declared, config: &Data) {
+        if node.tracks_files {
+            self.files = self.context.files.digest(config);
+        }
+    }
+
+    /// Gives up that digest if the files have changed during the call.
+    pub(super) fn check_files(&mut self, node: &Declared, config: &Data) {
+        if node.tracks_files {
+            self.files = self.context.files.after_call(config, self.files.as_ref());
+        }
+    }
+
     pub(super) async fn evaluate_triggers(&self, node: &Declared) -> Result<Triggers, Stopped> {
         self.provide_own_ephemerals().await?;
         self.evaluate(EvaluateTriggers(node.decl.address.clone()))

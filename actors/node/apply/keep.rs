@@ -20,6 +20,7 @@ use crate::transaction::{Append, Write};
 use pravo_model::{
     Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, Touched,
 };
+use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::has_other_provider_config;
 use pravo_plan::{Age, ReadKind, Reason};
 use pravo_store::{Version, Versioned};
@@ -150,14 +151,25 @@ impl Run<'_> {
             None => self.evaluate_config(node).await?.1,
         };
 
-        let old = self.recorded();
         let object = Object {
             data: Data::clone(&planned_state.planned),
             private: planned_state.planned_private.to_vec(),
-            identity: old.and_then(identity_of),
+            identity: self.recorded().and_then(identity_of),
         };
 
         let mut record = self.record_of_unchanged(node, &object, &provider, &hash)?;
+        if self
+            .work
+            .subject
+            .change
+            .reasons
+            .contains(&Reason::MatchesTfstate)
+            && record.refreshed_at.is_none()
+        {
+            Box::pin(self.refresh_taken_over(node, &provider, &object, &mut record)).await?;
+        }
+
+        let old = self.recorded();
         if node.decl.mode == Mode::Data {
             record.refreshed_at = Some(self.context.clock.now());
         } else if let Some(old) = old.filter(|old| !old.is_from_tfstate()) {
@@ -185,6 +197,43 @@ impl Run<'_> {
         self.publish(&object.data).await
     }
 
+    /// Makes the refresh that a saved plan has left out, before a record from Terraform's file is
+    /// tied to a provider configuration. An object that differs gets no time of a refresh, so the
+    /// next plan reads it.
+    async fn refresh_taken_over(
+        &mut self,
+        node: &Declared,
+        provider: &ProviderNow,
+        object: &Object,
+        record: &mut Record,
+    ) -> Result<(), Stopped> {
+        let plugin = self
+            .plugin(provider, &node.decl.resource_type.source)
+            .await?;
+        let client = self.client_for(node, &plugin);
+        let id = shown_id(&node.typed, &object.data);
+
+        let call = client.refresh(object);
+        let progress = &self.context.progress;
+        let read = progress
+            .observed(self.address, Operation::Refresh, id.clone(), call, |_| id)
+            .await;
+        let (found, warnings) = read.map_err(|problem| self.provider_failed(problem))?;
+        self.annotate(warnings);
+
+        if found.data.is_null() {
+            return Err(self.fail(format!(
+                "its object is not found, and the plan has not refreshed it; check the region and \
+                 the account of its provider, and run {}",
+                self.context.graph.command("plan -refresh=all")
+            )));
+        }
+        if !ReadResult::classify(record, &object.data, &found.data).is_drift() {
+            record.refreshed_at = Some(self.context.clock.now());
+        }
+        Ok(())
+    }
+
     /// Records the result of a data source, reading it now if the plan deferred that.
     pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
@@ -210,6 +259,7 @@ impl Run<'_> {
             old.attributes == record.attributes
                 && old.config_hash == record.config_hash
                 && old.dependencies == record.dependencies
+                && old.extras.files == record.extras.files
                 && !has_other_provider_config(old, &provider.summary)
         });
         if is_same && !matches!(*node.age, Age::Every(..)) {
@@ -237,6 +287,7 @@ impl Run<'_> {
             .await?;
         let client = self.client_for(node, &plugin);
 
+        self.hash_files(node, &config);
         let call = client.look_up(&config);
         let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&node.typed, answer);
         let answered = self
@@ -247,6 +298,7 @@ impl Run<'_> {
 
         let (answer, warnings) = answered.map_err(|problem| self.provider_failed(problem))?;
         self.annotate(warnings);
+        self.check_files(node, &config);
         Ok((answer, hash))
     }
 
@@ -278,6 +330,7 @@ impl Run<'_> {
             now: self.context.clock.now(),
             sensitive: &self.work.subject.change.extras.sensitive,
             triggers: &self.triggers,
+            files: self.files.as_ref(),
             protects: self.work.subject.change.gains_protection(),
         }
     }

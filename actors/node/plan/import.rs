@@ -56,6 +56,7 @@ pub(super) async fn import(
         now: work.now,
         sensitive: &[],
         triggers: &Triggers::default(),
+        files: None,
         protects: false,
     };
     let node = &context.graph.nodes[index];

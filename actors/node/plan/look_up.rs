@@ -10,8 +10,10 @@ use crate::provider::Question;
 use crate::transaction::ClearLock;
 use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
 use pravo_plan::drift::ReadResult;
+use pravo_plan::normal::canonical;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, Age, PlannedState, ReadKind, Reason};
+use pravo_provider::object::normalise;
 use std::sync::Arc;
 
 pub(super) async fn look_up(
@@ -40,10 +42,14 @@ pub(super) async fn look_up(
         .await?;
     context.progress.warn(&work.address, warnings);
     clear_stale_lock(work, task).await?;
+
+    // Terraform's file may have null for an absent block, where an answer has an empty one.
+    let block = &work.typed.schema.block;
     let recorded = match work.record.as_ref().filter(|_| foreign.is_none()) {
         Some(record) => Some(
             work.typed
                 .object(record)
+                .map(|object| canonical(block, normalise(block, object)))
                 .map_err(|error| Problem::refused(format!("its record: {error}")))?,
         ),
         None => None,
@@ -56,7 +62,7 @@ pub(super) async fn look_up(
     });
     let mut reasons = task.causes.clone();
     if same && task.causes.is_empty() {
-        note_read(work, task, refreshed);
+        note_read(context, work, task, refreshed);
         let read = match &task.read {
             Some(ReadCause::Forced(reason)) => reason.clone(),
             _ => Reason::Refreshed(false),
@@ -79,9 +85,9 @@ pub(super) async fn look_up(
         (Some(_), true) => None,
     };
     reasons.sort();
-    Ok(Planned::Entry(Box::new(answered(
-        work, task, recorded, answer, reasons, read,
-    ))))
+    let mut entry = answered(work, task, recorded, answer, reasons, read);
+    entry.planned_state.files = work.files_seen(context, task);
+    Ok(Planned::Entry(Box::new(entry)))
 }
 
 /// Asks the provider, unless it has had the same question in this plan and would answer the same.
@@ -118,13 +124,16 @@ async fn clear_stale_lock(work: &PlanWork, task: &Task) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Updates the record of an unchanged data source, if its age counts or its provider has changed.
-fn note_read(work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
+/// Updates the record of an unchanged data source, if that can spare a later plan the read.
+fn note_read(context: &NodeContext, work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
     if let Some(stored) = &work.record
-        && (matches!(*work.age, Age::Every(..)) || work.has_other_provider_config())
+        && (matches!(*work.age, Age::Every(..))
+            || work.has_other_provider_config()
+            || work.has_other_files())
     {
         let mut next = stored.value.clone();
         next.extras.provider_config = task.provider.summary.clone();
+        next.extras.files = work.files_seen(context, task);
         next.refreshed_at = Some(work.now);
         next.updated_at = Some(work.now);
         next.txn = Some(work.txn.clone());

@@ -8,6 +8,7 @@ use pravo_model::{Action as Done, Data, Operation, Record, Spelling};
 use pravo_plan::Action;
 use pravo_plan::drift::{ReadBack, ReadResult, is_put_back, note_attributes, read_back};
 use pravo_plan::ignored::differs_only_there;
+use pravo_plan::reach::ReadCause;
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]
@@ -176,6 +177,15 @@ impl Prior {
         })?;
         if found == ReadResult::Differs {
             note_attributes(&mut next, recorded, &object.data);
+        }
+        if let Aim::Declared(task) = &work.aim
+            && work.has_other_files()
+            && task.causes.is_empty()
+            && proposal.is_some_and(|it| it.action == Action::NoOp)
+            && (context.apply_follows || task.read != Some(ReadCause::Older))
+        {
+            // The object fits these files too, so the next plan need not ask again.
+            next.extras.files = work.files_seen(context, task);
         }
         context.evaluator.note_read_secrets(&mut next, stored).await;
         let done = if found.is_drift() {

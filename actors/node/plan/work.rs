@@ -2,6 +2,7 @@
 
 use crate::evaluator::state::{ProviderNow, Task};
 use crate::graph::Typed;
+use crate::named_files::are_unchanged;
 use crate::node::context::NodeContext;
 use crate::provider::ProviderRef;
 use crate::run::RunError;
@@ -9,7 +10,7 @@ use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_model::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
 use pravo_plan::drift::ReadResult;
-use pravo_plan::reach::{ReadCause, has_other_provider_config};
+use pravo_plan::reach::{ReadCause, has_other_provider_config, only_lacks_hash};
 use pravo_plan::{Action, Age, ChangeExtras, PlannedState, ReadKind, Reason};
 use pravo_spec::NodeDecl;
 use pravo_store::Versioned;
@@ -41,6 +42,27 @@ impl PlanWork {
         let provider = self.aim.provider();
         let differs = |record: &Record| has_other_provider_config(record, &provider.summary);
         provider.is_known() && self.record.as_ref().is_some_and(|kept| differs(kept))
+    }
+
+    /// Returns true if the node is planned only because its record comes from Terraform's file.
+    pub(super) fn only_lacks_hash(&self) -> bool {
+        matches!((&self.aim, &self.record), (Aim::Declared(task), Some(record)) if only_lacks_hash(record, &task.causes))
+    }
+
+    /// Returns true if the files that the configuration names may differ from the recorded ones.
+    pub(super) fn has_other_files(&self) -> bool {
+        let (Aim::Declared(task), Some(record)) = (&self.aim, &self.record) else {
+            return false;
+        };
+        !are_unchanged(record.extras.files.as_ref(), task.files.as_ref())
+    }
+
+    /// Returns the digest of the files that the provider has just seen, if the record keeps one.
+    pub(super) fn files_seen(&self, context: &NodeContext, task: &Task) -> Option<Name> {
+        if !context.graph.nodes[self.index?].tracks_files {
+            return None;
+        }
+        context.files.after_call(&task.config, task.files.as_ref())
     }
 
     /// Returns true if the provider takes a secret from elsewhere than the record says. Only an

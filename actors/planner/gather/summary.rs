@@ -131,7 +131,12 @@ pub(super) fn scoped_reads(
             .is_some_and(|it| it.is_pending())
     };
     let changed = findings.entries.indexes().filter(is_change);
-    let read = BTreeSet::from_iter(changed.flat_map(|index| graph.inputs(index).chain([index])));
+    let mut read =
+        BTreeSet::from_iter(changed.flat_map(|index| graph.inputs(index).chain([index])));
+    let is_due = |index: &usize| {
+        graph.nodes[*index].own_age && findings.is_read(graph.graph.address(*index))
+    };
+    read.extend((0..graph.nodes.len()).filter(is_due));
 
     let declared = read
         .into_iter()

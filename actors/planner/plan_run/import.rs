@@ -119,6 +119,8 @@ impl PlanRun<'_> {
             causes: vec![Reason::New],
             read: None,
             import: Some(ImportKey::Id(asked.id.clone())),
+            plans_first: false,
+            files: None,
             shares_answer: false,
             is_by_hand: true,
             write: asked.write,

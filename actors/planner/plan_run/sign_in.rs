@@ -61,6 +61,8 @@ impl PlanRun<'_> {
             causes: Vec::new(),
             read: Some(ReadCause::Older),
             import: None,
+            plans_first: false,
+            files: None,
             shares_answer: false,
             is_by_hand: false,
             write: false,

@@ -51,6 +51,7 @@ impl RootKind for Cue {
         let settings = root.settings();
         let of_folders = [
             ("dialect", settings.dialect.is_some()),
+            ("refresh_ages", !settings.refresh_ages.is_empty()),
             ("minimal_refresh", settings.minimal_refresh == Some(false)),
         ];
         if let Some((name, _)) = of_folders.iter().find(|(_, is_set)| *is_set) {

@@ -157,6 +157,36 @@ impl Whole {
         }
     }
 
+    /// Keeps each of the `stored` records that Terraform has left as it was, so that its hash still
+    /// spares it a plan. [`Whole::link`] has to come first.
+    pub(crate) fn keep_unchanged(
+        &mut self,
+        stored: &pravo_store::Records,
+        declared: &HashMap<Address, Vec<Address>>,
+    ) {
+        for (address, record) in &mut self.records {
+            let Some(old) = stored.get(address) else {
+                continue;
+            };
+
+            // Only the file knows the edges to what has been removed from the text since.
+            let is_declared = |it: &Address| it.is_group() || declared.contains_key(it);
+            let has_same_edges = declared
+                .get(address)
+                .is_some_and(|it| **it == *old.dependencies)
+                && record.dependencies.iter().all(is_declared);
+            if !has_same_edges || !is_settled(old) || !has_same_object(old, record) {
+                continue;
+            }
+
+            let new = std::mem::replace(record, old.value.clone());
+            let marks = old.extras.sensitive.iter().chain(&new.extras.sensitive);
+            record.extras.sensitive = BTreeSet::from_iter(marks.cloned()).into_iter().collect();
+            record.extras.private = new.extras.private.clone();
+            record.extras.trail = None;
+        }
+    }
+
     /// Returns the parts that go into a state.
     pub(crate) fn contents(&self) -> TakenOver<'_> {
         TakenOver {
@@ -257,4 +287,27 @@ impl Whole {
                 .collect();
         }
     }
+}
+
+/// Returns true if a record notes no work that Terraform may have done since. A trigger is such a
+/// note, because a replacement can have the same attributes.
+fn is_settled(record: &Record) -> bool {
+    let extras = &record.extras;
+    !record.config_hash.is_empty()
+        && !record.is_from_tfstate()
+        && !record.is_marked()
+        && extras.triggers.is_empty()
+        && extras.moved_from.is_empty()
+        && extras.departure.is_none()
+}
+
+fn has_same_object(old: &Record, new: &Record) -> bool {
+    let is_whole = |it: &Record| !it.tainted && it.extras.deposed.is_empty();
+    is_whole(old)
+        && is_whole(new)
+        && old.origin.type_name == new.origin.type_name
+        && old.origin.provider == new.origin.provider
+        && old.origin.provider_key == new.origin.provider_key
+        && old.schema_version == new.schema_version
+        && old.attributes.value() == new.attributes.value()
 }

@@ -37,6 +37,7 @@ struct Entry<'a> {
     also_uses: Vec<&'a str>,
     config_hash: &'a str,
     commit: Option<&'a str>,
+    files: Option<&'a str>,
     identity: Option<(&'a str, i64)>,
     /// The whole record as JSON, if it has any other field.
     text: Option<String>,
@@ -101,6 +102,7 @@ impl<'a> Entry<'a> {
                 .collect(),
             config_hash: &record.config_hash,
             commit: record.extras.commit.as_deref(),
+            files: record.extras.files.as_deref(),
             identity: identity.zip(record.extras.identity_schema_version),
             text: None,
         }
@@ -132,6 +134,7 @@ impl<'a> Entry<'a> {
             private: Opaque::new(self.private.to_vec()),
             provider_config,
             commit: self.commit.map(Into::into),
+            files: self.files.map(Into::into),
             identity: self.identity.map(|(text, _)| Attributes::restored(text)),
             identity_schema_version: self.identity.map(|(_, version)| version),
             also_uses: self

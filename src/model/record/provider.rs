@@ -18,6 +18,9 @@ pub struct ProviderConfig {
     /// The origins of the secrets that the digest leaves out. It is `None` for an empty
     /// configuration, and in the records of earlier releases.
     pub secrets: Option<Arc<SecretOrigins>>,
+    /// The digest of the text and the plain values that are combined with those secrets. It shows
+    /// an edit, but is not used to tell instances apart.
+    pub plain_parts: Option<String>,
 }
 
 /// Says where the secrets of a provider's configuration come from.
@@ -36,6 +39,7 @@ struct StoredOrigins {
     instance: String,
     origins: BTreeMap<String, Vec<String>>,
     computed: bool,
+    plain_parts: Option<String>,
 }
 
 impl ProviderConfig {
@@ -43,7 +47,11 @@ impl ProviderConfig {
     pub const EMPTY: Self = Self {
         digest: None,
         secrets: None,
+        plain_parts: None,
     };
+
+    /// The arguments that only label a job's login, at any depth of a configuration.
+    pub const SESSION_LABELS: [&str; 2] = ["session_name", "role_session_name"];
 
     /// Returns true if the instance sets nothing but secrets.
     pub fn is_hidden(&self) -> bool {
@@ -65,11 +73,14 @@ impl ProviderConfig {
         out.put_if("provider_config_hidden", self.is_hidden());
 
         if let Some(secrets) = &self.secrets {
-            let stored = json!({
+            let mut stored = json!({
                 "computed": secrets.is_computed,
                 "instance": instance,
                 "origins": secrets.origins,
             });
+            if let Some(digest) = &self.plain_parts {
+                stored["plain_parts"] = digest.as_str().into();
+            }
             out.put("provider_secrets", stored);
         }
     }
@@ -82,6 +93,7 @@ impl ProviderConfig {
         // An earlier release keeps this field as it is when it gives the record another instance.
         let stored: Option<StoredOrigins> = fields.optional("provider_secrets")?;
         let stored = stored.filter(|stored| stored.instance == instance);
+        let plain_parts = stored.as_ref().and_then(|it| it.plain_parts.clone());
         let secrets = stored.map(|stored| SecretOrigins {
             origins: stored.origins,
             is_computed: stored.computed,
@@ -90,6 +102,7 @@ impl ProviderConfig {
         Ok(Self {
             digest: digest.or_else(|| is_hidden.then(|| HIDDEN_CONFIG.to_owned())),
             secrets: secrets.map(Arc::new),
+            plain_parts,
         })
     }
 }

@@ -34,6 +34,7 @@ fn read(record: &Record, object: Data) -> Record {
         provider_config: &pravo_model::ProviderConfig {
             digest: Some("d".into()),
             secrets: None,
+            plain_parts: None,
         },
         identity: None,
         now: Time::from_unix_ms(5000).unwrap(),

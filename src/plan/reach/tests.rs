@@ -203,6 +203,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         let config = now.map(|digest| pravo_model::ProviderConfig {
             digest: digest.map(str::to_owned),
             secrets: None,
+            plain_parts: None,
         });
         let look = Look {
             provider_config: config.as_ref(),

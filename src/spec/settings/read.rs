@@ -6,9 +6,10 @@ use crate::SpecErrors;
 use pravo_model::meta::Dialect;
 
 /// The settings of a Terraform folder.
-pub(crate) const OF_FOLDERS: [&str; 5] = [
+pub(crate) const OF_FOLDERS: [&str; 6] = [
     "minimal_refresh",
     "refresh",
+    "refresh_ages",
     "state",
     "publish_tfstate",
     "dialect",
@@ -39,6 +40,10 @@ pub(crate) fn check(top: &Field) -> Result<(), SpecErrors> {
             }
             "state" => state::mistakes(field),
             "refresh" if !field.may_be_text(|it| Age::parse(it).is_some()) => want(AGES),
+            "refresh_ages" if !field.may_be_group() => {
+                want(&field.example("\"data.aws_iam_user\"", "\"1d\""))
+            }
+            "refresh_ages" => wrong_ages(field),
             "dialect" if !field.may_be_text(|it| Dialect::named(it).is_some()) => {
                 want(r#""terraform" or "opentofu""#)
             }
@@ -51,6 +56,21 @@ pub(crate) fn check(top: &Field) -> Result<(), SpecErrors> {
     wrong.into_result()
 }
 
+fn wrong_ages(ages: &Field) -> SpecErrors {
+    let mut wrong = SpecErrors::default();
+    for field in &ages.fields {
+        if !field.may_be_text(|it| Age::parse(it).is_some()) {
+            wrong.append(field.error(&format!("want {AGES}")));
+        }
+    }
+    wrong
+}
+
+fn read_ages(ages: &Field) -> Vec<(String, Age)> {
+    let entry = |it: &Field| Some((it.label.clone(), Age::parse(&ages.text(&it.label)?)?));
+    ages.fields.iter().filter_map(entry).collect()
+}
+
 /// Reads settings whose values are all concrete.
 pub(crate) fn read(top: &Field) -> Result<Settings, SpecErrors> {
     check(top)?;
@@ -61,6 +81,7 @@ pub(crate) fn read(top: &Field) -> Result<Settings, SpecErrors> {
             .flag("minimal_refresh")
             .or(age.is_some().then_some(true)),
         refresh: age.unwrap_or(Age::Always),
+        refresh_ages: top.get("refresh_ages").map(read_ages).unwrap_or_default(),
         is_in_cue: !top.syntax.has_blocks(),
         is_state_named: top.get("state").is_some(),
         dialect: top.text("dialect").and_then(|it| Dialect::named(&it)),

@@ -81,6 +81,7 @@ impl Folder {
             types: Some(types.collect()),
             ..std::mem::take(&mut self.declared)
         };
+        super::refresh_ages::assign(&mut self.declared);
         self.waiting_imports = outline.waiting_imports.clone();
         self.indexes = found
             .recorded()

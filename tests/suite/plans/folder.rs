@@ -17,11 +17,11 @@ pub(super) fn empty_folder() -> Estate {
 }
 
 /// Writes `main.tf`. A semicolon stands for the end of a line.
-fn write(estate: &Estate, text: &str) {
+pub(super) fn write(estate: &Estate, text: &str) {
     estate.world.write("main.tf", text.replace(';', "\n"));
 }
 
-fn applied(text: &str) -> Estate {
+pub(super) fn applied(text: &str) -> Estate {
     let estate = empty_folder();
     write(&estate, text);
     estate.apply();
@@ -30,7 +30,7 @@ fn applied(text: &str) -> Estate {
 }
 
 /// Leaves only a state file, as Terraform would have written it.
-fn hand_to_terraform(estate: &Estate) {
+pub(super) fn hand_to_terraform(estate: &Estate) {
     estate.ends(0, "state export-tfstate terraform.tfstate");
     std::fs::remove_dir_all(estate.world.dir.join("pravo.state")).unwrap();
 }

@@ -109,8 +109,18 @@ impl Installation for Installed {
             .one(source)
             .map_err(|error| crate::Error::from(error).to_string())?;
 
+        // With ages for its data sources, a provider may have nothing to do.
+        let has_ages = || {
+            let folder = super::Folder::of(&self.context);
+            folder.written_settings().is_some_and(|it| {
+                it.refresh_ages
+                    .iter()
+                    .any(|(_, age)| *age != pravo_spec::Age::Always)
+            })
+        };
         if requirement.has_data_sources
             && let Some(early) = self.context.early_plugins.upgrade()
+            && !has_ages()
         {
             early.start(source, &found.located, &installer.launch);
         }

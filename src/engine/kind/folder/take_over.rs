@@ -80,9 +80,10 @@ impl Folder<'_> {
             return Ok(stored);
         }
         if let Some(file) = &mut file {
-            file.link(&edges(declared));
+            let edges = edges(declared);
+            file.link(&edges);
             if link(&stored.state).is_some() {
-                self.carry_over(backend, file, &stored.state)?;
+                self.carry_over(backend, file, &stored.state, &edges)?;
             }
         }
 
@@ -232,9 +233,16 @@ impl Folder<'_> {
 
     /// Prepares a file for replacing the records of a state. Nothing proves that Terraform has
     /// dropped an object on purpose, so those are named.
-    fn carry_over(&self, backend: &Backend, file: &mut Whole, state: &State) -> Result<(), Error> {
+    fn carry_over(
+        &self,
+        backend: &Backend,
+        file: &mut Whole,
+        state: &State,
+        declared: &HashMap<Address, Vec<Address>>,
+    ) -> Result<(), Error> {
         let records = self.wait(state.records())?;
         file.keep_protections(&records);
+        file.keep_unchanged(&records, declared);
 
         let dropped = records.values().filter(|it| {
             it.mode == Mode::Managed

@@ -99,6 +99,10 @@ impl Language for Specification {
         Self::provider_secrets(self, key)
     }
 
+    fn plain_parts_of_secrets(&mut self, key: &str, secrets: &[AttributePath]) -> Option<String> {
+        self.calls.plain_parts(self.calls.provider(key)?, secrets)
+    }
+
     fn secret_origins(&mut self, key: &str, secrets: &[AttributePath]) -> SecretOrigins {
         Self::secret_origins(self, key, secrets)
     }

@@ -49,6 +49,7 @@ impl Calls {
 
         lift(&mut decl.address);
         decl.extras.dependents_see = Some(NodeView::Object);
+        decl.extras.sees_local_changes = true;
         if let Some(module) = &mut decl.extras.destroy_commands {
             let modules = &self.library.modules;
             let found = modules.iter().find(|(_, it)| Arc::ptr_eq(it, &call.module));
@@ -211,6 +212,16 @@ impl Calls {
             .provider_config(provider.index)
             .map_err(|error| call.error(error))?;
         Ok(self.secrets.note(address, config))
+    }
+
+    pub(crate) fn plain_parts(
+        &self,
+        provider: Member,
+        secrets: &[AttributePath],
+    ) -> Option<String> {
+        self.list[provider.call]
+            .evaluation
+            .plain_parts_of_secrets(provider.index, secrets)
     }
 
     pub(crate) fn secret_origins(

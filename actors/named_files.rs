@@ -1,0 +1,188 @@
+//! Hashes the files of the checkout that a configuration names.
+//!
+//! Some providers get only a path, such as that of a Helm chart, and read the files themselves. No
+//! schema says which strings are paths, so every string counts that leads to a file or a directory.
+//! A record keeps the digest, and a plan refreshes it when the digest differs. So a string that is
+//! wrongly taken for a path costs a refresh, and never changes a plan.
+
+use pravo_model::hash::hex;
+use pravo_model::{Data, Name};
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeSet, HashMap};
+use std::fs::{self, File, Metadata};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+/// The digest of files that can't be read, are too many, or changed while a provider used them.
+const UNKNOWN: &str = "unknown";
+
+const MAX_PATH_BYTES: usize = 1024;
+
+/// The most that is read below one path. Beyond that, a refresh is cheaper.
+const MAX_SIZE: Size = Size {
+    entries: 20_000,
+    bytes: 1 << 30,
+};
+
+/// Below a path with more than this, files are read once in a command, and not for each resource.
+const MAX_REREAD_SIZE: Size = Size {
+    entries: 200,
+    bytes: 1 << 20,
+};
+
+/// The entries of a directory that the tools themselves write.
+const SKIPPED: [&str; 6] = [
+    ".git",
+    ".pravo",
+    ".terraform",
+    ".terragrunt-cache",
+    "pravo.state",
+    "terraform.tfstate",
+];
+
+/// The files of one checkout.
+pub(crate) struct NamedFiles {
+    /// The directory that providers run in.
+    root: PathBuf,
+    /// An absolute path counts only below this directory.
+    top: PathBuf,
+    /// The digests of the large files and directories, by path and change time.
+    large: Mutex<HashMap<(PathBuf, [i64; 2]), Option<String>>>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Size {
+    entries: usize,
+    bytes: u64,
+}
+
+/// Returns true if files are known to be as they were when a digest was recorded.
+pub(crate) fn are_unchanged(recorded: Option<&Name>, now: Option<&Name>) -> bool {
+    recorded == now && now.is_none_or(|digest| *digest != UNKNOWN)
+}
+
+/// Returns a digest that matches no files.
+pub(crate) fn unknown() -> Option<Name> {
+    Some(UNKNOWN.into())
+}
+
+impl NamedFiles {
+    pub(crate) fn new(root: &Path) -> Self {
+        let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
+
+        // Terragrunt runs a root in a clone inside the checkout, so the outermost repository counts.
+        let repository = root
+            .ancestors()
+            .filter(|it| it.join(".git").exists())
+            .last();
+        let parent = root.parent().filter(|it| it.parent().is_some());
+        Self {
+            top: repository.or(parent).unwrap_or(&root).to_owned(),
+            root,
+            large: Mutex::default(),
+        }
+    }
+
+    /// Returns the digest of all that a configuration names, or `None` if nothing of it exists.
+    pub(crate) fn digest(&self, config: &Data) -> Option<Name> {
+        let mut hasher = None;
+        for text in BTreeSet::from_iter(crate::secrets::strings(config)) {
+            let Some(path) = self.path_of(&text) else {
+                continue;
+            };
+            let content = match fs::metadata(&path) {
+                Ok(metadata) => self.digest_at(path, &metadata),
+                Err(error) if error.kind() == io::ErrorKind::PermissionDenied => None,
+                Err(_) => continue,
+            };
+
+            let Some(content) = content else {
+                return unknown();
+            };
+            hasher.get_or_insert_with(Sha256::new).update(content);
+        }
+        hasher.map(|it| hex(&it.finalize()).as_str().into())
+    }
+
+    /// Returns the digest to record after a provider call, given the one from before the call.
+    pub(crate) fn after_call(&self, config: &Data, before: Option<&Name>) -> Option<Name> {
+        let now = self.digest(config);
+        if now.as_ref() == before {
+            now
+        } else {
+            unknown()
+        }
+    }
+
+    fn path_of(&self, text: &str) -> Option<PathBuf> {
+        if text.len() > MAX_PATH_BYTES || text.contains('\n') {
+            return None;
+        }
+
+        // A pattern stands for the directory in which it begins.
+        let mut text = text.strip_prefix("file://").unwrap_or(text);
+        if let Some((fixed, _)) = text.split_once('*') {
+            text = fixed.rsplit_once('/')?.0;
+        }
+
+        let path = self.root.join(text);
+        (!text.is_empty() && path.starts_with(&self.top)).then_some(path)
+    }
+
+    fn digest_at(&self, path: PathBuf, metadata: &Metadata) -> Option<String> {
+        let mut large = self.large.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = (path, [metadata.ctime(), metadata.ctime_nsec()]);
+        if let Some(digest) = large.get(&key) {
+            return digest.clone();
+        }
+
+        let mut size = Size::default();
+        let digest = hash_tree(&key.0, &mut size).ok();
+        if size.exceeds(MAX_REREAD_SIZE) {
+            large.insert(key, digest.clone());
+        }
+        digest
+    }
+}
+
+impl Size {
+    fn exceeds(self, limit: Self) -> bool {
+        self.entries > limit.entries || self.bytes > limit.bytes
+    }
+}
+
+/// Hashes what git keeps of the files at or below a path: names, contents and executable bits.
+fn hash_tree(top: &Path, size: &mut Size) -> io::Result<String> {
+    let mut files = Vec::new();
+    let mut pending = vec![top.to_owned()];
+    while let Some(path) = pending.pop() {
+        let metadata = fs::metadata(&path)?;
+        if metadata.is_dir() {
+            for entry in fs::read_dir(&path)? {
+                let name = entry?.file_name();
+                if !SKIPPED.iter().any(|it| name == *it) {
+                    size.entries += 1;
+                    pending.push(path.join(name));
+                }
+            }
+        } else if metadata.is_file() {
+            size.bytes += metadata.len();
+            files.push((path, metadata.len(), metadata.mode() & 0o100 != 0));
+        }
+
+        if size.exceeds(MAX_SIZE) {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+    }
+
+    files.sort();
+    let mut hasher = Sha256::new();
+    for (path, length, is_executable) in files {
+        let name = path.strip_prefix(top).unwrap_or(&path).display();
+        hasher.update(format!("{name}\0{length} {is_executable}\0"));
+        io::copy(&mut io::Read::take(File::open(&path)?, length), &mut hasher)?;
+    }
+    Ok(hex(&hasher.finalize()))
+}

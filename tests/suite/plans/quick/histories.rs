@@ -1,0 +1,126 @@
+//! While nobody changes the cloud by hand, a quick plan equals a full one.
+
+use super::{empty_folder, hand_to_terraform, write};
+use crate::estate::Estate;
+use crate::world::Dice;
+use pravo_model::Time;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+use std::time::{Duration, UNIX_EPOCH};
+
+const TEXT: &str = r#"variable "size" { default = 0 }
+variable "since" { default = "2100-01-01T00:00:00Z" }
+resource "test_thing" "net" { name = "net-VERSION" }
+resource "test_thing" "web" {; count = 2; name = "web${count.index}"; note = test_thing.net.name; size = var.size * count.index; }
+resource "test_thing" "release" {; name = "release"; note = "./chart"; }
+resource "test_thing" "page" {; name = "page"; note = file("page.txt"); }
+resource "local_file" "settings" {; filename = "out/settings"; content = "{}"; }
+data "local_file" "packed" { filename = local_file.settings.filename }
+resource "test_thing" "function" {; name = "function"; note = data.local_file.packed.content; }
+resource "time_rotating" "key" {; rfc3339 = var.since; rotation_minutes = 1; }
+resource "test_thing" "login" {; name = "login"; note = time_rotating.key.id; }"#;
+
+/// The time from setting a rotation until it is due.
+const UNTIL_DUE: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug)]
+enum Event {
+    EditText,
+    EditVariable,
+    EditReadFile,
+    EditNamedFile,
+    FreshCheckout,
+    TimePasses,
+    TerraformApplies,
+}
+
+const EVENTS: [Event; 7] = [
+    Event::EditText,
+    Event::EditVariable,
+    Event::EditReadFile,
+    Event::EditNamedFile,
+    Event::FreshCheckout,
+    Event::TimePasses,
+    Event::TerraformApplies,
+];
+
+/// Lets an event happen. An edit writes `version`.
+fn happen(estate: &mut Estate, event: Event, version: u64) {
+    let world = &estate.world;
+    match event {
+        Event::EditText => write(estate, &TEXT.replace("VERSION", &version.to_string())),
+        Event::EditVariable => world.write("size.auto.tfvars", format!("size = {version}")),
+        Event::EditReadFile => world.write("page.txt", version.to_string()),
+        Event::EditNamedFile => {
+            // The provider plans what it finds in the directory, as that of Helm does.
+            world.write("chart/templates/version", version.to_string());
+            estate.rules =
+                json!([{"call": "plan", "name": "release", "set": {"mode": version.to_string()}}]);
+        }
+        Event::FreshCheckout => {
+            for ignored in ["out", ".cache"] {
+                std::fs::remove_dir_all(world.dir.join(ignored)).ok();
+            }
+        }
+        Event::TimePasses => {
+            let now = || UNIX_EPOCH.elapsed().unwrap();
+            let due = Duration::from_secs((now() + UNTIL_DUE).as_secs());
+            let since = Time::from_unix_ms(due.as_millis() as i64 - 60_000).unwrap();
+            let since = since.to_string().replace(".000", "");
+            world.write("since.auto.tfvars", format!("since = {since:?}"));
+
+            estate.apply();
+            std::thread::sleep(due.saturating_sub(now()));
+        }
+        Event::TerraformApplies => {
+            estate.apply();
+            std::fs::remove_file(world.dir.join("terraform.tfstate")).ok();
+            hand_to_terraform(estate);
+        }
+    }
+}
+
+/// Returns what a plan would do to the resources.
+fn changes(estate: &Estate, line: &str) -> Vec<Value> {
+    let plan = estate.json(line);
+    let all = plan["changes"].as_array().unwrap().iter();
+    all.filter(|it| it["mode"] == "managed" && it["action"] != "no-op")
+        .map(|it| json!([it["addr"], it["action"], it["after"]]))
+        .collect()
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: pravo_trials::rounds(1, 3),
+        max_shrink_iters: 0,
+        failure_persistence: None,
+        rng_seed: prop::test_runner::RngSeed::Fixed(1),
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_quick_plan_equals_a_full_one(events in Just(EVENTS.repeat(2)).prop_shuffle(), seed: u64) {
+        let mut dice = Dice(seed);
+        let mut estate = empty_folder();
+        for event in [Event::EditText, Event::EditReadFile, Event::EditNamedFile] {
+            happen(&mut estate, event, 0);
+        }
+        estate.ends(0, "init");
+        estate.apply();
+
+        for event in events {
+            happen(&mut estate, event, dice.below(3));
+            let full = changes(&estate, "plan -read-only -refresh=all");
+            prop_assert_eq!(changes(&estate, "plan -minimal-refresh"), full, "after {:?}", event);
+
+            let commands: [&[&str]; 3] = [
+                &[],
+                &["apply -minimal-refresh -auto-approve"],
+                &["plan -minimal-refresh -out next", "apply next"],
+            ];
+            for line in commands[dice.index(commands.len())] {
+                estate.ends(0, line);
+            }
+        }
+    }
+}
