@@ -56,7 +56,27 @@ const fn repeated(name: &'static str, width: usize, line: &'static str) -> Shape
 }
 
 /// All shapes.
-pub static SHAPES: [Shape; 15] = [
+pub static SHAPES: [Shape; 18] = [
+    looped(
+        "repeated-default",
+        1,
+        r#"for name in _names {_team: {roles: *["read"] | [...string], mode: *"closed" | string}}
+        hosts: {for name in _names {(name): Thing & {triggers: (_team.mode): _team.roles[0]}}}"#,
+    ),
+    looped(
+        "shared-base",
+        1,
+        r#"#A: a: "1", #B: b: "1", #C: {#A, #B}, #D: {#B, #C}, #E: {#C, #D}, #F: {#D, #E}, #G: {#E, #F}
+        #H: {#F, #G}, #I: {#G, #H}, #J: {#H, #I}, #K: {#I, #J}, #L: {#J, #K}, #M: {#K, #L}, #N: {#L, #M}
+        hosts: {for name in _names {(name): Thing & {triggers: {#N, host: name}}}}"#,
+    ),
+    looped(
+        "writes-own-source",
+        1,
+        r#"_sites: {for name in _names {(name): public: true}}
+        for name, site in _sites {if site.public {_sites: (name): port: "443"}}
+        hosts: {for name, site in _sites {(name): Thing & {triggers: port: site.port}}}"#,
+    ),
     repeated(
         "fields",
         2,

@@ -33,6 +33,9 @@ impl fmt::Display for RegexpError {
 
 impl std::error::Error for RegexpError {}
 
+/// The problem of an expression that is valid, but exceeds the limit on its compiled size.
+pub(crate) const TOO_LARGE: &str = "expression too large";
+
 /// A compiled regular expression. Matching prefers the leftmost, then the first alternative.
 #[derive(Clone, Debug)]
 pub struct Regexp {
@@ -55,7 +58,7 @@ impl Regexp {
             )
             .build(&parsed.pattern)
             .map_err(|_| RegexpError {
-                what: "expression too large",
+                what: TOO_LARGE,
                 fragment: source.to_owned(),
             })?;
         Ok(Self {

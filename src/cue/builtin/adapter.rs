@@ -208,6 +208,11 @@ impl Host for EvaluatorHost<'_> {
         self.ev.meter().would_fit(bytes)
     }
 
+    fn exceed_limit(&mut self, problem: &str) -> Failure {
+        self.ev.meter().stop(problem);
+        Failure::Fatal(problem.to_owned())
+    }
+
     fn kind(&mut self, value: Handle) -> Kind {
         self.ev.kind(self.val(value))
     }
@@ -321,7 +326,7 @@ impl Host for EvaluatorHost<'_> {
         for v in [a, b].into_iter().filter_map(Val::vertex) {
             self.ev.finalize(v);
         }
-        if !self.ev.equal_data(a, b, true) {
+        if !self.ev.equal_data(a, b) {
             return Equality::Different;
         }
         match self.ev.view().plain_default(b).data {

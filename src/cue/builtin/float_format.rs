@@ -110,7 +110,7 @@ fn general(value: f64, precision: Option<usize>, letter: u8, single: bool) -> St
         limit = count;
     }
     let exponent_value = i64::from(d.point) - 1;
-    if exponent_value < -4 || exponent_value >= limit.max(if wanted.is_none() { 21 } else { 0 }) {
+    if exponent_value < -4 || exponent_value >= limit {
         return exponent(
             &d,
             d.digits.len().saturating_sub(1),

@@ -170,6 +170,10 @@ pub enum Equality {
 pub trait Host {
     /// Returns true if a result of this many bytes is within the limit.
     fn has_room(&mut self, bytes: usize) -> bool;
+    /// Reports that a function has met one of pravo's own limits, which ends the whole evaluation.
+    fn exceed_limit(&mut self, problem: &str) -> Failure {
+        Failure::Fatal(problem.to_owned())
+    }
     /// Returns the kinds the value can have; one kind does not mean that it is concrete.
     fn kind(&mut self, value: Handle) -> Kind;
     /// Returns the scalar, if the value (or its default) is concrete and one.

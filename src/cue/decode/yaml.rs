@@ -16,6 +16,7 @@ use crate::syntax::names::Names;
 use crate::syntax::source::{FileId, Pos, Sources};
 use crate::syntax::tree::Tree;
 use build::Build;
+pub(crate) use build::EXPANDS_TOO_FAR;
 use node::Bad;
 #[doc(hidden)]
 pub use node::NodeKind;

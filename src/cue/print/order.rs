@@ -3,6 +3,7 @@
 
 mod sort;
 
+use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
@@ -49,6 +50,8 @@ struct Mention {
     /// The outermost reference that brought the declaration, if any.
     reference: XId,
     round: EnvId,
+    /// The number of clauses around the declaration, within its struct.
+    clauses: usize,
     decl: DId,
     /// The index of the field.
     field: usize,
@@ -57,12 +60,20 @@ struct Mention {
 /// The declarations of one literal.
 struct Row<'a> {
     mentions: &'a [Mention],
-    /// The position at which the literal counts: that of its reference, or of its last field.
+    /// The position at which the literal counts: that of its reference, or of what has given it
+    /// its last field.
     pos: Pos,
     /// True for an operand of `&`, and for literals that count at the same position.
     is_joined: bool,
     /// True if any of its labels is computed.
     is_computed: bool,
+}
+
+/// Tells the rows of one struct apart, and the files that they are in.
+#[derive(Clone, Copy, Default, PartialEq)]
+struct RowId {
+    file: u32,
+    row: u32,
 }
 
 /// Memory that is used again for each struct.
@@ -87,7 +98,7 @@ impl Orders {
         }
 
         self.find_mentions(ev, &fields);
-        self.find_pairs(ev, fields.len(), around);
+        self.find_pairs(ev, &fields, around);
         let name = |index: usize| ev.names.get(ev.label(fields[index]).name());
         arcs.extend(
             sort::by_pairs(fields.len(), &mut self.pairs, name)
@@ -113,6 +124,7 @@ impl Orders {
                     self.mentions.push(Mention {
                         literal,
                         round: conjunct.env,
+                        clauses: ev.view().clauses_around(conjunct),
                         decl,
                         field,
                         reference,
@@ -148,40 +160,46 @@ impl Orders {
         }
     }
 
-    fn find_pairs(&mut self, ev: &Evaluator, count: usize, around: Around) {
+    fn find_pairs(&mut self, ev: &Evaluator, fields: &[VId], around: Around) {
+        let count = fields.len();
+        let mut places = indirect_places(ev, around.literals, fields);
         let joined = joined_operands(ev, around);
         let mut rows: SmallVec<[Row<'_>; 4]> = self
             .mentions
             .chunk_by(|a, b| {
                 a.literal == b.literal && (a.round == b.round || !a.reference.is_some())
             })
-            .map(|mentions| row(ev, mentions, &joined))
+            .map(|mentions| row(ev, mentions, &joined, &places))
             .collect();
         rows.sort_by(|a, b| {
             ev.sources
                 .compare(a.pos, b.pos)
                 .then(a.is_computed.cmp(&b.is_computed))
+                .then(a.mentions[0].clauses.cmp(&b.mentions[0].clauses))
                 .then(a.mentions[0].round.cmp(&b.mentions[0].round))
         });
 
-        join_neighbours(ev, around.literals, &mut rows);
+        for row in &rows {
+            places.remove(&row.mentions[0].literal);
+        }
+        join_neighbours(places.into_values().collect(), &mut rows);
 
         self.pairs.clear();
-        // The number of the last row that has mentioned each field.
-        let mut placed_by: SmallVec<[u32; 32]> = smallvec::smallvec![0; count];
-        let mut number = 0;
+        let mut last_mention: SmallVec<[Option<RowId>; 32]> = smallvec::smallvec![None; count];
+        let mut current = RowId::default();
         for file in rows.chunk_by(|a, b| ev.sources.file_of(a.pos) == ev.sources.file_of(b.pos)) {
-            let before_file = number;
+            current.file += 1;
             // The last fields of the rows before. Rows that stand side by side all follow these.
             let mut ends: SmallVec<[usize; 4]> = SmallVec::new();
             for side_by_side in file.chunk_by(|a, b| a.is_joined && b.is_joined) {
                 let mut next_ends = SmallVec::new();
                 for row in side_by_side {
                     let mut before = ends.clone();
-                    number += 1;
+                    current.row += 1;
                     for mention in row.mentions {
-                        let earlier = std::mem::replace(&mut placed_by[mention.field], number);
-                        if earlier <= before_file || row.is_joined && earlier != number {
+                        let earlier = last_mention[mention.field].replace(current);
+                        let is_new_in_file = earlier.is_none_or(|it| it.file != current.file);
+                        if is_new_in_file || row.is_joined && earlier != Some(current) {
                             self.pairs
                                 .extend(before.drain(..).map(|earlier| (earlier, mention.field)));
                             before.push(mention.field);
@@ -201,19 +219,21 @@ fn is_computed(ev: &Evaluator, mention: &Mention) -> bool {
     matches!(ev.program.decl(mention.decl), Decl::Dynamic { .. })
 }
 
-fn row<'a>(ev: &Evaluator, mentions: &'a [Mention], joined: &[Operand]) -> Row<'a> {
+fn row<'a>(
+    ev: &Evaluator,
+    mentions: &'a [Mention],
+    joined: &[Operand],
+    places: &Places,
+) -> Row<'a> {
     let last = mentions[mentions.len() - 1];
     let last = mentions
         .iter()
         .copied()
         .find(|mention| mention.field == last.field)
         .unwrap_or(last);
-    let reference = match last.reference {
-        XId::NONE => last_embedded(ev, last.literal),
-        reference => reference,
-    };
     let positions = [
-        ev.program.pos(reference),
+        ev.program.pos(last.reference),
+        places.get(&last.literal).copied().unwrap_or(Pos::NONE),
         ev.program.decl_pos(last.decl),
         ev.program.struct_lit(last.literal).pos,
     ];
@@ -234,13 +254,8 @@ fn row<'a>(ev: &Evaluator, mentions: &'a [Mention], joined: &[Operand]) -> Row<'
     }
 }
 
-/// Joins the rows that share their position with another row, or with a literal that only embeds.
-fn join_neighbours(ev: &Evaluator, v: VId, rows: &mut [Row<'_>]) {
-    let hosts = ev
-        .structs(v)
-        .iter()
-        .map(|info| ev.program.pos(last_embedded(ev, info.lit)));
-    let mut hosts: SmallVec<[Pos; 4]> = hosts.filter(|pos| pos.is_valid()).collect();
+/// Joins the rows that share their position with another row, or with a literal without fields.
+fn join_neighbours(mut hosts: SmallVec<[Pos; 4]>, rows: &mut [Row<'_>]) {
     hosts.sort_unstable();
 
     for neighbours in rows.chunk_by_mut(|a, b| a.pos == b.pos && !b.is_computed) {
@@ -252,12 +267,53 @@ fn join_neighbours(ev: &Evaluator, v: VId, rows: &mut [Row<'_>]) {
     }
 }
 
-/// Returns the last reference that a literal embeds, or 0.
-fn last_embedded(ev: &Evaluator, literal: SId) -> XId {
-    embedded(ev, literal)
-        .filter(|x| ev.program.is_reference(*x))
-        .last()
-        .unwrap_or_default()
+/// The positions at which some literals count.
+type Places = FxHashMap<SId, Pos>;
+
+/// Returns the positions of the literals that give fields through an embedding or a pattern. What
+/// reaches the last field decides.
+fn indirect_places(ev: &Evaluator, v: VId, fields: &[VId]) -> Places {
+    let mut places = Places::default();
+    if ev.structs(v).len() < 2 {
+        return places;
+    }
+
+    let literals = ev.structs(v).iter().map(|info| info.lit);
+    let hosts =
+        FxHashMap::from_iter(literals.flat_map(|it| embedded(ev, it).map(move |x| (x, it))));
+    for field in fields {
+        for wants_patterns in [false, true] {
+            // A pattern that several references bring counts for the first of them.
+            let mut patterns: SmallVec<[DId; 4]> = SmallVec::new();
+            for conjunct in ev.conjuncts(*field) {
+                let Item::Decl(decl) = conjunct.item else {
+                    continue;
+                };
+                if matches!(ev.program.decl(decl), Decl::Pattern { .. }) != wants_patterns {
+                    continue;
+                }
+
+                if wants_patterns {
+                    if patterns.contains(&decl) {
+                        continue;
+                    }
+                    patterns.push(decl);
+                }
+
+                let literal = ev.program.decl_struct(decl);
+                let reference = ev.view().first_reference(conjunct);
+                let pos = match reference {
+                    XId::NONE => ev.program.decl_pos(decl),
+                    reference => ev.program.pos(reference),
+                };
+                if wants_patterns || ev.program.struct_lit(literal).embeds {
+                    places.insert(literal, pos);
+                }
+                places.extend(hosts.get(&reference).map(|host| (*host, pos)));
+            }
+        }
+    }
+    places
 }
 
 fn embedded(ev: &Evaluator, literal: SId) -> impl Iterator<Item = XId> {

@@ -106,6 +106,16 @@ impl Pair {
         Ok((program, good, None))
     }
 
+    /// Exports a text. Returns pravo's answer and the real one, if that is a value and pravo's differs.
+    ///
+    /// # Errors
+    /// Fails if a program can't be run.
+    pub fn other_export(&self, dir: &Path, text: &str) -> io::Result<Option<(Answer, Answer)>> {
+        let export = COMMANDS.iter().position(|(name, _)| *name == "export");
+        let (ours, theirs) = self.compare(dir, text, export.unwrap_or_default())?;
+        Ok((theirs.code == Some(0) && ours.out != theirs.out).then_some((ours, theirs)))
+    }
+
     /// Takes away lines while the two still differ.
     fn shrink(&self, dir: &Path, text: &str, which: usize) -> io::Result<String> {
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

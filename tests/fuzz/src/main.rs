@@ -7,6 +7,7 @@
 
 use pravo_fuzz::differential::{Figures, Pair};
 use pravo_fuzz::target::Target;
+use pravo_programs::idioms;
 use pravo_programs::program::Feature;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use std::time::{Duration, Instant};
 const USAGE: &str =
     "pravo-fuzz parse|evaluate|format|decode [--seconds N] [--seed S] [--corpus DIR]
 pravo-fuzz differential [--programs N] [--seed S] [--pravo FILE] [--cue FILE] [--differences DIR]
+pravo-fuzz differential merges|recursion|defaults [--programs N] [--seed S] [--pravo FILE] [--cue FILE]
 pravo-fuzz show [TARGET] --seed S [--corpus DIR]: prints the program or the input of a seed
 pravo-fuzz check TARGET --input FILE: checks what must hold for one source
 pravo-fuzz cost --input FILE: what each stage of evaluating one source takes";
@@ -250,8 +252,14 @@ fn differential(arguments: &Arguments) -> std::io::Result<ExitCode> {
     };
     let first = arguments.number("--seed", 0);
     let dir = tempfile::tempdir()?;
+    let seeds = first..first + arguments.number("--programs", 1000);
+    let is_named = |name: &str| arguments.words.get(1).is_some_and(|it| it == name);
+    if let Some((_, generate)) = idioms::ALL.into_iter().find(|(name, _)| is_named(name)) {
+        return compare_exports(&pair, dir.path(), seeds.map(generate));
+    }
+
     let mut figures = Figures::default();
-    for seed in first..first + arguments.number("--programs", 1000) {
+    for seed in seeds {
         let (program, good, difference) = pair.run(dir.path(), seed)?;
         figures.count(&program, good, difference.is_some());
         let Some(found) = difference else { continue };
@@ -283,6 +291,29 @@ fn differential(arguments: &Arguments) -> std::io::Result<ExitCode> {
         ..
     } = figures;
     println!("{programs} programs, {good} evaluate without error, {differences} differ");
+    Ok(if differences == 0 {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+fn compare_exports(
+    pair: &Pair,
+    dir: &Path,
+    texts: impl Iterator<Item = String>,
+) -> std::io::Result<ExitCode> {
+    let mut differences = 0;
+    for text in texts {
+        if let Some((ours, theirs)) = pair.other_export(dir, &text)? {
+            differences += 1;
+            println!(
+                "==\n{text}-- pravo\n{}{}-- cue\n{}",
+                ours.out, ours.err, theirs.out
+            );
+        }
+    }
+    println!("{differences} differ");
     Ok(if differences == 0 {
         ExitCode::SUCCESS
     } else {

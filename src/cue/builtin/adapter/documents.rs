@@ -24,6 +24,19 @@ pub(super) fn read(
     name: &str,
     text: &str,
 ) -> Result<Vec<Arc<Tree>>, DecodeError> {
+    decode(ev, format, name, text).inspect_err(|error| {
+        if error.text.contains(yaml::EXPANDS_TOO_FAR) {
+            ev.meter().stop(&error.text);
+        }
+    })
+}
+
+fn decode(
+    ev: &mut Evaluator,
+    format: Format,
+    name: &str,
+    text: &str,
+) -> Result<Vec<Arc<Tree>>, DecodeError> {
     match format {
         Format::Json | Format::JsonFile => {
             read_json(text.as_bytes()).map_err(|e| plain(e.text))?;

@@ -27,7 +27,7 @@ static MEMBERS: &[Member] = &[
     def("Lsh", &[INT, INT], |c| {
         let (x, n) = (c.bigint(0)?, c.uint(1)?);
         if n > SHIFT_LIMIT {
-            return Failure::fatal("shift count too large");
+            return Err(c.host.exceed_limit("shift count too large"));
         }
         Ok((x << n).into())
     }),
@@ -75,7 +75,7 @@ fn set(c: &mut Call<'_>) -> Outcome {
         return Failure::fatal("negative bit index");
     };
     if i > SHIFT_LIMIT {
-        return Failure::fatal("bit index too large");
+        return Err(c.host.exceed_limit("bit index too large"));
     }
     let mask = BigInt::from(1) << i;
     match bit {

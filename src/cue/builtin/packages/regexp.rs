@@ -58,12 +58,13 @@ static MEMBERS: &[Member] = &[
         |c| replace(c, false),
     ),
     function("Valid", &[STRING], Kind::BOOL, |c| {
-        compile(&c.string(0)?)?;
+        let pattern = c.string(0)?;
+        compile(c, &pattern)?;
         Ok(true.into())
     }),
     function("Match", &[STRING, STRING], Kind::BOOL, |c| {
         let (pattern, text) = (c.string(0)?, c.string(1)?);
-        Ok(compile(&pattern)?.is_match(text.as_bytes()).into())
+        Ok(compile(c, &pattern)?.is_match(text.as_bytes()).into())
     }),
     function("QuoteMeta", &[STRING], Kind::STRING, |c| {
         Ok(quote_meta(&c.string(0)?).into())
@@ -72,8 +73,11 @@ static MEMBERS: &[Member] = &[
 
 type Groups = Vec<Option<(usize, usize)>>;
 
-fn compile(pattern: &str) -> Result<Regexp, Failure> {
-    Regexp::new(pattern).or_else(|e| Failure::fatal(e.to_string()))
+fn compile(c: &mut Call<'_>, pattern: &str) -> Result<Regexp, Failure> {
+    Regexp::new(pattern).map_err(|error| match error.what {
+        crate::regexp::TOO_LARGE => c.host.exceed_limit(error.what),
+        _ => Failure::Fatal(error.to_string()),
+    })
 }
 
 /// Returns the matches, at least one; `limit` is the third argument unless given.
@@ -83,7 +87,7 @@ fn find(c: &mut Call<'_>, limit: Option<usize>) -> Result<(Regexp, String, Vec<G
         Some(limit) => limit,
         None => usize::try_from(c.int(2)?).unwrap_or(usize::MAX),
     };
-    let re = compile(&pattern)?;
+    let re = compile(c, &pattern)?;
     let found = re.matches(&text, limit);
     if found.is_empty() {
         return Failure::fatal("no match");
@@ -119,7 +123,7 @@ fn named(re: &Regexp, text: &str, groups: &Groups) -> Data {
 
 fn replace(c: &mut Call<'_>, template: bool) -> Outcome {
     let (pattern, text, by) = (c.string(0)?, c.string(1)?, c.string(2)?);
-    let re = compile(&pattern)?;
+    let re = compile(c, &pattern)?;
     let replaced = re.replace(&text, |groups, out| {
         if template {
             expand(&re, &by, &text, groups, out);

@@ -40,8 +40,5 @@ fn run(c: &mut Call<'_>) -> Outcome {
         Ok(templates) => templates,
         Err(text) => return Failure::fatal(text),
     };
-    match execute::run(&text, &templates, Value::of(&data)) {
-        Ok(text) => Ok(text.into()),
-        Err(text) => Failure::fatal(text),
-    }
+    execute::run(c.host, &text, &templates, Value::of(&data)).map(Into::into)
 }

@@ -19,6 +19,9 @@ const MAX_ALIAS_NODES: usize = 50_000;
 /// The maximum number of mappings and values that `<<` may copy.
 const MAX_MERGED: usize = 2_000_000;
 
+/// The words by which the errors of those two limits are known.
+pub(crate) const EXPANDS_TOO_FAR: &str = "expand to more than";
+
 const NO_MERGE: &str = "map merge requires map or sequence of maps as the value";
 
 /// Fields by name in order, and where a name stands among them.
@@ -96,7 +99,7 @@ impl<'a> Build<'a> {
         if !self.open.is_empty() {
             self.copies += 1;
             if self.copies > MAX_ALIAS_NODES {
-                let text = format!("aliases expand to more than {MAX_ALIAS_NODES} nodes");
+                let text = format!("aliases {EXPANDS_TOO_FAR} {MAX_ALIAS_NODES} nodes");
                 return bad(node.line, text);
             }
         }
@@ -126,7 +129,9 @@ impl<'a> Build<'a> {
             self.last = self.last.max(node.line);
         }
         match &node.kind {
-            NodeKind::Scalar { text, plain, tag } => self.scalar(text, *plain, tag, node),
+            NodeKind::Scalar {
+                text, plain, tag, ..
+            } => self.scalar(text, *plain, tag, node),
             NodeKind::List(items) => {
                 let mut ids = Vec::with_capacity(items.len());
                 for item in items {
@@ -205,7 +210,7 @@ impl<'a> Build<'a> {
         if self.merged > MAX_MERGED {
             return bad(
                 node.line,
-                format!("merges expand to more than {MAX_MERGED} nodes"),
+                format!("merges {EXPANDS_TOO_FAR} {MAX_MERGED} nodes"),
             );
         }
 
@@ -236,9 +241,9 @@ impl<'a> Build<'a> {
 
     fn is_merge(&self, id: NodeId) -> bool {
         match &self.nodes[id].kind {
-            NodeKind::Scalar { text, plain, tag } if text == "<<" => {
-                *plain && matches!(tag.as_str(), "" | "!") || tag == "!!merge"
-            }
+            NodeKind::Scalar {
+                text, plain, tag, ..
+            } if text == "<<" => *plain && matches!(tag.as_str(), "" | "!") || tag == "!!merge",
             _ => false,
         }
     }
@@ -251,7 +256,9 @@ impl<'a> Build<'a> {
             _ => node,
         };
         let (text, plain, tag) = match &target.kind {
-            NodeKind::Scalar { text, plain, tag } => (text, *plain, tag),
+            NodeKind::Scalar {
+                text, plain, tag, ..
+            } => (text, *plain, tag),
             NodeKind::List(_) => return bad(node.line, "invalid map key: !!seq"),
             NodeKind::Map(_) => return bad(node.line, "invalid map key: !!map"),
             NodeKind::Alias { .. } => return bad(node.line, "invalid map key: "),

@@ -11,6 +11,8 @@ pub enum NodeKind {
         text: String,
         /// Neither quoted nor a block.
         plain: bool,
+        /// Written with `|` or `>`.
+        is_block: bool,
         /// The tag as written, without the prefix of the standard ones.
         tag: String,
     },

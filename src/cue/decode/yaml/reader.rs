@@ -284,6 +284,7 @@ fn scalar(text: String, plain: bool, tag: Option<String>) -> NodeKind {
     NodeKind::Scalar {
         text,
         plain,
+        is_block: false,
         tag: tag.unwrap_or_default(),
     }
 }

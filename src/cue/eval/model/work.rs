@@ -1,8 +1,10 @@
 //! The working state of a vertex, which is freed when the vertex is finished.
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use smallvec::SmallVec;
 
 use super::error::ErrId;
+use super::history::MarkId;
 use super::key::Key;
 use super::label::Label;
 use super::notes::WritesId;
@@ -11,6 +13,14 @@ use super::value::{DisjId, Val};
 use super::vertex::{CloseInfo, Conjunct, TId, VId};
 
 /// The running steps that could still change an answer, as a range of depths in the stack.
+///
+/// - Either `outer`, `inner` and `run` are all 0, or `1 <= outer <= inner`.
+/// - Both ends are steps that are waited for. Those in between may be, so they count as well.
+/// - A depth is used again once its step has ended. So a wait that outlives a step is cut with
+///   `Stack::remaining`, and a stored one holds only while `Stack::still_waits` finds its `run`.
+/// - An answer that came with a wait is not final. Its reader is put back or makes a promise, and no
+///   vertex is finished with it.
+/// - `is_undecided` has no depth, and ends only in a trial. No promise can stand for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Wait {
     /// The depth of the outermost step, from 1. It is 0 if there is none.
@@ -62,6 +72,8 @@ pub(crate) struct Step {
     pub(crate) conjunct: Conjunct,
     pub(crate) shape: WritesId,
     pub(crate) state: State,
+    /// True once it has been put back with an unknown.
+    pub(crate) was_unknown: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -187,7 +199,7 @@ pub(crate) struct Progress {
     pub(crate) is_struct_by_default: bool,
     /// True if an atom or a type came through no repeating reference.
     pub(crate) is_fed: bool,
-    /// True if a step has read the vertex itself, and so the fields have not come in their order.
+    /// True if the fields may not have come in the order of a loop, and printing depends on that.
     pub(crate) needs_sorting: bool,
     pub(crate) error: ErrId,
     pub(crate) open_choices: u32,
@@ -209,6 +221,8 @@ pub(crate) struct Work {
     pub(crate) index: Option<Box<StepIndex>>,
     /// The literals and copies that were taken, so that none is taken twice.
     pub(crate) seen: Seen,
+    /// The seals of the copies that each reference inside a definition has made.
+    pub(crate) sealed_copies: FxHashMap<Key, SmallVec<[MarkId; 4]>>,
     /// The validators, and the bounds that are neither upper nor lower.
     pub(crate) checks: Vec<(Val, CloseInfo)>,
     /// The references that repeat and are not fed, each with its target.
@@ -228,6 +242,7 @@ impl Work {
         self.index = None;
         self.seen.few.clear();
         self.seen.many = FxHashSet::default();
+        self.sealed_copies.clear();
         self.checks.clear();
         self.repeats.clear();
         self.choices.clear();

@@ -251,6 +251,33 @@ impl Evaluator {
             });
         }
 
+        match self.data_argument(func, index, x, env) {
+            Err(error) if self.errors[error].close_check && !func.result.meets(Kind::COMPOSITE) => {
+                self.open_argument(x, env).map_err(|_| error)
+            }
+            value => value,
+        }
+    }
+
+    /// Evaluates an argument again, with all its fields allowed. `cue` checks closedness only in what
+    /// has a path, and programs such as `json.Marshal(#Statement & {Sid: "a"})` rely on that.
+    fn open_argument(&mut self, x: XId, env: EnvId) -> Result<Val, ErrId> {
+        let v = self.add_operand(x, env);
+        self.vertices[v].key = self.vertices[v].key.with(v.0);
+
+        self.caches.open_arguments.push(v);
+        let read = self.read_whole(v);
+        self.caches.open_arguments.pop();
+        read.and_then(|()| self.read(v))
+    }
+
+    fn data_argument(
+        &mut self,
+        func: &Func,
+        index: usize,
+        x: XId,
+        env: EnvId,
+    ) -> Result<Val, ErrId> {
         let value = match self.evaluate(x, env) {
             // A literal that is computed from its own length starts empty, which is a promise.
             Err(_)
@@ -268,7 +295,9 @@ impl Evaluator {
             Reads::Shape(depth) => self.read_lists(v, depth)?,
             _ => match self.read_whole(v) {
                 Err(error) if self.errors[error].child_error => {
-                    return Err(self.wrap(error, "error in call to {}", args![&*qualified(func)]));
+                    let wrapped = self.wrap(error, "error in call to {}", args![&*qualified(func)]);
+                    self.errors[wrapped].close_check = self.errors[error].close_check;
+                    return Err(wrapped);
                 }
                 read => read?,
             },

@@ -20,14 +20,21 @@ use crate::eval::model::program::{Expr, XId};
 use crate::eval::model::value::{Data, Disjunction, Val};
 use crate::eval::model::vertex::{Conjunct, Item, Stage, VId};
 use crate::eval::model::work::{Alternatives, Choice, Choosing, Job, State, Step, Wait};
+use crate::eval::solve::meaning::Names;
 use crate::eval::solve::steps::Question;
 use crate::eval::store::stack::{Activity, Read};
 use crate::syntax::source::Pos;
-use trials::Search;
+use trials::{Search, Survivor};
+
+/// A vertex with more choices than this compares them by the values that they name.
+const FEW_CHOICES: usize = 4;
 
 impl Evaluator {
     pub(super) fn take_choice(&mut self, v: VId, conjunct: Conjunct, alternatives: Alternatives) {
-        let key = self.key_of(&conjunct);
+        let key = self.choice_key(v, &conjunct, alternatives);
+        let repetition = key
+            .with(self.witness_key(conjunct.info.marks))
+            .with(conjunct.info.within);
         let work = self.vertices.work_mut(v);
         let turn = work.picks.iter().take_while(|pick| pick.0 != key).count();
         let picked = work.picks.get(turn).map(|pick| pick.1);
@@ -46,6 +53,10 @@ impl Evaluator {
             return;
         };
 
+        if !work.seen.insert(repetition) && work.so_far.taken > FEW_CHOICES {
+            return;
+        }
+
         let number = work
             .choices
             .iter()
@@ -61,6 +72,20 @@ impl Evaluator {
             Turn::Alternative(turn as u32 + 1),
         );
         self.put_off(v, Job::Alternative, alternative);
+    }
+
+    /// A disjunction that many rounds of a loop repeat is one choice, unless it reads what differs
+    /// between them. Among many conjuncts, so is one that is written several times.
+    fn choice_key(&mut self, v: VId, conjunct: &Conjunct, alternatives: Alternatives) -> Key {
+        let x = self.program.conjunct_expr(conjunct);
+        if matches!(alternatives, Alternatives::Written(_))
+            && conjunct.info.within == 0
+            && let Some(meaning) = self.meaning_key(x, conjunct.env, Names::ByTarget)
+        {
+            let is_one_of_many = self.so_far(v).taken > FEW_CHOICES;
+            return meaning.with(if is_one_of_many { XId::NONE.0 } else { x.0 });
+        }
+        self.key_of(conjunct)
     }
 
     /// Returns an alternative, and whether it is marked as a default.
@@ -276,11 +301,27 @@ impl Evaluator {
                 .flat_map(|survivor| &survivor.ways)
                 .flatten()
                 .any(|decision| decision.has_marks);
-            let trials = survivors.iter().map(|survivor| survivor.trial);
-            let distinct = self.merge_equal(trials.zip(defaults::find(&survivors)).collect());
+            let distinct = self.with_defaults(&survivors);
             self.join_survivors(v, distinct, has_defaults)
         };
         (value, search.wait)
+    }
+
+    /// Returns the distinct survivors, and whether each is a default.
+    fn with_defaults(&mut self, survivors: &[Survivor]) -> Vec<(VId, bool)> {
+        let trials = || survivors.iter().map(|survivor| survivor.trial);
+        if let Some(found) = defaults::in_order(survivors) {
+            let distinct = self.merge_equal(trials().zip(found).collect());
+            if distinct
+                .iter()
+                .filter(|(_, is_default)| *is_default)
+                .count()
+                == 1
+            {
+                return distinct;
+            }
+        }
+        self.merge_equal(trials().zip(defaults::find(survivors)).collect())
     }
 
     /// Keeps the first of equal trials, which is a default if any of them is.

@@ -166,18 +166,24 @@ impl Evaluator {
         let attempt = self.operand(x, env);
         let wait = self.finish(attempt);
         self.reg.wait.add(wait);
-        if let Some(unknown) = self.unknown_values().unknown_test(attempt) {
-            return Err(unknown);
-        }
-
-        let is_absent = self.has_absent_reference(attempt);
+        let is_absent = self.is_absent(attempt)?;
         if is_absent || wait.is_undecided {
             self.promise(wait, Read::Absent(attempt), |_| Key::NONE.with(is_absent))?;
         }
         Ok(!is_absent)
     }
 
-    pub(super) fn has_absent_reference(&self, top: VId) -> bool {
+    /// Says whether a `try` fails. One absent field decides that, whatever else is unknown.
+    pub(super) fn is_absent(&mut self, attempt: VId) -> Result<bool, ErrId> {
+        if self.has_absent_reference(attempt) {
+            return Ok(true);
+        }
+        self.unknown_values()
+            .unknown_test(attempt)
+            .map_or(Ok(false), Err)
+    }
+
+    fn has_absent_reference(&self, top: VId) -> bool {
         let mut left = vec![top];
         while let Some(v) = left.pop() {
             if self.is_absence(self.vertices.error(v)) {

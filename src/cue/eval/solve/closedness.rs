@@ -3,6 +3,7 @@
 //! A reference to a definition puts a *seal* on what it copies. Each regular field needs, for each
 //! seal on its struct, a declaration that is a *witness* for that seal.
 
+use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
@@ -13,7 +14,7 @@ use crate::eval::model::kind::{ArcType, Code, Kind};
 use crate::eval::model::label::Label;
 use crate::eval::model::program::{Expr, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Pattern, Stage, VId};
+use crate::eval::model::vertex::{CloseInfo, Conjunct, EnvId, Pattern, Role, Stage, VId};
 use crate::eval::model::work::Seen;
 use crate::eval::solve::limit;
 use crate::syntax::source::Pos;
@@ -26,6 +27,28 @@ enum Demand {
     /// A literal further up that has a definition embedded, and so is closed at any depth.
     Host(Key),
 }
+
+/// What a vertex notes about the definitions that it has copied.
+#[derive(Clone, Copy)]
+enum CopyNote {
+    /// The definition was embedded.
+    Embedded,
+    /// The definition stood alone.
+    Alone,
+    /// The literal is all that its definition has, so the seal around it allows no more than a seal
+    /// inside it would.
+    SoleLiteral,
+}
+
+impl CopyNote {
+    fn about(self, subject: Key) -> Key {
+        subject.with(self as u8).with(subject)
+    }
+}
+
+/// How often one reference brings a definition into a vertex. The number of ways to a common base
+/// can double with each level.
+const MAX_COPIES: usize = 4;
 
 type Demands = SmallVec<[Demand; 4]>;
 
@@ -55,9 +78,119 @@ impl Evaluator {
             && !self.vertices[frame.vertex].parent.is_some()
     }
 
+    /// Returns the history for the copy of a definition, or `None` if an earlier copy stands for it.
+    pub(super) fn seal_copy(
+        &mut self,
+        v: VId,
+        reference: Conjunct,
+        target: VId,
+    ) -> Option<CloseInfo> {
+        let key = self.vertices[target].key;
+        let mut info = reference.info;
+        if !self.needs_seal(v, info, key) {
+            return Some(info);
+        }
+        if !self.is_sealed_by_host(v, reference) {
+            info = self.sealed(v, info, key);
+            if self.frames[reference.info.marks].has_seal
+                && self.reuses_copy(v, reference, key, info.marks)
+            {
+                return None;
+            }
+        }
+
+        if let [only] = self.conjuncts(target)
+            && let Expr::Struct(literal) = self.program.expr(self.program.conjunct_expr(only))
+            && self.program.struct_lit(literal).embeds
+        {
+            let host = self.key_of(only).with(self.vertices[v].key);
+            let note = CopyNote::SoleLiteral.about(host.with(self.frames[info.marks].key));
+            self.vertices.work_mut(v).seen.insert(note);
+        }
+        Some(info)
+    }
+
+    /// Returns true for a reference that is a whole embedding in the only literal of a definition.
+    fn is_sealed_by_host(&self, v: VId, reference: Conjunct) -> bool {
+        let marks = &self.frames[reference.info.marks];
+        let Mark::Embedding(host, part) = marks.mark else {
+            return false;
+        };
+        let note = CopyNote::SoleLiteral.about(host.with(self.frames[marks.up].key));
+        part == self.key_of(&reference) && self.vertices.work(v).seen.contains(note)
+    }
+
+    /// Counts a sealed copy. Returns true if there are enough, so that the fields of the first become
+    /// witnesses for this one too.
+    fn reuses_copy(&mut self, v: VId, reference: Conjunct, target: Key, seal: MarkId) -> bool {
+        let origin = target
+            .with(self.key_of(&reference))
+            .with(reference.info.within);
+        let copies = self
+            .vertices
+            .work_mut(v)
+            .sealed_copies
+            .entry(origin)
+            .or_default();
+        if copies
+            .iter()
+            .any(|known| self.frames[*known].key == self.frames[seal].key)
+        {
+            return false;
+        }
+        if copies.len() < MAX_COPIES {
+            copies.push(seal);
+            return false;
+        }
+        self.caches
+            .reused_seals
+            .entry(copies[0])
+            .or_default()
+            .push(seal);
+        true
+    }
+
+    /// Adds to the marks of some declarations those of the copies that they stand for.
+    fn with_reused(&self, own: impl Iterator<Item = MarkId>) -> SmallVec<[MarkId; 4]> {
+        let mut all = SmallVec::from_iter(own);
+        let mut seen = FxHashSet::default();
+        let mut next = 0;
+        while next < all.len() && !self.caches.reused_seals.is_empty() {
+            let mut marks: MarkId = all[next];
+            while marks.is_some() && seen.insert(marks) {
+                all.extend(
+                    self.caches
+                        .reused_seals
+                        .get(&marks)
+                        .into_iter()
+                        .flatten()
+                        .copied(),
+                );
+                marks = self.frames[marks].up;
+            }
+            next += 1;
+        }
+        all
+    }
+
+    /// Returns true in the argument of a function that, as in `cue`, allows any field. A trial still
+    /// needs its closedness to tell the alternatives apart.
+    pub(super) fn ignores_closedness(&self, v: VId) -> bool {
+        if self.caches.open_arguments.is_empty() {
+            return false;
+        }
+        let is_top =
+            |it: &VId| self.vertices[*it].role != Role::Field || self.vertices[*it].owner.is_some();
+        self.vertices
+            .upwards(v)
+            .find(is_top)
+            .is_some_and(|top| self.caches.open_arguments.contains(&top))
+    }
+
     /// Returns false for a definition that stands alone in a vertex where it is embedded already.
-    pub(super) fn needs_seal(&mut self, v: VId, info: CloseInfo, target: Key) -> bool {
-        let [embedded, alone] = [1u8, 2].map(|sort| target.with(sort).with(target));
+    fn needs_seal(&mut self, v: VId, info: CloseInfo, target: Key) -> bool {
+        let embedded = CopyNote::Embedded.about(target);
+        let alone = CopyNote::Alone.about(target);
         let is_embedded = matches!(self.frames[info.marks].mark, Mark::Embedding(..));
         let seen = &mut self.vertices.work_mut(v).seen;
         if !is_embedded && seen.contains(embedded) && !seen.contains(alone) {
@@ -174,7 +307,7 @@ impl Evaluator {
         match self
             .frames
             .marks(marks)
-            .take_while(|marks| matches!(marks.mark, Mark::Embedding(..)))
+            .take_while(|marks| matches!(marks.mark, Mark::Embedding(..) | Mark::TopLevel(_)))
             .last()
         {
             Some(outermost) => self.frames[outermost.up]
@@ -234,12 +367,11 @@ impl Evaluator {
             }
         }
 
-        let open: SmallVec<[MarkId; 2]> = vertex
+        let open = vertex
             .literals()
             .iter()
-            .filter(|literal| literal.has_ellipsis)
-            .map(|literal| literal.info.marks)
-            .collect();
+            .filter(|literal| literal.has_ellipsis);
+        let open = self.with_reused(open.map(|literal| literal.info.marks));
         let lifted = vertex.body().map_or(&[][..], |body| &body.lifted);
         let holds = |demand: &mut Demand| {
             let (Demand::Seal(key, _) | Demand::Host(key)) = *demand;
@@ -332,7 +464,8 @@ impl Evaluator {
         let demands = self.demands(v);
         self.vertices[v].is_closed = !demands.is_empty();
         let mut unwanted = Vec::new();
-        if demands.is_empty() || self.vertices[v].literals().len() < 2 {
+        if demands.is_empty() || self.vertices[v].literals().len() < 2 || self.ignores_closedness(v)
+        {
             return unwanted;
         }
 
@@ -351,10 +484,11 @@ impl Evaluator {
     fn is_allowed(&mut self, field: VId, demands: &[Demand]) -> bool {
         self.pull(field);
         self.count_looks(field, demands.len() * limit::FAR_LOOKS);
+        let witnesses = self.with_reused(self.conjuncts(field).iter().map(|it| it.info.marks));
         let has_witness = |demand: &Demand| {
-            self.conjuncts(field)
+            witnesses
                 .iter()
-                .any(|conjunct| self.is_witness(*demand, conjunct.info.marks))
+                .any(|marks| self.is_witness(*demand, *marks))
         };
         self.is_over()
             || demands.iter().all(has_witness)
@@ -385,6 +519,7 @@ impl Evaluator {
         {
             return false;
         }
+        let witnesses = self.with_reused(witnesses.into_iter());
         self.demands(v).into_iter().all(|demand| {
             witnesses
                 .iter()

@@ -4,26 +4,23 @@
 use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
-use crate::eval::model::error::{ErrId, args};
+use crate::eval::model::error::ErrId;
 use crate::eval::model::history::Turn;
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::{Expr, Op, XId};
 use crate::eval::model::value::{Data, Val};
-use crate::eval::model::vertex::{
-    CloseInfo, Conjunct, Item, Literal, RefId, RefNode, Role, Stage, VId,
-};
+use crate::eval::model::vertex::{CloseInfo, Conjunct, Item, RefId, RefNode, Stage, VId};
 use crate::eval::model::work::{Job, Wait};
 use crate::eval::solve::steps::Question;
 use crate::eval::store::stack::Activity;
-use crate::syntax::source::Pos;
 
 /// After this many references in a row, a finished atom is taken as it is. Messages then name fewer
 /// positions, but a long chain takes linear time.
 const SHORT_CHAIN: usize = 6;
 
 impl Evaluator {
-    pub(super) fn run_reference(&mut self, v: VId, conjunct: Conjunct) -> Result<(), ErrId> {
+    pub(super) fn run_reference(&mut self, v: VId, mut conjunct: Conjunct) -> Result<(), ErrId> {
         let x = self.program.conjunct_expr(&conjunct);
         let target = match conjunct.item {
             Item::Val(Val {
@@ -50,6 +47,10 @@ impl Evaluator {
         }
 
         repeats |= self.is_within(self.vertices[v].parent, key);
+        if repeats && self.is_call(v, conjunct) {
+            conjunct.info.trail = self.trail_of_call(v, conjunct.info.trail, key);
+            repeats = false;
+        }
         if repeats && !self.may_repeat(v, conjunct, key) {
             self.reads.order_matters = true;
             self.vertices.work_mut(v).repeats.push((conjunct, key));
@@ -119,8 +120,11 @@ impl Evaluator {
         self.reg.wait.add(wait);
 
         let mut info = self.after_reads(reference.info, visit.expr);
-        if self.names_definition(visit.expr) && self.needs_seal(v, info, visit.target) {
-            info = self.sealed(v, info, visit.target);
+        if self.names_definition(visit.expr) {
+            let Some(sealed) = self.seal_copy(v, Conjunct { info, ..reference }, target) else {
+                return Ok(());
+            };
+            info = sealed;
         }
         info.trail = self.longer_trail(info.trail, target, visit);
         if self.expects_answers()
@@ -202,24 +206,6 @@ impl Evaluator {
                 .any(|earlier| earlier.target == visit.target)
     }
 
-    /// Returns the trail of a loop's round. Data that was given to a repeated copy feeds that copy.
-    pub(super) fn trail_of_round(&mut self, trail: RefId, element: VId) -> RefId {
-        let repeats = |trail| self.frames.trail(trail).any(|visit| visit.repeats);
-        if !repeats(trail)
-            || self
-                .conjuncts(element)
-                .iter()
-                .all(|conjunct| repeats(conjunct.info.trail))
-        {
-            return trail;
-        }
-        let fed = |visit: &RefNode| RefNode {
-            repeats: visit.repeats && !self.is_within(element, self.vertices[visit.copy].key),
-            ..*visit
-        };
-        self.extended(RefId::NONE, self.frames.trail(trail).map(fed).collect())
-    }
-
     /// Takes the atom of a target, which is all that can be read while a choice above it is open.
     fn copy_atom(
         &mut self,
@@ -263,7 +249,7 @@ impl Evaluator {
         self.frames.add_reference(RefNode { next, ..visit })
     }
 
-    fn extended(&mut self, trail: RefId, latest_first: SmallVec<[RefNode; 8]>) -> RefId {
+    pub(super) fn extended(&mut self, trail: RefId, latest_first: SmallVec<[RefNode; 8]>) -> RefId {
         let visits = latest_first.into_iter().rev();
         visits.fold(trail, |next, visit| {
             self.frames.add_reference(RefNode { next, ..visit })
@@ -299,47 +285,6 @@ impl Evaluator {
         info
     }
 
-    /// Returns true if the vertex is fed or, for a field, if the vertex of the last visit was.
-    fn may_repeat(&self, v: VId, reference: Conjunct, target: Key) -> bool {
-        let last = self
-            .frames
-            .trail(reference.info.trail)
-            .find(|visit| visit.target == target);
-        self.is_fed(v, target)
-            || self.vertices[v].role == Role::Field
-                && last.is_some_and(|last| self.is_fed(last.copy, target))
-    }
-
-    /// Returns true if a vertex has a value that came neither from the target nor from a
-    /// repetition.
-    fn is_fed(&self, v: VId, target: Key) -> bool {
-        let is_fresh = |literal: &Literal| {
-            let mut trail = self.frames.trail(literal.info.trail);
-            !trail.any(|visit| visit.repeats || visit.target == target && visit.copy == v)
-        };
-        self.so_far(v).is_fed || self.vertices[v].literals().iter().any(is_fresh)
-    }
-
-    /// Turns a repeating reference back into a step, if the vertex has been fed since.
-    #[inline]
-    pub(super) fn unfold(&mut self, v: VId) -> bool {
-        let mut repeats = self.vertices.work(v).repeats.iter();
-        let Some(index) =
-            repeats.position(|(reference, target)| self.may_repeat(v, *reference, *target))
-        else {
-            return false;
-        };
-        let (reference, _) = self.vertices.work_mut(v).repeats.remove(index);
-        self.put_off(v, Job::Reference, reference);
-        true
-    }
-
-    pub(super) fn structural_cycle(&mut self, v: VId) -> ErrId {
-        self.at_vertex(v, |ev| {
-            ev.errf_at(Code::Structural, Pos::NONE, "structural cycle", args![])
-        })
-    }
-
     /// Points a vertex at the target of its reference, if nothing else can ever be said about it.
     fn share(&mut self, v: VId, reference: Conjunct, target: VId) -> bool {
         if self.so_far(v).parts != 1
@@ -354,6 +299,7 @@ impl Evaluator {
         if !is_alone
             || self.is_within(v, self.vertices[end].key)
             || !self.view().may_share(v, target)
+            || self.ignores_closedness(v)
         {
             return false;
         }

@@ -59,6 +59,7 @@ impl Evaluator {
         let may_restart = !self.vertices[top].is_finished();
         loop {
             self.stack.has_learnt = false;
+            self.stack.put_back_in_vain.clear();
             self.reg = Registers::at(VId::NONE);
             let answer = ask(self);
             if !self.stack.has_learnt || !may_restart || self.is_over() {

@@ -8,9 +8,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::eval::Evaluator;
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::{ArcType, Kind};
-use crate::eval::model::program::{Decl, Elem, Expr, XId};
+use crate::eval::model::program::Expr;
 use crate::eval::model::value::{Data, DisjId, Val};
-use crate::eval::model::vertex::VId;
+use crate::eval::model::vertex::{Conjunct, VId};
 
 type Pairs = FxHashSet<(VId, VId)>;
 
@@ -37,13 +37,13 @@ impl Evaluator {
     }
 
     /// Compares the data of two finished values, with their defaults taken.
-    pub(crate) fn equal_data(&mut self, a: Val, b: Val, ints_equal_floats: bool) -> bool {
+    pub(crate) fn equal_data(&mut self, a: Val, b: Val) -> bool {
         let [a, b] = [a, b].map(|value| self.view().unwrap(self.view().plain_default(value)));
         let (Some(left), Some(right)) = (a.vertex(), b.vertex()) else {
             return if !a.is_atom() {
                 self.value_key(a) == self.value_key(b)
             } else {
-                self.equal_atoms(a, b) && (ints_equal_floats || self.kind(a) == self.kind(b))
+                self.equal_atoms(a, b) && self.kind(a) == self.kind(b)
             };
         };
 
@@ -59,17 +59,22 @@ impl Evaluator {
             || fields.into_iter().all(|field| {
                 let other = self.member(right, self.label(field));
                 other.is_some_and(|other| {
-                    self.nested(|ev| {
-                        ev.equal_data(Val::of(field), Val::of(other), ints_equal_floats)
-                    })
+                    self.nested(|ev| ev.equal_data(Val::of(field), Val::of(other)))
                 })
             })
     }
 
     /// Returns true if two finished values allow the same.
     pub(crate) fn same_value(&mut self, a: VId, b: VId) -> bool {
-        // Alternatives of what is a list anyway do not differ by being open.
-        if self.vertices[self.vertices[a].owner].kind == Kind::LIST
+        // Alternatives of what is a list anyway, or by another disjunction, do not differ by being open.
+        let owner = &self.vertices[self.vertices[a].owner];
+        let is_choice = |it: &&Conjunct| {
+            matches!(
+                self.program.expr(self.program.conjunct_expr(it)),
+                Expr::Disjunction(..)
+            )
+        };
+        if (owner.kind == Kind::LIST || owner.conjuncts.iter().filter(is_choice).nth(1).is_some())
             && self.node(a).is_list()
             && self.node(b).is_list()
         {
@@ -232,34 +237,6 @@ impl Evaluator {
         })));
         known.insert(v, key);
         key
-    }
-
-    /// Returns a key for a small expression that means the same in every frame.
-    pub(super) fn constant_key(&self, x: XId, depth: u32) -> Option<Key> {
-        match self.program.expr(x) {
-            Expr::Val(value) if x.is_some() => Some(self.value_key(value)),
-            Expr::List(run) if depth < 3 => match *self.program.elem_list(run) {
-                [Elem::Ellipsis(element, _)] => {
-                    Some(self.constant_key(element, depth + 1)?.with(Kind::LIST.0))
-                }
-                _ => None,
-            },
-            Expr::Struct(literal) if depth < 3 => self
-                .program
-                .struct_decls(literal)
-                .iter()
-                .try_fold(Key::NONE, |key, d| {
-                    let Decl::Field { label, arc, value } = self.program.decl(*d) else {
-                        return None;
-                    };
-                    Some(
-                        key.with(label.bits())
-                            .with(arc as u8)
-                            .with(self.constant_key(value, depth + 1)?),
-                    )
-                }),
-            _ => None,
-        }
     }
 }
 

@@ -1,11 +1,12 @@
 //! Limits the work of an evaluator, so that a specification that grows without end becomes an error
-//! that names a field. The limits are far above what a real specification needs.
+//! that names a field. The limits are far above what a real specification needs. Their error is
+//! kept beside the values, so no default, disjunction or test for `_|_` can catch it.
 //!
 //! Work is counted in *steps*. A *look*, the cost of visiting one list entry, is a fraction of a
 //! step.
 
 use crate::eval::Evaluator;
-use crate::eval::model::error::{Arg, ErrId};
+use crate::eval::model::error::{Arg, ErrId, args};
 use crate::eval::model::kind::Code;
 use crate::eval::model::program::Expr;
 use crate::eval::model::vertex::VId;
@@ -38,6 +39,9 @@ const TEXT_PART: u64 = 16;
 /// The approximate bytes of one field or element of an exported value. A string of this length
 /// counts as another part.
 pub(crate) const PART_BYTES: u64 = 200;
+
+/// The most levels above a recursive call. Each call adds two or three.
+const MAX_CALL_DEPTH: usize = 5_000;
 
 /// The stack grows when fewer bytes than this are left.
 const LOW_STACK: usize = 256 << 10;
@@ -169,6 +173,14 @@ impl Meter<'_> {
         }
     }
 
+    /// Checks a recursive call. `depth` counts the fields and the calls that it stands in.
+    pub(super) fn check_calls(&mut self, v: VId, depth: usize) {
+        if depth > MAX_CALL_DEPTH {
+            let template = "structural cycle: calls are nested more than {} levels deep";
+            self.exceed(v, template, MAX_CALL_DEPTH as u64);
+        }
+    }
+
     #[cold]
     fn check_limits(&mut self, v: VId) {
         let limits = self.ev.budget.limits;
@@ -185,9 +197,19 @@ impl Meter<'_> {
         }
     }
 
+    /// Records that a function has met a limit of its own.
+    pub(crate) fn stop(&mut self, problem: &str) {
+        self.end_with(self.ev.reg.vertex, "{}", args![problem]);
+    }
+
+    fn exceed(&mut self, v: VId, template: &'static str, limit: u64) {
+        let limit = i64::try_from(limit).unwrap_or(i64::MAX);
+        self.end_with(v, template, vec![Arg::Int(limit)]);
+    }
+
     /// Records that a limit was exceeded, unless one was already.
     #[cold]
-    fn exceed(&mut self, v: VId, template: &'static str, limit: u64) {
+    fn end_with(&mut self, v: VId, template: &'static str, args: Vec<Arg>) {
         if self.ev.is_over() || std::mem::replace(&mut self.ev.budget.exceeding, true) {
             return;
         }
@@ -201,7 +223,6 @@ impl Meter<'_> {
         let named = std::iter::once(v).chain(running);
         let named = named.into_iter().find(|v| !self.ev.path(*v).is_empty());
         let saved = std::mem::replace(&mut self.ev.reg.vertex, named.unwrap_or(v));
-        let args = vec![Arg::Int(i64::try_from(limit).unwrap_or(i64::MAX))];
         let pos = self.ev.reg.src;
         let e = self.ev.errf_at(Code::Eval, pos, template, args);
         self.ev.reg.vertex = saved;

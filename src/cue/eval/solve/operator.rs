@@ -11,6 +11,7 @@ use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, EnvId};
 use crate::eval::solve::validate::Config;
 use crate::number::Number;
+use crate::regexp::TOO_LARGE;
 
 /// The most times that `*` repeats a string.
 const MAX_REPEATS: usize = 1_000_000;
@@ -186,7 +187,7 @@ impl Evaluator {
                 ));
             }
         }
-        Ok(Some(self.equal_data(a, b, false)))
+        Ok(Some(self.equal_data(a, b)))
     }
 
     /// Returns the content of a string or of bytes.
@@ -211,6 +212,12 @@ impl Evaluator {
             .entry(name)
             .or_insert_with(compile)
             .clone();
+        if compiled
+            .as_ref()
+            .is_err_and(|problem| problem.contains(TOO_LARGE))
+        {
+            self.meter().stop(TOO_LARGE);
+        }
         let matcher =
             compiled.map_err(|problem| self.errf("invalid regexp: {}", args![&*problem]))?;
 

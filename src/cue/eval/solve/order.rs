@@ -15,8 +15,8 @@ use crate::eval::Evaluator;
 use crate::eval::model::history::{Place, PlaceId, Turn};
 use crate::eval::model::kind::Kind;
 use crate::eval::model::label::Label;
-use crate::eval::model::program::{DId, Decl, Expr, XId};
-use crate::eval::model::vertex::{CloseInfo, VId};
+use crate::eval::model::program::{DId, Decl, Expr, Op, XId};
+use crate::eval::model::vertex::{CloseInfo, Conjunct, Item, VId};
 
 /// Where a declaration stands. The parts are compared in this order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -27,7 +27,40 @@ struct Rank {
     /// on.
     delays: Vec<Delay>,
     /// The way through the text, from the outside in.
-    way: Vec<u32>,
+    way: Vec<Fork>,
+}
+
+/// One number on the way to a declaration, and the direction in which such numbers are sorted.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fork {
+    Forwards(i64),
+    Backwards(Reverse<i64>),
+}
+
+impl Fork {
+    fn at(x: XId) -> Self {
+        Self::Forwards(x.0.into())
+    }
+
+    fn reverse(&mut self) {
+        *self = match *self {
+            Self::Forwards(number) => Self::Backwards(Reverse(number)),
+            Self::Backwards(Reverse(number)) => Self::Forwards(number),
+        };
+    }
+}
+
+impl Delay {
+    /// Returns the delay as a part of the way, where it has happened in the target of a reference.
+    fn forks(self) -> [Fork; 2] {
+        let steps = i64::from(self.steps);
+        let steps = if self.is_reversed {
+            Fork::Backwards(Reverse(-steps))
+        } else {
+            Fork::Forwards(steps)
+        };
+        [Fork::Forwards(self.alternatives.into()), steps]
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -36,8 +69,11 @@ struct Delay {
     is_reversed: bool,
     /// The number of choices that have to be made first.
     alternatives: u32,
-    /// The number of steps that have to run one after another.
-    steps: u32,
+    /// The number of steps that have to run one after another. Those before a reversal count
+    /// downwards.
+    steps: i32,
+    /// True for the first of several references, if its target is a later reference.
+    is_postponed: bool,
     /// True for a pattern that has to wait for the first declaration of its field.
     follows_field: bool,
 }
@@ -53,6 +89,13 @@ impl Evaluator {
             self.so_far_mut(self.reg.vertex).needs_sorting = true;
         }
         info
+    }
+
+    /// Returns true for two declarations of a field of which one is computed. Such a field is printed
+    /// where a loop would yield it, so its struct has to be sorted.
+    pub(super) fn compete_for_place(&self, one: &Conjunct, other: &Conjunct) -> bool {
+        let is_computed = |d| matches!(self.program.decl(d), Decl::Dynamic { .. });
+        matches!((one.item, other.item), (Item::Decl(a), Item::Decl(b)) if a != b && (is_computed(a) || is_computed(b)))
     }
 
     pub(super) fn sort_fields(&mut self, v: VId) {
@@ -76,6 +119,7 @@ impl Evaluator {
                     .copied()
             })
             .min();
+        let leading = self.leading_reference(v);
         fields.sort_by_cached_key(|field| {
             let declarations = self
                 .conjuncts(*field)
@@ -89,7 +133,7 @@ impl Evaluator {
                     .copied(),
             );
             all.filter(|(place, _)| self.frames[*place].turn != Turn::Pattern)
-                .map(|(place, x)| self.rank_of_label(place, x, first.unwrap_or_default()))
+                .map(|(place, x)| self.rank_of_label(place, x, first.unwrap_or_default(), leading))
                 .min()
         });
         self.vertices[v].arcs = fields;
@@ -122,8 +166,26 @@ impl Evaluator {
         found
     }
 
+    /// Returns the first reference of a struct that is made of nothing but references.
+    fn leading_reference(&self, v: VId) -> Option<XId> {
+        let mut left = Vec::from_iter(
+            self.conjuncts(v)
+                .iter()
+                .map(|it| self.program.conjunct_expr(it)),
+        );
+        let mut first = None;
+        while let Some(x) = left.pop() {
+            match self.program.expr(x) {
+                Expr::Binary(Op::And, one, other) => left.extend([one, other]),
+                _ if self.program.is_reference(x) => first = Some(x),
+                _ => return None,
+            }
+        }
+        first
+    }
+
     /// `first` is the delay of the first declaration of the struct itself.
-    fn rank_of_label(&self, place: PlaceId, x: XId, first: Delay) -> Rank {
+    fn rank_of_label(&self, place: PlaceId, x: XId, first: Delay, leading: Option<XId>) -> Rank {
         let mut announcement = None;
         let mut levels = 0;
         let mut inner = XId::NONE;
@@ -150,6 +212,11 @@ impl Evaluator {
             None => {
                 let mut rank = self.rank(place, x, 0);
                 rank.delays.remove(0);
+                if let Some(own) = rank.delays.first_mut().filter(|own| own.steps > 1) {
+                    own.is_postponed = self.frames.turns(place).any(|it| {
+                        Some(it.at) == leading && matches!(it.turn, Turn::Copy(_, copied) if copied > it.at && self.program.is_reference(copied))
+                    });
+                }
                 let mut above = self
                     .frames
                     .turns(place)
@@ -180,11 +247,29 @@ impl Evaluator {
         holder.is_none_or(|d| matches!(self.program.expr(last_expr(d)), Expr::Struct(_)))
     }
 
+    /// Returns true if a reference is all that its literal says about a field.
+    fn stands_alone(&self, reference: &Place) -> bool {
+        let Expr::Struct(literal) = self.program.expr(self.frames[reference.up].at) else {
+            return false;
+        };
+        let fields =
+            self.program
+                .struct_decls(literal)
+                .iter()
+                .filter_map(|d| match self.program.decl(*d) {
+                    Decl::Field { label, value, .. } => Some((label, value)),
+                    _ => None,
+                });
+        let own = fields.clone().find(|(_, value)| *value == reference.at);
+        own.is_some_and(|(own, _)| fields.filter(|(label, _)| *label == own).count() == 1)
+    }
+
     fn rank(&self, place: PlaceId, x: XId, depth: u32) -> Rank {
         let mut rank = Rank::default();
         let mut delay = Delay::default();
         let turns: SmallVec<[&Place; 16]> = self.frames.turns(place).collect();
         let mut has_read_own = false;
+        let mut is_in_earlier_struct = false;
         for place in turns.into_iter().rev() {
             match place.turn {
                 // Only the first such read in a struct counts, and that of a clause changes
@@ -195,35 +280,37 @@ impl Evaluator {
                 Turn::OwnRead => {
                     delay = Delay {
                         is_reversed: true,
-                        steps: u32::MAX / 2 - delay.steps,
+                        steps: -delay.steps,
                         ..delay
                     };
-                    rank.way.push(place.at.0);
-                    rank.way.iter_mut().for_each(|turn| *turn = !*turn);
+                    rank.way.push(Fork::at(place.at));
+                    rank.way.iter_mut().for_each(Fork::reverse);
                 }
                 Turn::Field | Turn::Computed | Turn::Pattern => {
-                    delay.steps += u32::from(place.turn != Turn::Field);
+                    delay.steps += i32::from(place.turn != Turn::Field);
                     rank.delays.push(std::mem::take(&mut delay));
                     has_read_own = false;
                 }
                 Turn::Alternative(number) => delay.alternatives = number,
                 Turn::Round(number) => {
                     delay.steps += 1;
-                    rank.way.extend([place.at.0, number]);
+                    rank.way
+                        .extend([Fork::at(place.at), Fork::Forwards(number.into())]);
                 }
                 Turn::Copy(source, copied) => {
                     // A reference to an earlier reference goes straight to the end of the chain.
-                    delay.steps +=
-                        u32::from(!self.program.is_reference(copied) || copied >= place.at);
-                    rank.way.push(place.at.0);
+                    // So does a field of an earlier struct, which has followed that reference before.
+                    let is_followed =
+                        || copied < place.at || is_in_earlier_struct && self.stands_alone(place);
+                    if !(self.program.is_reference(copied) && is_followed()) {
+                        delay.steps += 1;
+                    }
+                    is_in_earlier_struct |= copied < place.at;
+                    rank.way.push(Fork::at(place.at));
                     if depth < MAX_DEPTH {
                         let source = self.rank(source, copied, depth + 1);
-                        rank.way.extend(
-                            source
-                                .delays
-                                .iter()
-                                .flat_map(|delay| [delay.alternatives, delay.steps]),
-                        );
+                        rank.way
+                            .extend(source.delays.iter().flat_map(|delay| delay.forks()));
                         rank.way.extend(source.way);
                     }
                 }
@@ -231,7 +318,7 @@ impl Evaluator {
         }
         rank.delays.push(delay);
         rank.delays.reverse();
-        rank.way.push(x.0);
+        rank.way.push(Fork::at(x));
         rank
     }
 }

@@ -135,6 +135,8 @@ impl Evaluator {
                 self.keep_promise(wait, promise);
                 true
             }
+            // A step that was put back has ended as unknown, which the reader would have had to see.
+            Err(error) if self.is_unknown(error) && self.stack.learn_unknown_steps() => true,
             // The writer is not decided, so a clause that ran meanwhile has to learn that.
             Err(error) => {
                 !self.errors.incomplete(error) || promise.clause_depth <= self.stack.depth() + 1
@@ -151,7 +153,7 @@ impl Evaluator {
             }
             Read::Absent(v) => {
                 let wait = self.finish(v);
-                return (Ok(Key::NONE.with(self.has_absent_reference(v))), wait);
+                return (self.is_absent(v).map(|answer| Key::NONE.with(answer)), wait);
             }
             Read::Labels(v) => (v, self.settle(v, Question::Labels)),
             Read::Value(v) => (v, self.head(v)),

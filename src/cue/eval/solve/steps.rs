@@ -5,6 +5,7 @@ use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
+use crate::eval::model::key::Key;
 use crate::eval::model::kind::Kind;
 use crate::eval::model::label::Label;
 use crate::eval::model::notes::{Part, WritesId};
@@ -51,6 +52,7 @@ impl Evaluator {
             conjunct,
             shape,
             state: State::Ready,
+            was_unknown: false,
         });
     }
 
@@ -126,7 +128,12 @@ impl Evaluator {
             && self.open_steps(v).len() > FEW_STEPS
         {
             next = self.vertices.work(v).steps.len();
-            for index in self.steps_for(v, label, pass) {
+            let found = self.steps_for(v, label, pass);
+            if self.has_piled_labels(v, &found) && self.wants_sweep(v) {
+                pass.has_run = true;
+                return self.deeper(v, |ev| ev.sweep(v));
+            }
+            for index in found {
                 self.visit_step(line, question, label, index, pass);
             }
         } else if label.is_none() && self.so_far(v).sweep_at > 0 {
@@ -137,6 +144,17 @@ impl Evaluator {
             self.visit_step(line, question, label.unwrap_or(Label::NONE), next, pass);
             next += 1;
         }
+    }
+
+    /// Returns true if many computed labels are ready. Every question has to look at each of them
+    /// until it has run.
+    fn has_piled_labels(&self, v: VId, indexes: &[usize]) -> bool {
+        let steps = indexes
+            .iter()
+            .map(|index| &self.vertices.work(v).steps[*index]);
+        let ready =
+            steps.filter(|step| matches!(step.job, Job::Label(_)) && step.state == State::Ready);
+        ready.count() > FEW_STEPS
     }
 
     /// Returns the steps of a vertex that may write to a field. A sweep stands for a long list.
@@ -330,15 +348,34 @@ impl Evaluator {
     }
 
     /// Puts a step back if it may do better after a wait, and otherwise records its outcome.
-    pub(super) fn end_step(&mut self, v: VId, index: usize, wait: Wait, error: ErrId) {
+    pub(super) fn end_step(&mut self, v: VId, index: usize, mut wait: Wait, error: ErrId) {
         let Step { job, conjunct, .. } = self.vertices.work(v).steps[index];
+        if self.is_unknown(error) && wait.inner > 0 && !wait.is_undecided {
+            let step = self.step_key(v, &conjunct);
+            if self.stack.unknown_steps.contains(&step) {
+                self.reads.order_matters = true;
+                wait = Wait::NONE;
+            }
+        }
         if wait.is_some() && !self.is_over() && (error.is_some() || job == Job::Reference) {
             self.reads.order_matters = true;
+            self.vertices.work_mut(v).steps[index].was_unknown |= self.is_unknown(error);
             return self.set_state(v, index, State::PutBack(wait, error));
+        }
+
+        if self.vertices.work(v).steps[index].was_unknown && self.is_unknown(error) {
+            let step = self.step_key(v, &conjunct);
+            self.stack.put_back_in_vain.push(step);
         }
         self.set_state(v, index, State::Done);
         self.fail(v, error);
         self.note_outcome(v, job, conjunct, error);
+    }
+
+    /// Returns a key for a step that stays the same when the evaluation starts again.
+    fn step_key(&self, v: VId, conjunct: &Conjunct) -> Key {
+        self.path_key(v)
+            .with(self.program.conjunct_expr(conjunct).0)
     }
 
     fn perform(&mut self, v: VId, job: Job, conjunct: Conjunct) -> Result<(), ErrId> {

@@ -191,6 +191,9 @@ impl Evaluator {
                 ),
                 Decl::Embed(embedded) => {
                     embeds_value = true;
+                    // The place of such a literal in the printed order depends on its last field.
+                    self.so_far_mut(v).needs_sorting |=
+                        !conjunct.info.trail.is_some() && self.program.is_reference(embedded);
                     let embedding = self.embedding(inner.part(embedded), env);
                     self.deeper(v, |ev| ev.take(v, embedding));
                 }
@@ -237,6 +240,13 @@ impl Evaluator {
             .field(v, label)
             .unwrap_or_else(|| self.add_field(v, label, arc));
         self.vertices[v].body_mut().is_sorted = false;
+        if self.vertices[field]
+            .conjuncts
+            .first()
+            .is_some_and(|first| self.compete_for_place(first, &conjunct))
+        {
+            self.so_far_mut(v).needs_sorting = true;
+        }
         let vertex = &mut self.vertices[field];
         vertex.arc = vertex.arc.min(arc);
         self.add_conjunct(field, conjunct);

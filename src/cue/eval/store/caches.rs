@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
+use crate::eval::model::history::MarkId;
 use crate::eval::model::program::XId;
 use crate::eval::model::value::{Matcher, Val};
 use crate::eval::model::vertex::{EnvId, VId};
@@ -19,6 +20,10 @@ pub(crate) struct Caches {
     pub(crate) calls: FxHashMap<(XId, EnvId), Val>,
     /// The value of each disjunction of atoms and types that stands alone.
     pub(crate) lone_choices: FxHashMap<XId, Val>,
+    /// For the seal of a copy, the seals of the later copies that it stands for.
+    pub(crate) reused_seals: FxHashMap<MarkId, Vec<MarkId>>,
+    /// The arguments that are being evaluated without closedness.
+    pub(crate) open_arguments: Vec<VId>,
     /// The root of each standard package, by its path.
     pub(crate) standard: FxHashMap<String, VId>,
     pub(crate) snippets: FxHashMap<(String, &'static str), XId>,

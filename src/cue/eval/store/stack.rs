@@ -79,7 +79,8 @@ pub(crate) struct Promise {
     /// The vertex and the expression of the step that asked.
     pub(crate) reader: VId,
     pub(crate) step: XId,
-    /// The innermost clause that was running then, and its depth.
+    /// The innermost clause that was running then, and its depth. That entry may have ended, so
+    /// the depth only says whether it ran inside the writer.
     pub(crate) clause: XId,
     pub(crate) clause_depth: u32,
 }
@@ -95,6 +96,12 @@ pub(crate) struct Running {
     pub(crate) promises: Vec<Promise>,
 }
 
+/// The steps that run inside each other.
+///
+/// A *depth* counts from 1, so the entry at depth `d` is `running[d - 1]`, and 0 means none. A bare
+/// depth is kept only while its entry runs: whoever pushes the entry also clears `State::Running`,
+/// `Choosing::Trying`, `sweep_at` or `sharing_at`. A promise is kept by the innermost entry that it
+/// waits for, and moves outwards when that ends. An empty stack has no promises.
 #[derive(Clone, Default)]
 pub(crate) struct Stack {
     pub(crate) running: Vec<Running>,
@@ -109,8 +116,12 @@ pub(crate) struct Stack {
     pub(crate) held_back: FxHashMap<XId, FxHashSet<Key>>,
     /// The vertices at which a sweep has broken a promise.
     pub(crate) without_sweep: FxHashSet<Key>,
-    /// True if either of these has grown since the evaluation last started.
+    /// The steps that end at once if they meet an unknown, each with its path.
+    pub(crate) unknown_steps: FxHashSet<Key>,
+    /// True if one of these three has grown since the evaluation last started.
     pub(crate) has_learnt: bool,
+    /// The steps that were put back with an unknown, and have ended with one all the same.
+    pub(crate) put_back_in_vain: Vec<Key>,
     /// The number of times that a trial was read in place of its vertex.
     pub(crate) trials_read: u64,
     /// True while a public method evaluates.
@@ -118,6 +129,16 @@ pub(crate) struct Stack {
 }
 
 impl Stack {
+    /// Notes that the steps which were put back in vain need not wait. Returns true if that is news.
+    pub(crate) fn learn_unknown_steps(&mut self) -> bool {
+        let known = self.unknown_steps.len();
+        self.unknown_steps.extend(self.put_back_in_vain.drain(..));
+
+        let is_news = self.unknown_steps.len() > known;
+        self.has_learnt |= is_news;
+        is_news
+    }
+
     /// Returns the depth of the new entry.
     #[inline]
     pub(crate) fn push(&mut self, activity: Activity, vertex: VId, step: XId) -> u32 {

@@ -185,6 +185,22 @@ impl View<'_> {
         }
     }
 
+    /// Returns true for a value such as a decoded document, which has the path of its reader only for
+    /// messages.
+    pub(crate) fn borrows_path(&self, v: VId) -> bool {
+        let vertex = &self.ev.vertices[v];
+        vertex.role == Role::Apart && matches!(&vertex.conjuncts[..], [only] if !only.env.is_some())
+    }
+
+    /// Counts the clauses around a declaration, within its own struct.
+    pub(crate) fn clauses_around(&self, conjunct: &Conjunct) -> usize {
+        let turns = self.ev.frames.turns(conjunct.info.place).skip(1);
+        let turns = turns.filter(|place| place.turn != Turn::OwnRead);
+        turns
+            .take_while(|place| matches!(place.turn, Turn::Round(_)))
+            .count()
+    }
+
     /// Returns the outermost reference through which a conjunct came. It is 0 in a recursion.
     pub(crate) fn first_reference(&self, conjunct: &Conjunct) -> XId {
         let trail = || self.ev.frames.trail(conjunct.info.trail);

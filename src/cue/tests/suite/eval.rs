@@ -9,6 +9,7 @@ mod laws;
 mod limit;
 mod need;
 mod properties;
+mod uncaught;
 mod unsettled;
 
 use std::collections::BTreeSet;

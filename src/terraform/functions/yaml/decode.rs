@@ -1,6 +1,6 @@
 //! Turns the nodes of CUE's YAML reader into values, by Terraform's rules for scalars.
 
-use crate::convert::require;
+use crate::convert::{convert, require};
 use crate::error::{Error, Result, catch};
 use crate::functions::times::Moment;
 use crate::limits::{check_depth, check_elements};
@@ -35,7 +35,15 @@ impl Decoder<'_> {
     fn value(&mut self, node: usize, depth: usize) -> Result<Value> {
         check_depth(depth)?;
         let value = match &self.nodes[node] {
-            NodeKind::Scalar { text, plain, tag } => scalar(text, *plain, tag)?,
+            NodeKind::Scalar {
+                text,
+                is_block: true,
+                tag,
+                ..
+            } if tag.is_empty() => block(text),
+            NodeKind::Scalar {
+                text, plain, tag, ..
+            } => scalar(text, *plain, tag)?,
             NodeKind::List(items) => Value::tuple(
                 items
                     .iter()
@@ -56,7 +64,8 @@ impl Decoder<'_> {
     fn mapping(&mut self, pairs: &[(usize, usize)], depth: usize) -> Result<Value> {
         let mut entries = Entries::new();
         for (key, value) in pairs {
-            let is_merge = matches!(&self.nodes[*key], NodeKind::Scalar { text, plain: true, .. } if text == "<<");
+            let is_merge =
+                matches!(&self.nodes[*key], NodeKind::Scalar { text, .. } if text == "<<");
             let key = require(&self.value(*key, depth)?, &Type::String)
                 .map_err(|error| error.about("a key"))?;
             let value = self.value(*value, depth)?;
@@ -89,6 +98,13 @@ fn scalar(text: &str, is_plain: bool, tag: &str) -> Result<Value> {
         "timestamp" => time(text).ok_or_else(|| Error::invalid("a timestamp is not valid")),
         _ => Err(Error::invalid("only YAML's standard tags are allowed")),
     }
+}
+
+/// OpenTofu reads a block like a scalar without quotes, and turns the result back into a string.
+fn block(text: &str) -> Value {
+    plain(text)
+        .and_then(|it| convert(&it, &Type::String))
+        .unwrap_or_else(|_| text.into())
 }
 
 /// Returns the value of a scalar without quotes.

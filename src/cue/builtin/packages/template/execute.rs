@@ -8,6 +8,7 @@ use super::parse::{Node, Templates};
 use super::pipeline::{Arg, ArgKind, Pipe};
 use super::value::{Value, Width};
 use crate::builtin::quote_go;
+use crate::builtin::{Failure, Host};
 
 /// Deepest nesting of templates.
 const MAX_DEPTH: usize = 10_000;
@@ -15,7 +16,12 @@ const MAX_DEPTH: usize = 10_000;
 const MAX_OUTPUT: usize = 1 << 30;
 
 /// Runs the template of the text itself.
-pub(super) fn run(text: &str, templates: &Templates, data: Value) -> Result<String, String> {
+pub(super) fn run(
+    host: &mut dyn Host,
+    text: &str,
+    templates: &Templates,
+    data: Value,
+) -> Result<String, Failure> {
     let mut run = Execution {
         text,
         templates,
@@ -23,12 +29,16 @@ pub(super) fn run(text: &str, templates: &Templates, data: Value) -> Result<Stri
         out: String::new(),
         variables: vec![("$".to_owned(), Slot::of(data.clone()))],
         depth: 0,
+        is_over_limit: false,
     };
     let Some(nodes) = templates.get("") else {
-        return Err("template: : \"\" is an incomplete or empty template".to_owned());
+        return Failure::fatal("template: : \"\" is an incomplete or empty template");
     };
-    run.list(&Slot::of(data), nodes)?;
-    Ok(run.out)
+    match run.list(&Slot::of(data), nodes) {
+        Ok(_) => Ok(run.out),
+        Err(problem) if run.is_over_limit => Err(host.exceed_limit(&problem)),
+        Err(problem) => Failure::fatal(problem),
+    }
 }
 
 /// A value, and whether its static type is that of any value.
@@ -70,6 +80,7 @@ struct Execution<'a> {
     out: String,
     variables: Vec<(String, Slot)>,
     depth: usize,
+    is_over_limit: bool,
 }
 
 type Step<T> = Result<T, String>;
@@ -103,6 +114,7 @@ impl Execution<'_> {
                     self.out.push_str(&functions::printed(&value.value));
                 }
                 if self.out.len() > MAX_OUTPUT {
+                    self.is_over_limit = true;
                     return self.fail(pipe.at, text, "output too large");
                 }
             }
@@ -157,6 +169,7 @@ impl Execution<'_> {
             return self.fail(at, text, format!("template {name} not defined"));
         };
         if self.depth == MAX_DEPTH {
+            self.is_over_limit = true;
             let limit = format!("exceeded maximum template depth ({MAX_DEPTH})");
             return self.fail(at, text, limit);
         }

@@ -27,27 +27,9 @@ pub(super) fn plain(value: &Value) -> String {
     }
 }
 
-/// Returns the shortest digits; an exponent from 21 digits on and below four zeros.
+/// Returns the shortest digits, with an exponent for large and small numbers.
 fn general(x: f64) -> String {
-    if !x.is_finite() {
-        return if x.is_nan() {
-            "NaN".to_owned()
-        } else if x > 0.0 {
-            "+Inf".to_owned()
-        } else {
-            "-Inf".to_owned()
-        };
-    }
-    let shortest = float(x, b'e', -1);
-    let exponent: i32 = shortest
-        .split_once('e')
-        .and_then(|(_, e)| e.parse().ok())
-        .unwrap_or(0);
-    if (-4..21).contains(&exponent) {
-        float(x, b'f', -1)
-    } else {
-        shortest
-    }
+    float(x, b'g', -1)
 }
 
 fn bracketed(parts: impl Iterator<Item = String>) -> String {

@@ -58,7 +58,12 @@ impl DocumentReader<'_> {
             } else if may_nest && self.is_at_key() {
                 break self.nested(margin, false, Self::block_map)?;
             } else if is_block {
-                break scalar(text::block(&mut self.cursor, self.margin)?, false, node.tag);
+                break super::NodeKind::Scalar {
+                    text: text::block(&mut self.cursor, self.margin)?,
+                    plain: false,
+                    is_block: true,
+                    tag: node.tag.unwrap_or_default(),
+                };
             } else if !self.property(&mut node)? {
                 break self.inline_content(node)?;
             }

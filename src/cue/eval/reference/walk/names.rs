@@ -231,7 +231,7 @@ impl Walk<'_> {
     fn path(&self, ev: &Evaluator, v: VId) -> Option<Vec<Label>> {
         let mut at = v;
         while ev.node(at).parent().is_some() {
-            if ev.node(at).is_operand() {
+            if ev.node(at).is_operand() || ev.view().borrows_path(at) {
                 return None;
             }
             at = ev.node(at).parent();

@@ -2,12 +2,14 @@
 
 use smallvec::SmallVec;
 
+use super::FEW_CHOICES;
 use crate::eval::Evaluator;
+use crate::eval::model::key::Key;
 use crate::eval::model::kind::{Code, Kind};
 use crate::eval::model::program::Expr;
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, Item, VId};
-use crate::eval::model::work::{Choice, Wait};
+use crate::eval::model::work::{Choice, Seen, Wait};
 use crate::syntax::source::Pos;
 
 /// A value that the choices so far allow.
@@ -41,7 +43,6 @@ impl Evaluator {
             || error.is_some() && wait.is_undecided
             || has_validator
             || !work.repeats.is_empty()
-            || count > u64::BITS as usize && atom.is_unset()
         {
             return None;
         }
@@ -57,10 +58,21 @@ impl Evaluator {
         };
         let mut candidates: Candidates = smallvec::smallvec![Candidate { value, marks: 0 }];
         let mut has_defaults = false;
+        let mut seen = Seen::default();
+        let mut distinct = 0;
         for number in 0..count {
-            let choice = self.vertices.work(v).choices[number];
+            let choice = *self.vertices.work(v).choices.get(number)?;
+            let alternatives = self.plain_alternatives(&choice, count > FEW_CHOICES)?;
+            if count > FEW_CHOICES && !seen.insert(self.alternatives_key(&alternatives)) {
+                continue;
+            }
+            if distinct == u64::BITS && atom.is_unset() {
+                return None;
+            }
+
             has_defaults |= self.has_marks(&choice);
-            candidates = self.narrow(v, &candidates, &choice, 1u64.wrapping_shl(number as u32))?;
+            candidates = self.narrow(v, &candidates, &alternatives, 1u64.wrapping_shl(distinct))?;
+            distinct += 1;
         }
 
         for bound in self.bounds_of(v) {
@@ -86,20 +98,44 @@ impl Evaluator {
         Some(value)
     }
 
+    /// Returns the values of a choice with their marks, if all are atoms or types.
+    fn plain_alternatives(
+        &mut self,
+        choice: &Choice,
+        may_evaluate: bool,
+    ) -> Option<SmallVec<[(Val, bool); 8]>> {
+        let mut all = SmallVec::new();
+        for index in 0..self.alternative_count(choice) {
+            let (alternative, is_marked) = self.alternative(choice, index);
+            let value = match self.plain_alternative(alternative) {
+                None if may_evaluate => {
+                    self.atom_of_round(self.program.conjunct_expr(&alternative), alternative.env)
+                }
+                plain => plain,
+            };
+            all.push((value?, is_marked));
+        }
+        Some(all)
+    }
+
+    fn alternatives_key(&self, alternatives: &[(Val, bool)]) -> Key {
+        let add = |key: Key, (value, is_marked): &(Val, bool)| {
+            key.with(self.value_key(*value)).with(*is_marked)
+        };
+        alternatives.iter().fold(Key::NONE, add)
+    }
+
     fn narrow(
         &mut self,
         v: VId,
         candidates: &[Candidate],
-        choice: &Choice,
+        alternatives: &[(Val, bool)],
         bit: u64,
     ) -> Option<Candidates> {
         let mut narrowed = Candidates::new();
         for candidate in candidates {
-            for index in 0..self.alternative_count(choice) {
-                let (alternative, is_marked) = self.alternative(choice, index);
-                let Some(value) =
-                    self.meet_scalars(candidate.value, self.plain_alternative(alternative)?)
-                else {
+            for (alternative, is_marked) in alternatives.iter().copied() {
+                let Some(value) = self.meet_scalars(candidate.value, alternative) else {
                     continue;
                 };
 
@@ -118,7 +154,7 @@ impl Evaluator {
                     Some(_) => return None,
                 }
             }
-            self.count_looks(v, self.alternative_count(choice));
+            self.count_looks(v, alternatives.len());
         }
         Some(narrowed)
     }

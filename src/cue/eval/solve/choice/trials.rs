@@ -4,6 +4,7 @@
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
+use super::FEW_CHOICES;
 use super::defaults::{self, Decision, Way};
 use crate::eval::Evaluator;
 use crate::eval::model::error::ErrId;
@@ -14,6 +15,7 @@ use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::{Conjunct, VId};
 use crate::eval::model::work::{Choice, State, Wait};
 use crate::eval::solve::limit;
+use crate::eval::solve::meaning::Names;
 use crate::eval::solve::steps::Question;
 
 /// A trial in which all choices are made and nothing has failed.
@@ -57,6 +59,16 @@ impl Evaluator {
             return found;
         };
         let around = self.enclosing_alternative(from, &choice);
+        let mut has_marks = self.has_marks(&choice);
+        let mut had_default = false;
+        if has_marks && around != Key::NONE {
+            let left = self.alternatives_left(from, &choice);
+            let are_equal = left.iter().all(|(state, _)| *state == left[0].0);
+            had_default = !are_equal && left.iter().any(|(_, is_marked)| *is_marked);
+
+            // `(3 | *3)` is just `3`, which is no default of the choice around it.
+            has_marks = !are_equal || left.len() < 2 || !self.so_far(from).atom.is_unset();
+        }
 
         for index in 0..self.alternative_count(&choice) {
             let (alternative, is_marked) = self.alternative(&choice, index);
@@ -73,8 +85,9 @@ impl Evaluator {
                 around,
                 choice: choice.key,
                 index: index as u32,
-                is_marked,
-                has_marks: self.has_marks(&choice),
+                is_marked: is_marked && has_marks,
+                has_marks,
+                had_default,
             };
             let earlier = found.len();
             for mut survivor in self.deeper(from, |ev| ev.go_on(from, index, search)) {
@@ -90,6 +103,24 @@ impl Evaluator {
             }
         }
         found
+    }
+
+    /// Returns the state and the mark of each alternative that fits the picks so far.
+    fn alternatives_left(&mut self, from: VId, choice: &Choice) -> Vec<(Key, bool)> {
+        let mut left = Vec::new();
+        for index in 0..self.alternative_count(choice) {
+            let (alternative, is_marked) = self.alternative(choice, index);
+            if self.is_over() || self.cannot_fit(from, alternative) {
+                continue;
+            }
+
+            let trial = self.trial(from, index);
+            self.deeper(from, |ev| ev.settle(trial, Question::All));
+            if !self.early_error(trial).is_some() {
+                left.push((self.state_key(trial), is_marked));
+            }
+        }
+        left
     }
 
     fn enclosing_alternative(&self, v: VId, choice: &Choice) -> Key {
@@ -275,16 +306,32 @@ impl Evaluator {
         }
         // The constraints on elements mean nothing to a list that can't have any.
         let is_empty_list = work.so_far.is_closed_list && self.vertices[trial].arcs.is_empty();
-        for literal in self.vertices[trial]
-            .literals()
-            .iter()
-            .filter(|_| !is_empty_list)
-        {
+        let literals = if is_empty_list {
+            Vec::new()
+        } else {
+            self.vertices[trial].literals().to_vec()
+        };
+        let names = if work.choices.len() > FEW_CHOICES {
+            Names::ByValue
+        } else {
+            Names::ByTarget
+        };
+        let counts_marks = names == Names::ByTarget
+            || literals
+                .iter()
+                .any(|it| self.frames[it.info.marks].has_seal);
+        for literal in literals {
+            let frame = self.frames[literal.env];
             let content = self
-                .constant_key(literal.x, 0)
-                .unwrap_or(self.frames[literal.env].key);
+                .meaning_key(literal.x, frame.up, names)
+                .unwrap_or(frame.key);
 
-            parts.push(content.with(self.witness_key(literal.info.marks)));
+            let marks = if counts_marks {
+                self.witness_key(literal.info.marks)
+            } else {
+                Key::NONE
+            };
+            parts.push(content.with(marks));
         }
 
         self.spend(trial, parts.len() as u64);

@@ -1,7 +1,8 @@
 //! Compares random specifications with a fresh evaluation of the whole text in plain CUE.
 //!
 //! There all answers are written down from the start, so nothing is unknown and nothing is
-//! evaluated twice. The specification gets the same answers one by one, as in an apply.
+//! evaluated twice. The specification gets the same answers one by one, as in an apply. Its
+//! declarations are in a random order.
 
 mod focus;
 mod forms;
@@ -91,6 +92,15 @@ fn agrees(so_far: &Json, last: &Json) -> bool {
     }
 }
 
+/// The shortcuts that an evaluation may take.
+#[derive(Clone, Copy, PartialEq)]
+enum Shortcuts {
+    All,
+    /// Every undecided place is taken to hold nodes.
+    NoGuess,
+    NoFastPaths,
+}
+
 /// A specification on its way through an apply.
 struct Run<'a> {
     spec: Specification,
@@ -171,14 +181,21 @@ impl Run<'_> {
 }
 
 /// Answers all nodes of a specification and checks it on the way. `other` are the resources that
-/// another answer of `n0` gives: each that differs has to depend on `n0`. Without `guesses` every
-/// undecided place is taken to hold nodes.
-fn check(root: &Root, text: &str, answers: [u8; 3], order: usize, guesses: bool) -> TestCaseResult {
+/// another answer of `n0` gives: each that differs has to depend on `n0`.
+fn check(
+    root: &Root,
+    text: &str,
+    answers: [u8; 3],
+    order: usize,
+    shortcuts: Shortcuts,
+) -> TestCaseResult {
     let expected = &evaluate_plainly(text, [answers[0], answers[1]])?;
     let other = evaluate_plainly(text, [answers[2], answers[1]])?;
     let mut spec = load(root, &[format!("{IMPORTS}{text}")])?;
-    if !guesses {
-        spec.view.guesses = false;
+    if shortcuts != Shortcuts::All {
+        spec.view.guesses = shortcuts != Shortcuts::NoGuess;
+        spec.view.ev.has_fast_paths = shortcuts != Shortcuts::NoFastPaths;
+        spec.view.ev.evaluate_from_start();
         spec = spec.discover_again()?;
     }
     let mut run = Run {
@@ -212,17 +229,22 @@ fn check(root: &Root, text: &str, answers: [u8; 3], order: usize, guesses: bool)
 
 #[test]
 fn answers_one_by_one_give_what_plain_cue_gives() {
-    check_random_specifications("whole", true);
+    check_random_specifications("whole", Shortcuts::All);
+}
+
+#[test]
+fn the_same_objects_exist_without_fast_paths() {
+    check_random_specifications("slow", Shortcuts::NoFastPaths);
 }
 
 /// This uses the same seed and the same plain evaluation as the test above.
 #[test]
 fn the_same_objects_exist_when_the_guess_is_switched_off() {
-    check_random_specifications("unguessed", false);
+    check_random_specifications("unguessed", Shortcuts::NoGuess);
 }
 
 /// `PROPTEST_RNG_SEED` in the environment asks for other cases.
-fn check_random_specifications(name: &str, guesses: bool) {
+fn check_random_specifications(name: &str, shortcuts: Shortcuts) {
     let mut config = ProptestConfig {
         cases: pravo_trials::rounds(24, 128),
         failure_persistence: None,
@@ -232,11 +254,15 @@ fn check_random_specifications(name: &str, guesses: bool) {
         config.rng_seed = RngSeed::Fixed(1);
     }
     let root = unpack(name, &[]);
-    let text = forms::steps().prop_map(|steps| forms::text(&steps));
+    let lines = forms::steps()
+        .prop_map(|steps| Vec::from_iter(forms::text(&steps).lines().map(str::to_owned)));
+    let text = lines
+        .prop_shuffle()
+        .prop_map(|lines| lines.join("\n") + "\n");
     let cases = (text, proptest::array::uniform3(0..5u8), 0..1000usize);
     let outcome = TestRunner::new(config).run(&cases, |(text, answers, order)| {
         let failed = |error| TestCaseError::fail(format!("{error}\n{text}"));
-        check(&root, &text, answers, order, guesses).map_err(failed)
+        check(&root, &text, answers, order, shortcuts).map_err(failed)
     });
     if let Err(error) = outcome {
         panic!("{error}");

@@ -1,0 +1,103 @@
+//! Decides whether a reference that repeats is followed (rule 7).
+//!
+//! A recursive *type* unfolds as far as data feeds it, and is otherwise a structural cycle, which a
+//! disjunction may drop. A recursive *call* is always followed. If it does not end, that is a limit,
+//! which nothing can catch.
+
+use crate::eval::Evaluator;
+use crate::eval::model::error::{ErrId, args};
+use crate::eval::model::history::Turn;
+use crate::eval::model::key::Key;
+use crate::eval::model::kind::Code;
+use crate::eval::model::vertex::{Conjunct, Literal, RefId, RefNode, Role, VId};
+use crate::eval::model::work::Job;
+use crate::syntax::source::Pos;
+
+impl Evaluator {
+    /// Returns true for a reference that is given arguments, and of which only a result is used:
+    /// `(#F & {in: x}).out`, or a field that a clause adds inside such an expression.
+    pub(super) fn is_call(&self, v: VId, reference: Conjunct) -> bool {
+        let vertex = &self.vertices[v];
+        if self.so_far(v).parts < 2 || vertex.owner.is_some() || self.has_path(v) {
+            return false;
+        }
+
+        let turns = self
+            .frames
+            .turns(reference.info.place)
+            .map(|place| place.turn);
+        let mut ends =
+            turns.filter(|turn| !matches!(turn, Turn::Field | Turn::Computed | Turn::OwnRead));
+        matches!(ends.next(), None | Some(Turn::Round(_)))
+    }
+
+    /// Returns the trail on which a call goes on, as if it were the first of its function.
+    pub(super) fn trail_of_call(&mut self, v: VId, trail: RefId, function: Key) -> RefId {
+        let depth = self.vertices.upwards(v).count();
+        self.count_looks(v, depth);
+        self.meter().check_calls(v, depth);
+
+        let visits = self.frames.trail(trail);
+        let first = visits.filter(|visit| visit.target == function).last();
+        first.map_or(trail, |visit| visit.next)
+    }
+
+    /// Returns true if the vertex is fed or, for a field, if the vertex of the last visit was.
+    pub(super) fn may_repeat(&self, v: VId, reference: Conjunct, target: Key) -> bool {
+        let last = self
+            .frames
+            .trail(reference.info.trail)
+            .find(|visit| visit.target == target);
+        self.is_fed(v, target)
+            || self.vertices[v].role == Role::Field
+                && last.is_some_and(|last| self.is_fed(last.copy, target))
+    }
+
+    /// Returns true if a vertex has a value that came neither from the target nor from a
+    /// repetition.
+    fn is_fed(&self, v: VId, target: Key) -> bool {
+        let is_fresh = |literal: &Literal| {
+            let mut trail = self.frames.trail(literal.info.trail);
+            !trail.any(|visit| visit.repeats || visit.target == target && visit.copy == v)
+        };
+        self.so_far(v).is_fed || self.vertices[v].literals().iter().any(is_fresh)
+    }
+
+    /// Turns a repeating reference back into a step, if the vertex has been fed since.
+    #[inline]
+    pub(super) fn unfold(&mut self, v: VId) -> bool {
+        let mut repeats = self.vertices.work(v).repeats.iter();
+        let Some(index) =
+            repeats.position(|(reference, target)| self.may_repeat(v, *reference, *target))
+        else {
+            return false;
+        };
+        let (reference, _) = self.vertices.work_mut(v).repeats.remove(index);
+        self.put_off(v, Job::Reference, reference);
+        true
+    }
+
+    pub(super) fn structural_cycle(&mut self, v: VId) -> ErrId {
+        self.at_vertex(v, |ev| {
+            ev.errf_at(Code::Structural, Pos::NONE, "structural cycle", args![])
+        })
+    }
+
+    /// Returns the trail of a loop's round. Data that was given to a repeated copy feeds that copy.
+    pub(super) fn trail_of_round(&mut self, trail: RefId, element: VId) -> RefId {
+        let repeats = |trail| self.frames.trail(trail).any(|visit| visit.repeats);
+        if !repeats(trail)
+            || self
+                .conjuncts(element)
+                .iter()
+                .all(|conjunct| repeats(conjunct.info.trail))
+        {
+            return trail;
+        }
+        let fed = |visit: &RefNode| RefNode {
+            repeats: visit.repeats && !self.is_within(element, self.vertices[visit.copy].key),
+            ..*visit
+        };
+        self.extended(RefId::NONE, self.frames.trail(trail).map(fed).collect())
+    }
+}
