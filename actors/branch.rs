@@ -33,6 +33,8 @@ const MOST_NAMED: usize = 10;
 pub struct Origin {
     /// The value of `-base`.
     pub reference: String,
+    /// True if the branch has every commit of that reference.
+    pub is_current: bool,
     /// The commits that were made on the branch since it left its base.
     pub commits: BTreeSet<String>,
     /// The files that differ.
@@ -43,6 +45,7 @@ pub struct Origin {
 #[derive(Debug, Default)]
 pub struct Branch {
     pub(crate) reference: String,
+    is_current: bool,
     /// The spelling of the root, for messages.
     spelling: Arc<Spelling>,
     /// The nodes and records that it edits, and those that depend on them.
@@ -85,6 +88,7 @@ impl Branch {
     ) -> Result<Self, RunError> {
         let mut branch = Self {
             reference: origin.reference.clone(),
+            is_current: origin.is_current,
             spelling: own.spelling(),
             ..Self::default()
         };
@@ -164,17 +168,21 @@ impl Branch {
         let names = self.spelling.few(nodes.iter().copied(), MOST_NAMED);
         let commit = records.find_map(|it| it.extras.commit.as_deref());
         let by = commit.map(|it| format!(" (last by commit {})", short_hash(it)));
-        let summary = format!(
-            "this branch needs {names}, which others have changed{}; rebase it on {}",
-            by.unwrap_or_default(),
-            self.reference
-        );
+        let (by, base) = (by.unwrap_or_default(), &self.reference);
 
-        let help = "if it is up to date, that change is not merged or its base is not applied yet";
-        given_way(
-            Diagnostic::error(summary).with_help(help),
-            codes::NEEDS_REBASE,
-        )
+        let error = if self.is_current {
+            let summary = format!(
+                "this branch needs {names}, which the state does not record as {base} has it{by}"
+            );
+            Diagnostic::error(summary)
+                .with_help(format!("the job of {base} has not finished, or another branch is applied and not merged"))
+                .with_help("plan again after that; if that job has failed, plan without -base")
+        } else {
+            Diagnostic::error(format!(
+                "this branch needs {names}, which others have changed{by}; rebase it on {base}"
+            ))
+        };
+        given_way(error, codes::NEEDS_REBASE)
     }
 
     /// Returns a warning that names the work of others.

@@ -5,9 +5,12 @@
 //! |---|---|---|---|
 //! | `Planner` | 1 | the session, nodes, locks | the run fails; what it wrote is recorded |
 //! | `Evaluator` | 1 | planner, nodes | the run fails before more is applied |
-//! | `Node` | 1 for each node that a change reaches | planner | this node fails, and its dependents are blocked |
-//! | `Provider` | 1 for each configuration that is needed | planner, nodes | calls in flight fail; the next plan reads their objects first |
-//! | `Lock` | 1 for each node that an apply writes | its node, planner | the apply makes no further change |
+//! | `Node` | 1 for each node that a change reaches | planner | this node fails, and its dependents
+//! are blocked |
+//! | `Provider` | 1 for each configuration that is needed | planner, nodes | calls in flight fail;
+//! the next plan reads their objects first |
+//! | `Lock` | 1 for each node that an apply writes | its node, planner | the apply makes no further
+//! change |
 //! | `Transaction` | 1 for each plan and apply | planner, nodes | nothing more is applied |
 //!
 //! Modules import in one direction: session, planner, node, then the other actors. An actor knows
@@ -56,7 +59,9 @@ pub use run::{Applied, Drift, ErrorKind, RunError, Trial};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
 pub use session::{Job, Session};
-pub use trunk::{Ancestry, CommitHeader, Relation, Trunk, beyond_saved_plan, older_commit};
+pub use trunk::{
+    Ancestry, CommitHeader, Relation, Role, Stretch, Trunk, beyond_saved_plan, older_commit,
+};
 pub use writes::Writes;
 
 /// Re-exports the options for finding and starting plugins.

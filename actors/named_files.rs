@@ -49,8 +49,11 @@ pub(crate) struct NamedFiles {
     /// An absolute path counts only below this directory.
     top: PathBuf,
     /// The digests of the large files and directories, by path and change time.
-    large: Mutex<HashMap<(PathBuf, [i64; 2]), Option<String>>>,
+    large: Mutex<HashMap<(PathBuf, ChangeTime), Option<String>>>,
 }
+
+/// Seconds and nanoseconds.
+type ChangeTime = [i64; 2];
 
 #[derive(Clone, Copy, Default)]
 struct Size {
@@ -72,7 +75,8 @@ impl NamedFiles {
     pub(crate) fn new(root: &Path) -> Self {
         let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
 
-        // Terragrunt runs a root in a clone inside the checkout, so the outermost repository counts.
+        // Terragrunt runs a root in a clone inside the checkout, so the outermost repository
+        // counts.
         let repository = root
             .ancestors()
             .filter(|it| it.join(".git").exists())

@@ -235,7 +235,9 @@ impl<'a> Replay<'a> {
                 .open_imports
                 .push((commit.to_string(), text.open.clone()));
         }
-        for (address, rule) in &text.rules {
+        // A job records its policies at its end.
+        let is_at_work = self.running.iter().any(|it| commit_of(it) == Some(commit));
+        for (address, rule) in text.rules.iter().filter(|_| !text.has_run || is_at_work) {
             let name = format!("{address} of the skipped commit {}", short_hash(commit));
             result.rules.push((name, rule.clone()));
         }

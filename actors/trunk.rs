@@ -3,6 +3,10 @@
 //! Read next: `planner/plan_run/others.rs` and `planner/apply_run/turn.rs` act on the answer, and
 //! `docs/internals/decisions/0016-jobs-of-a-trunk.md` says why that is enough.
 
+mod stretch;
+
+pub use stretch::{Role, Stretch};
+
 use crate::codes;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::newest::{Finished, Sequence};
@@ -60,34 +64,6 @@ pub struct Trunk {
     pub allows_older: bool,
     /// True if a change needs no proof that a queue of the skipped commits would make it too.
     pub allows_skipped: bool,
-}
-
-impl Trunk {
-    /// Returns the last finished job, if a commit may lie between that and the job of `holder`.
-    /// The result has neither a commit nor a number if no job has finished.
-    pub fn skipped_since(&self, holder: &Holder, newest: &Newest) -> Option<Finished> {
-        let finished = newest.last_finished().unwrap_or_default();
-        let rank = Rank {
-            trunk: self,
-            holder,
-        };
-
-        let parents = rank.header().parents;
-        let numbers = finished.number.zip(holder.sequence);
-        let has_next_number = numbers.map(|(last, own)| own <= last.saturating_add(1));
-        let is_next = match (finished.commit.as_deref(), rank.commit()) {
-            (Some(last), Some(own)) if last == own || parents == [last] => true,
-            // Either parent of a merge may have been the trunk. Without git there are no parents.
-            (Some(last), Some(_)) => {
-                parents.first().is_none_or(|it| it == last) && has_next_number == Some(true)
-            }
-            _ => has_next_number.unwrap_or(parents.is_empty()),
-        };
-
-        // With `-allow-older` a low number says nothing, since the numbers may have started again.
-        let is_late = || !self.allows_older && rank.is_older_than(&finished);
-        (!is_next && !is_late()).then_some(finished)
-    }
 }
 
 /// The place of this job among the others.
@@ -210,6 +186,7 @@ impl<'a> Rank<'a> {
             commit,
             sequence: own.or_else(|| old.sequence.clone()),
             finished: Some(old.last_finished().unwrap_or_else(before_first)),
+            attempts: old.attempts.clone(),
         }
     }
 
@@ -220,15 +197,21 @@ impl<'a> Rank<'a> {
             return old.clone();
         }
 
-        let finished = Finished {
+        let mut new = old.clone();
+        let mut finished = Finished {
             commit: self.commit().map(str::to_owned),
-            number: self.holder.sequence.or(last.and_then(|it| it.number)),
-            first_commit_at: None,
+            number: self.holder.sequence,
+            ..Finished::default()
         };
-        Newest {
-            finished: Some(finished),
-            ..old.clone()
+        if let Some(own) = self.holder.sequence {
+            new.attempts
+                .retain(|it| it.number > own && !self.trunk.allows_older);
+        } else if let Some(last) = last.filter(|it| it.number.is_some()) {
+            finished.number = last.number;
+            finished.commit_of_number = last.commit_of_number.or(last.commit);
         }
+        new.finished = Some(finished);
+        new
     }
 
     /// Fails if the mark has a higher number than this job.
@@ -304,9 +287,11 @@ pub fn older_commit(sentence: String) -> RunError {
     )
 }
 
-/// Returns the error of a job whose new plan does more than its saved plan, in these ways.
+/// Returns the error of a job that may not plan again in place of its saved plan, for these
+/// reasons.
 pub fn beyond_saved_plan(reasons: &[String]) -> RunError {
-    let mut diagnostic = Diagnostic::error("saved plan is stale, and a new plan does more:");
+    let mut diagnostic =
+        Diagnostic::error("saved plan is stale, and no new plan can stand in for it:");
     for reason in reasons {
         diagnostic.add_cause("- ", Diagnostic::error(reason));
     }

@@ -37,6 +37,8 @@ pub struct Skipped {
     pub(crate) ways: BTreeMap<Address, Vec<Way>>,
     /// The ways that the plan follows.
     pub(crate) followed: BTreeMap<Address, Trace>,
+    /// The records whose ways are not followed only because the plan was saved.
+    unfollowed: Vec<Address>,
     /// The objects that the commits import.
     pub(crate) imports: Vec<Trace>,
     /// The loops that the records do not decide, in each commit that may import into them.
@@ -97,7 +99,8 @@ impl Skipped {
 
     /// Makes the plan that of this job's commit alone, as a saved plan is.
     pub fn follow_nothing(&mut self) {
-        self.followed.clear();
+        self.unfollowed
+            .extend(std::mem::take(&mut self.followed).into_keys());
     }
 
     /// Returns true if this job configures a node as the running apply of `commit` does.

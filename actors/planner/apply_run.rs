@@ -75,7 +75,7 @@ pub(super) async fn apply_plan(
     let later = options.later.take();
     let is_saved = later.is_some();
     if is_saved {
-        for warning in context.graph.check_skipped(&plan, context.trunk.as_ref())? {
+        for warning in context.graph.check_skipped(&plan, context.rank())? {
             context.progress.emit(Event::Diagnosed {
                 addr: None,
                 diagnostic: Diagnostic::warning(warning),
@@ -311,10 +311,15 @@ impl ApplyRun<'_> {
             txn: self.txn.clone(),
         });
 
-        let order = match checked.and_then(|records| self.order(&records)) {
-            Ok(order) => self.confirm_moves_and_imports().await.map(|()| order),
-            refused => refused,
+        let prepared = async {
+            let order = self.order(&checked?)?;
+            self.confirm_moves_and_imports().await?;
+            if self.is_last {
+                turn::note_attempt(self.context, &self.plan).await?;
+            }
+            Ok(order)
         };
+        let order = prepared.await;
         if let Err(error) = &order {
             self.log_rejection(error).await?;
         }

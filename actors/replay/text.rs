@@ -16,6 +16,8 @@ use std::sync::Arc;
 pub struct SkippedText {
     /// True if its files have an import that this job's commit may lack.
     pub may_import: bool,
+    /// True if its job has run, so that a queue would have applied no more of its edits.
+    pub has_run: bool,
     pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
     /// The configuration of each resource that has no errors.
     pub(super) configs: HashMap<Address, Configured>,
@@ -47,6 +49,7 @@ impl SkippedText {
 
         Self {
             may_import: false,
+            has_run: false,
             resources: resources
                 .map(|it| (it.address.clone(), Arc::clone(it)))
                 .collect(),
@@ -89,7 +92,7 @@ impl SkippedText {
         }
         let is_absent =
             next.course != Course::Recorded && !self.resources.contains_key(&next.address);
-        if is_absent || next.has_ended() {
+        if is_absent || next.has_ended() || self.has_run {
             return next;
         }
 

@@ -5,6 +5,7 @@
 
 mod commits;
 mod job;
+mod ordinary;
 mod queue;
 
 use crate::testing::World;
@@ -294,7 +295,7 @@ proptest! {
     }
 
     #[test]
-    fn jobs_with_all_commits_end_as_a_queue(seed: u64) {
+    fn jobs_with_all_commits_warn_or_end_as_a_queue(seed: u64) {
         assert_no_fault(seed, Order::Ancestry, Trouble::None);
     }
 }

@@ -67,7 +67,8 @@ pub static SHAPES: [Shape; 18] = [
         "shared-base",
         1,
         r#"#A: a: "1", #B: b: "1", #C: {#A, #B}, #D: {#B, #C}, #E: {#C, #D}, #F: {#D, #E}, #G: {#E, #F}
-        #H: {#F, #G}, #I: {#G, #H}, #J: {#H, #I}, #K: {#I, #J}, #L: {#J, #K}, #M: {#K, #L}, #N: {#L, #M}
+        #H: {#F, #G}, #I: {#G, #H}, #J: {#H, #I}, #K: {#I, #J}, #L: {#J, #K}
+        #M: {#K, #L}, #N: {#L, #M}
         hosts: {for name in _names {(name): Thing & {triggers: {#N, host: name}}}}"#,
     ),
     looped(

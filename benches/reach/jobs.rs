@@ -3,14 +3,10 @@
 //! its own, and an empty cache. OpenTofu's jobs also run through two kinds of queue.
 
 use crate::Result;
+use crate::batch::{Batch, LATENCY};
 use crate::chart::{Panel, Series};
 use crate::common::root::{PEER, PRAVO, Root, peer};
-use crate::common::together::succeeded;
 use pravo_test_bucket::Server;
-use std::process::Stdio;
-use std::time::{Duration, Instant};
-
-const LATENCY: Duration = Duration::from_millis(30);
 
 const RESOURCES: usize = 64;
 
@@ -60,7 +56,7 @@ fn measure(name: &str, program: &str, start: Start, counts: &[usize]) -> Result<
         } else {
             "an older"
         };
-        println!("{count:>3} jobs {seconds:>7.1} s {rate:>6.0} a minute, ends at {end} commit");
+        println!("    {count} commits, {rate:.0} a minute, ends at {end} commit");
         points.push((count, rate));
     }
     Ok(Series {
@@ -97,33 +93,20 @@ fn run_trunk(program: &str, start: Start, count: usize) -> Result<(f64, bool)> {
         root.commit()?;
         clones.push(root.copy()?);
     }
-    server.store().latency = LATENCY;
-
-    let started = Instant::now();
-    let mut running = Vec::new();
+    let mut batch = Batch::new(&server);
     for (clone, number) in clones.iter().zip(1..) {
         if start == Start::InQueueOfNewest && number != 1 && number != count {
             continue;
         }
 
-        let mut command = clone.command("apply -auto-approve -lock-timeout=30m");
-        if program != PEER {
-            command.arg(format!("-sequence={number}"));
-        }
-        command.env("PRAVO_CACHE_DIR", ".empty-cache");
-        let job = command
-            .stdout(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn()?;
-        match start {
-            Start::AtOnce => running.push(job),
-            Start::InFullQueue | Start::InQueueOfNewest => succeeded(&job.wait_with_output()?)?,
+        let sequence = (program != PEER).then(|| format!("-sequence={number}"));
+        batch.start(clone, sequence.as_deref().as_slice())?;
+        if start != Start::AtOnce {
+            batch.wait()?;
         }
     }
-    for job in running {
-        succeeded(&job.wait_with_output()?)?;
-    }
-    let seconds = started.elapsed().as_secs_f64();
+    batch.wait()?;
+    let seconds = batch.report();
 
     Ok((seconds, root.run("plan")?.contains("No changes.")))
 }

@@ -1,13 +1,15 @@
 //! Measures how the cost of a change follows its reach, and draws that as a chart.
 //!
-//! `cargo bench --bench reach [-- PART… SIZE…]`. The parts are `edits`, `engine` and `jobs`;
-//! without any, all of them run. `PRAVO_BENCH_PLUGINS` names a directory with the released `null`
-//! and `time` plugins. With that and `tofu` on the path, OpenTofu is measured in the same run.
-//! `PRAVO_BENCH_BEFORE` names an earlier build, whose plans are timed but not drawn.
+//! `cargo bench --bench reach [-- PART… SIZE…]`. The parts are `edits`, `engine`, `jobs` and
+//! `branches`; without any, all of them run. `PRAVO_BENCH_PLUGINS` names a directory with the
+//! released `null` and `time` plugins. With that and `tofu` on the path, OpenTofu is measured in
+//! the same run. `PRAVO_BENCH_BEFORE` names an earlier build, whose plans are timed but not drawn.
 #![allow(clippy::print_stdout, reason = "a bench prints its figures")]
 #![allow(clippy::unwrap_used, reason = "a bench that cannot go on fails")]
 #![allow(unreachable_pub, reason = "what benches share is theirs alone")]
 
+mod batch;
+mod branches;
 mod chart;
 #[path = "../common"]
 #[allow(dead_code, reason = "no bench uses all of it")]
@@ -49,7 +51,10 @@ fn main() -> Result<()> {
         return Ok(());
     }
     let is_named = |name: &str| std::env::args().any(|word| word == name);
-    let runs_all = !PARTS.iter().any(|(name, ..)| is_named(name));
+    let runs_all = !PARTS.iter().any(|(name, ..)| is_named(name)) && !is_named("branches");
+    if runs_all || is_named("branches") {
+        branches::run()?;
+    }
 
     let mut panels = Vec::new();
     for (name, usual, run) in PARTS {
@@ -58,7 +63,9 @@ fn main() -> Result<()> {
         }
     }
 
-    std::fs::write(CHART, chart::svg(&panels)?)?;
-    println!("\nThe chart is in {CHART}");
+    if !panels.is_empty() {
+        std::fs::write(CHART, chart::svg(&panels)?)?;
+        println!("\nThe chart is in {CHART}");
+    }
     Ok(())
 }

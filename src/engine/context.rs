@@ -26,6 +26,7 @@ use crate::backend::hold::Hold;
 use crate::error::Error;
 use crate::invocation::Invocation;
 use crate::other_roots::OtherRoots;
+use crate::platform::git::Snapshots;
 use crate::project::Project;
 use crate::storage::Storage;
 use pravo_actors::plugin::EarlyPlugins;
@@ -47,6 +48,9 @@ pub(crate) struct Context {
     pub(crate) early_plugins: Weak<EarlyPlugins>,
     /// The plugins of the runs, if the caller gives them.
     pub(crate) run_plugins: Option<Arc<dyn RunPlugins>>,
+
+    /// The files of the skipped commits that the command has read.
+    pub(crate) snapshots: Arc<Snapshots>,
 
     /// The facts that were found out about a Terraform folder.
     pub(crate) folder_facts: Arc<FolderFacts>,
@@ -140,12 +144,19 @@ impl ContextGuard {
             kind,
             early_plugins: Weak::new(),
             run_plugins: None,
+            snapshots: Arc::default(),
             folder_facts: Arc::default(),
             hold: Arc::default(),
             pinned_variables: Arc::default(),
             upstream: Arc::default(),
             other_roots: project.other_roots.clone(),
         })
+    }
+
+    /// Lets the operation use the snapshots of an earlier one.
+    pub(crate) fn with_snapshots(mut self, snapshots: &Arc<Snapshots>) -> Self {
+        self.0.snapshots = Arc::clone(snapshots);
+        self
     }
 
     /// Makes the operation a part of one that began earlier, if there is one.

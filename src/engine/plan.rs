@@ -61,6 +61,7 @@ impl Project {
         options.check()?;
         let context = Context::begin_job(self, options.sequence)
             .since(earlier.began)
+            .with_snapshots(&earlier.snapshots)
             .with_inputs_of(earlier.limit.as_deref());
         let mut planned = Planned::make_after(context, options, earlier)?;
         if self.other_roots.is_none() {
@@ -85,7 +86,7 @@ pub struct Planned {
     options: PlanOptions,
     /// The rules of [`PlanOptions::policies`], and those that have judged the earlier rounds.
     given_rules: NamedRules,
-    earlier: Earlier,
+    pub(crate) earlier: Earlier,
     /// True once a check has let the plan pass.
     has_passed: bool,
     /// The options of the apply, once the policies and approvals allow it.
@@ -113,16 +114,19 @@ impl Planned {
         given_rules.extend_from_slice(&earlier.rules);
 
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-        let (run, mut plan) = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
+        let made = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
             let mut session = options.for_session(time_left, context.storage.wants_seal());
             session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);
             session.limit.clone_from(&earlier.limit);
 
-            let run = Run::start_from(&context, options.base.as_deref(), session, cancel)?;
+            let run = Run::start_from(&context, options.base.as_deref(), session, cancel)
+                .inspect_err(|error| context.announce_wait(error, time_left))?;
             let plan = run.plan_with_policies(&given_rules)?;
             Ok((run, plan))
-        })?;
+        });
+        let (run, mut plan) =
+            made.inspect_err(|error| successor::note_failure(&context, options, error))?;
         if !options.destroy && plan.changes.iter().any(Change::destroys) {
             plan.warnings.extend(context.warnings_of_missing_types());
         }
@@ -240,6 +244,12 @@ impl Planned {
 
         let outcome = self.run.apply(admitted, plan);
         drop(self.run);
+        if let Err(error) = &outcome
+            && self.options.cancel.is_cancelled()
+        {
+            successor::note_failure(&self.context, &self.options, error);
+        }
+
         let publish = |result| {
             self.context
                 .publish_after_apply(result, self.options.lock_timeout)

@@ -28,6 +28,7 @@ use crate::error::Error;
 use crate::kind::folder::Folder;
 use crate::kind::folder::take_over::link;
 use crate::kind::{Access, Opened};
+use crate::retry::{self, Attempt};
 use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
 use positions::BlockPositions;
@@ -179,7 +180,10 @@ impl Run {
         };
         let positions = BlockPositions::new(specification.declarations());
         let location = specification.settings().state.clone();
-        let backend = specification.settings().backend.clone();
+        let mut backend = specification.settings().backend.clone();
+        if let Some((folder, backend)) = context.folder().zip(backend.as_mut()) {
+            *backend = folder.as_remembered(backend, locker.state());
+        }
         let lock_timeout = options.lock_timeout;
 
         let plugins = match &context.run_plugins {
@@ -353,12 +357,20 @@ impl Run {
         if self.is_temporary {
             return Err(Error::failed("the state has not been taken over"));
         }
-        match self.folder() {
-            Some((folder, backend)) => {
-                folder.begin_changes(backend, self.locker.state(), &self.cancel)
-            }
-            None => Ok(()),
-        }
+        let Some((folder, backend)) = self.folder() else {
+            return Ok(());
+        };
+
+        // The plan stays valid while this waits for Terraform's lock, unless the file changes.
+        retry::within(
+            self.lock_timeout,
+            &self.cancel,
+            Attempt::OneStep,
+            |time_left| {
+                let begun = folder.begin_changes(backend, self.locker.state(), &self.cancel);
+                begun.inspect_err(|error| self.context.announce_wait(error, time_left))
+            },
+        )
     }
 
     /// Returns the root with its backend, if it is a Terraform folder that has one.

@@ -18,6 +18,7 @@ pub use handle::{ApplyOptions, PlanRef, SavedPlan};
 
 use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
+use crate::document::PlanDocument;
 use crate::document::outline;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
@@ -43,6 +44,7 @@ fn apply(
     plan: &PlanRef,
     expected: Option<&Header>,
     options: &ApplyOptions,
+    show: &dyn Fn(&PlanDocument),
 ) -> Result<Applied, Error> {
     let context = &Context::begin_job(project, options.sequence);
     let mut request = Request {
@@ -67,7 +69,7 @@ fn apply(
             let file = PlanFile::to_apply(context, path);
             let saved = file::read(context, &file, expected)?;
             if limit::applies_to(&saved, options) {
-                limit::run(project, context, &file, saved, &request)
+                limit::run(project, context, &file, saved, &request, show)
             } else {
                 // A pipe can be read only once, and a file may have changed before a retry.
                 let first = Cell::new(Some(saved));
@@ -112,7 +114,8 @@ fn apply_selection(
     crate::kind::folder::workspace::warn_of_other_selection(context)?;
 
     let must_be_current = || source.current(context, saved, &part);
-    let run = start_unless_stale(context, saved, &must_be_current, request)?;
+    let run = start_unless_stale(context, saved, &must_be_current, request)
+        .inspect_err(|error| context.announce_wait(error, request.options.lock_timeout))?;
     if request.can_plan_again {
         limit::refuse_if_overtaken(context, &run, &part.plan, request)?;
     }

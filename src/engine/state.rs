@@ -22,7 +22,7 @@ pub use edit::{ProviderReplacement, Recovered, Removal, StateEditor};
 pub use exchange::{TfstateExport, TfstateImport};
 pub(crate) use file::StateFile;
 pub use graph::ResourceGraph;
-pub use lock::{Lock, ReleasedLock};
+pub use lock::{Lock, ReleasedLock, TfstateLock};
 pub use log::{Activity, Caller, LoggedChange, Transaction, TransactionStatus};
 pub use pravo_model::transaction::Authorship;
 pub use resources::{Attribute, RecordedResource, Resource};

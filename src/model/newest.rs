@@ -15,6 +15,22 @@ pub struct Newest {
     /// The last job that has left no work. Earlier releases did not note it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finished: Option<Finished>,
+    /// The jobs with a number that have run since then, the lowest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attempts: Vec<Attempt>,
+}
+
+/// A job that has had its turn and has not finished. It is at work, has failed or was killed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    /// The value of `-sequence`.
+    pub number: u64,
+    /// Its commit, if it ran in a repository.
+    pub commit: Option<String>,
+    /// True if every job before it has run.
+    pub is_next: bool,
+    /// True if its plan has failed, so that its commit has no effect in a queue either.
+    pub is_broken: bool,
 }
 
 /// A job that has a number.
@@ -40,6 +56,9 @@ pub struct Finished {
     /// The highest `-sequence` up to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<u64>,
+    /// The commit of the job with that number, if this job had none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit_of_number: Option<String>,
     /// The time of the first job's commit, while no job has finished.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_commit_at: Option<Time>,
@@ -48,10 +67,10 @@ pub struct Finished {
 impl Newest {
     /// Returns the last finished job. The mark of an earlier release is taken for that of one.
     pub fn last_finished(&self) -> Option<Finished> {
-        let marked = (*self != Self::default()).then(|| Finished {
+        let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| Finished {
             commit: self.commit.clone(),
             number: self.sequence.as_ref().map(|it| it.number),
-            first_commit_at: None,
+            ..Finished::default()
         });
         self.finished.clone().or(marked)
     }

@@ -309,6 +309,9 @@ impl Transaction {
             .put("changes", Value::Null)
             .put_some("actor", holder.actor.as_ref())
             .put_some("reason", holder.reason.as_ref());
+        if let Some(number) = holder.sequence {
+            out.put("sequence", number);
+        }
         if let Some(commit) = &holder.commit {
             out.put("commit", commit.hash.as_str())
                 .put_if("dirty", commit.dirty);
@@ -370,7 +373,7 @@ impl Transaction {
                 commit: fields
                     .optional("commit")?
                     .map(|hash| Commit { hash, dirty }),
-                sequence: None,
+                sequence: fields.optional("sequence")?,
                 plan: None,
             },
             started: fields.take("started")?,

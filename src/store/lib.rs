@@ -11,6 +11,7 @@
 //! - [`recovery`] saves writes that failed to a file.
 //! - [`Processes`] checks if the process behind a lock is still running.
 
+mod backoff;
 pub mod cache;
 pub mod conformance;
 mod copy;

@@ -118,7 +118,8 @@ impl EvalState {
             if record.is_some() && self.input.refresh != Refresh::Nothing {
                 read = Some(ReadCause::Forced(Reason::FilesChanged));
             } else {
-                // The provider may notice the files only in a refresh, which a later plan has to make.
+                // The provider may notice the files only in a refresh, which a later plan has to
+                // make.
                 files = named_files::unknown();
                 must_plan = record.is_some();
             }

@@ -9,7 +9,7 @@ use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
-use crate::trunk::{Trunk, given_way};
+use crate::trunk::{Rank, given_way};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
@@ -20,14 +20,14 @@ use std::collections::BTreeMap;
 const MOST_NAMED: usize = 10;
 
 impl ResourceGraph {
-    /// Returns warnings about the commits that were passed over, or that `-allow-skipped` ignores.
+    /// Returns warnings about the commits that were passed over, or for which no proof is needed.
     ///
     /// # Errors
-    /// Fails if a change lacks its proof.
+    /// Fails if a job with a number lacks the proof for a change.
     pub(crate) fn check_skipped(
         &self,
         plan: &Plan,
-        trunk: Option<&Trunk>,
+        rank: Option<Rank<'_>>,
     ) -> Result<Vec<String>, RunError> {
         let Some(skipped) = &self.skipped else {
             return Ok(Vec::new());
@@ -45,8 +45,10 @@ impl ResourceGraph {
 
         let mut objections = check.objections();
         let mut warnings = check.warnings_of_broken_commits();
-        if trunk.is_some_and(|it| it.allows_skipped) {
+        let is_allowed = rank.is_some_and(|it| it.trunk.allows_skipped);
+        if is_allowed || !rank.is_some_and(Rank::has_number) {
             warnings.extend(objections.drain(..).map(|it| Skipped::allowed(&it)));
+            objections.extend(check.objections_to_saved_plan().filter(|_| !is_allowed));
         }
 
         let errors = objections
@@ -64,12 +66,9 @@ impl Skipped {
         Diagnostic::error(summary).with_help(advice(commit))
     }
 
-    /// Returns the warning that `-allow-skipped` makes of an objection.
+    /// Returns an objection as a warning, for a job that needs no proof.
     pub fn allowed(objection: &Diagnostic) -> String {
-        format!(
-            "-allow-skipped: {}",
-            objection.summary.trim_end_matches(':')
-        )
+        objection.summary.trim_end_matches(':').to_owned()
     }
 
     /// Returns the error with which a job stops for want of a proof.
@@ -137,6 +136,17 @@ impl Check<'_> {
                 .find_map(|it| self.objection_to_gap(it)),
         );
         found
+    }
+
+    /// Objects where a saved plan destroys an object that a new plan would move, forget or keep.
+    fn objections_to_saved_plan(&self) -> impl Iterator<Item = Diagnostic> {
+        let is_destroyed = |home: &&Address| {
+            self.changes
+                .get(home)
+                .is_some_and(|it| it.destroys_object())
+        };
+        let homes = self.skipped.unfollowed.iter().filter(is_destroyed);
+        homes.filter_map(|home| self.objection_to_way(home, self.skipped.ways.get(home)?.first()?))
     }
 
     /// Fails if the plan gives up the object of a record that came after the replay.

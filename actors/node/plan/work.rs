@@ -46,7 +46,10 @@ impl PlanWork {
 
     /// Returns true if the node is planned only because its record comes from Terraform's file.
     pub(super) fn only_lacks_hash(&self) -> bool {
-        matches!((&self.aim, &self.record), (Aim::Declared(task), Some(record)) if only_lacks_hash(record, &task.causes))
+        match (&self.aim, &self.record) {
+            (Aim::Declared(task), Some(record)) => only_lacks_hash(record, &task.causes),
+            _ => false,
+        }
     }
 
     /// Returns true if the files that the configuration names may differ from the recorded ones.

@@ -155,6 +155,20 @@ pub(super) async fn take(
     Ok(Turn::Again(awaited))
 }
 
+/// Notes in the mark that this job has its turn, so that its commit is not skipped if it fails.
+///
+/// # Errors
+/// Fails if the mark can't be written.
+pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
+    let is_whole = plan.seen.is_whole && !plan.is_destroy();
+    let Some(rank) = context.rank().filter(|it| it.has_number() && is_whole) else {
+        return Ok(());
+    };
+
+    let next = |old: &Newest| Ok(rank.trunk.with_attempt(rank.holder, old, false));
+    context.locker.state().update_newest(next).await.map(drop)
+}
+
 /// Notes in the mark that this job has applied a plan that left nothing of its commit.
 ///
 /// # Errors

@@ -31,7 +31,7 @@ impl PlanRun<'_> {
     /// Fails unless the plan is what a queue of the skipped commits would do. Returns warnings.
     pub(super) fn check_skipped(&self, plan: &Plan) -> Result<Vec<String>, RunError> {
         let graph = &self.context.graph;
-        let warnings = graph.check_skipped(plan, self.context.trunk.as_ref())?;
+        let warnings = graph.check_skipped(plan, self.context.rank())?;
 
         // A job whose next plan may be refused must not supersede the jobs that it skips.
         if self

@@ -7,13 +7,14 @@ use crate::testing::turnstile::Turnstile;
 use crate::testing::{SOURCE, World};
 use crate::{
     Ancestry, Applied, CommitHeader, Content, ErrorKind, Gap, Installed, Loaded, Options, Reading,
-    Relation, Replay, RunError, Skipped, Trunk, codes,
+    Relation, Replay, Role, RunError, Session, Skipped, Trunk, codes,
 };
 use pravo_model::transaction::Commit;
-use pravo_model::{ClockAndRng, Holder, Host, Liveness};
+use pravo_model::{ClockAndRng, Diagnostic, Holder, Host, Liveness};
 use pravo_store::Processes;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -58,6 +59,8 @@ pub(super) struct Setup {
     /// The commits that the job lacks, or can't evaluate.
     pub(super) unread: BTreeSet<usize>,
     pub(super) allows_skipped: bool,
+    /// The number of the job, unless it is that of its commit.
+    pub(super) number: Option<u64>,
 }
 
 impl Setup {
@@ -67,6 +70,7 @@ impl Setup {
             may_wait: false,
             unread: BTreeSet::new(),
             allows_skipped: false,
+            number: None,
         }
     }
 }
@@ -77,7 +81,8 @@ pub(super) enum Ending {
     Succeeded,
     /// The job has failed, and may succeed if it is run again.
     Failed(String),
-    /// The job was refused, because a commit that it skips has to be applied first.
+    /// The job was refused, because a commit that it skips has to be applied first. A job without a
+    /// number is only warned, and here heeds that.
     Refused(String),
 }
 
@@ -112,6 +117,7 @@ pub(super) struct Job {
     process: Process,
     life: Arc<Life>,
     turnstile: Arc<Turnstile>,
+    session: Arc<Mutex<Weak<Session>>>,
     thread: Option<JoinHandle<Ending>>,
 }
 
@@ -123,6 +129,8 @@ struct Command {
     unread: BTreeSet<usize>,
     holder: Holder,
     options: Options,
+    /// The session while it applies.
+    session: Arc<Mutex<Weak<Session>>>,
     process: Process,
     life: Arc<Life>,
     turnstile: Arc<Turnstile>,
@@ -141,6 +149,7 @@ impl Job {
             may_wait,
             unread,
             allows_skipped,
+            number,
         } = setup;
         let living = others.first().map(|it| Arc::clone(&it.process.living));
         let process = Process {
@@ -154,7 +163,7 @@ impl Job {
                 hash: hash_of(commit),
                 dirty: false,
             }),
-            sequence: (order == Order::Numbers).then_some(commit as u64),
+            sequence: (order == Order::Numbers).then_some(number.unwrap_or(commit as u64)),
             ..world.holder()
         };
         let options = Options {
@@ -171,7 +180,9 @@ impl Job {
 
         let turnstile = Arc::new(Turnstile::default());
         let life = Arc::new(Life::behind(Arc::clone(&turnstile)));
+        let session = Arc::default();
         let command = Command {
+            session: Arc::clone(&session),
             world: Arc::clone(world),
             commits: commits[..=commit].to_vec(),
             unread,
@@ -189,6 +200,7 @@ impl Job {
             process,
             life,
             turnstile,
+            session,
             thread: Some(thread),
         }
     }
@@ -196,6 +208,13 @@ impl Job {
     /// Lets it take some steps. Returns true if it has ended.
     pub(super) fn run(&self, steps: u64) -> bool {
         self.turnstile.run(steps)
+    }
+
+    /// Interrupts it, if it has begun to apply.
+    pub(super) fn cancel(&self) {
+        if let Some(session) = self.session.lock().unwrap().upgrade() {
+            session.interrupt();
+        }
     }
 
     /// Ends it where it is, and returns true.
@@ -267,13 +286,32 @@ impl Command {
 
         let own = self.commits.last().unwrap();
         let running = world.start_as(own, life, locker, options, loaded)?;
-        running.session.apply(running.session.plan()?)
+        let plan = running.session.plan()?;
+        let heeds_warnings = self
+            .options
+            .trunk
+            .as_ref()
+            .is_some_and(|it| !it.allows_skipped);
+        if let Some(warning) = plan
+            .warnings
+            .iter()
+            .find(|it| heeds_warnings && it.starts_with("the skipped commit"))
+        {
+            return Err(Skipped::refusal(Diagnostic::error(warning)));
+        }
+
+        let session = Arc::new(running.session);
+        *self.session.lock().unwrap() = Arc::downgrade(&session);
+        let applied = session.apply(plan);
+        *self.session.lock().unwrap() = Weak::new();
+        applied
     }
 
     /// Replays the commits since the last finished job.
     fn skipped(&self, loaded: &Loaded) -> Option<Skipped> {
         let trunk = self.options.trunk.as_ref()?;
-        let finished = trunk.skipped_since(&self.holder, loaded.newest()?)?;
+        let stretch = trunk.stretch(&self.holder, loaded.newest()?)?;
+        let finished = &stretch.finished;
         let own = self.commits.len() - 1;
 
         let first = finished.commit.as_deref()?.parse::<usize>().unwrap();
@@ -291,13 +329,23 @@ impl Command {
 
         let mut replay = Replay::new(loaded, finished.commit.as_deref());
         let mut parents = Vec::new();
-        for commit in first..own {
-            let content = if self.unread.contains(&commit) {
-                Content::Unread(Gap::of_commit(&hash_of(commit), &[], false).into())
-            } else {
-                Content::Text(read(&replay, commit, &parents).into())
+        let hashes = Vec::from_iter((first..own).map(hash_of));
+        let roles = stretch.roles(&Vec::from_iter(hashes.iter().map(String::as_str)));
+
+        let mut last = None;
+        for (commit, role) in (first..own).zip(roles) {
+            let content = match (last.take(), role) {
+                (Some(before), Role::PassedOver) => before,
+                _ if self.unread.contains(&commit) && role != Role::Attempted => Rc::new(
+                    Content::Unread(Gap::of_commit(&hash_of(commit), &[], false).into()),
+                ),
+                _ => {
+                    let mut text = read(&replay, commit, &parents);
+                    text.has_run = role != Role::Skipped;
+                    Rc::new(Content::Text(text.into()))
+                }
             };
-            replay.add(&hash_of(commit), &parents, content.into());
+            replay.add(&hash_of(commit), &parents, Rc::clone(last.insert(content)));
             parents = vec![hash_of(commit)];
         }
 

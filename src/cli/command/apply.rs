@@ -107,7 +107,7 @@ fn apply_saved(
     options.cancel = context.cancel.clone();
 
     context.reporter.will_apply(project, plan);
-    match project.apply(plan, &options) {
+    match project.apply_and_show(plan, &options, |again| context.reporter.preview(again)) {
         // All of it was applied before, and an event has said so.
         Ok(applied) if applied.saved.is_none() && applied.superseded.is_none() => {
             Ok(Ending::Reported(Code::Done))

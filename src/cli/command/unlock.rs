@@ -1,7 +1,7 @@
 //! `pravo force-unlock`, and the error that gives it its ID.
 //!
 //! OpenTofu has one lock for a state, and pravo one for each record. So the ID stands for all locks
-//! of one transaction.
+//! of one transaction, or for the lock that pravo holds on Terraform's file.
 
 use crate::context::Context;
 use crate::exit::{Code, Failure};
@@ -12,8 +12,20 @@ use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
 pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Code, Failure> {
-    let mut locks = context.project.state()?.locks()?.found;
+    let state = context.project.state()?;
+    let mut locks = state.locks()?.found;
     locks.retain(|lock| id_of(lock) == id || lock.address().as_str() == id);
+    if locks.is_empty()
+        && let Some(lock) = state.tfstate_lock()?.filter(|it| it.id == id)
+    {
+        confirm(context, is_confirmed, 1, &lock.holders.join(", "))?;
+        context.project.edit_state().unlock_tfstate()?;
+        let text = "Released Terraform's state file, which is up to date\n";
+        context
+            .reporter
+            .outcome(Outcome::Unlocked, text, &json!({"released": [id]}));
+        return Ok(Code::Done);
+    }
     let Some(first) = locks.first() else {
         return Err(Failure::new(format!(
             "no lock has the ID {id}; {} lists those that are held",
@@ -21,16 +33,7 @@ pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Cod
         )));
     };
 
-    let question = format!(
-        "This releases {} of {}, who may still be at work.\nOnly 'yes' is accepted.\n\n  \
-         Enter a value: ",
-        counted(locks.len(), "lock"),
-        one_line(first.holder().name())
-    );
-    let ask = || context.interrupts.question.ask(context.ui, &question);
-    if !is_confirmed && ask().as_deref() != Some("yes") {
-        return Err(Failure::new("cancelled; no lock was released"));
-    }
+    confirm(context, is_confirmed, locks.len(), first.holder().name())?;
 
     let addresses = Vec::from_iter(locks.iter().map(Lock::address));
     for address in &addresses {
@@ -45,6 +48,25 @@ pub(super) fn run(context: &Context, id: &str, is_confirmed: bool) -> Result<Cod
         .reporter
         .outcome(Outcome::Unlocked, &text, &json!({"released": addresses}));
     Ok(Code::Done)
+}
+
+fn confirm(
+    context: &Context,
+    is_confirmed: bool,
+    locks: usize,
+    holder: &str,
+) -> Result<(), Failure> {
+    let question = format!(
+        "This releases {} of {}, who may still be at work.\nOnly 'yes' is accepted.\n\n  \
+         Enter a value: ",
+        counted(locks, "lock"),
+        one_line(holder)
+    );
+    let ask = || context.interrupts.question.ask(context.ui, &question);
+    if !is_confirmed && ask().as_deref() != Some("yes") {
+        return Err(Failure::new("cancelled; no lock was released"));
+    }
+    Ok(())
 }
 
 /// Words the failure at a held lock as OpenTofu does, since rules for retries look for that.

@@ -189,14 +189,22 @@ impl Lock {
     fn refusal(&self, holder: &LockInfo) -> Error {
         let place = &self.place;
         let way_out = self.way_out(&holder.id);
-        Error::locked(if holder.is_of_pravo() {
+        let who = match holder.who.as_str() {
+            "" => String::new(),
+            who => format!(" ({})", one_line(who)),
+        };
+
+        let summary = if holder.is_of_pravo() {
             format!(
-                "pravo has locked {place} for changes that are not in that file yet; let it apply \
-                 where its records are, or {way_out} if those are lost"
+                "pravo has locked {place}{who} for changes that are not in that file yet; wait for \
+                 it, let it apply where its records are, or {way_out} if those are lost"
             )
         } else {
-            format!("Terraform is working on {place}; wait for it, or {way_out} if it was killed")
-        })
+            format!(
+                "Terraform is working on {place}{who}; wait for it, or {way_out} if it was killed"
+            )
+        };
+        Error::locked(summary)
     }
 
     /// Says how a person releases the lock with this ID.

@@ -1,10 +1,11 @@
 //! Sends the events and warnings of an operation to the project's listener.
 
 use super::Invocation;
+use crate::error::Error;
 use crate::platform;
 use pravo_model::{Diagnostic, Event, Severity};
 use std::sync::{MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 impl Invocation {
     /// Passes an event to the listener.
@@ -27,13 +28,26 @@ impl Invocation {
 
     /// Emits a warning about the state, which one operation may open more than once.
     pub(crate) fn warn_once(&self, text: String) {
-        if self
-            .warned
-            .lock()
-            .map_or(true, |mut warned| warned.insert(text.clone()))
-        {
+        if self.is_new(&text) {
             self.warn(&text);
         }
+    }
+
+    /// Says once who holds a lock, if there is time to try again. The advice of the error is left
+    /// out.
+    pub(crate) fn announce_wait(&self, error: &Error, time_left: Duration) {
+        let text = error.to_string();
+        let reason = text.split("; ").next().unwrap_or(&text);
+        if matches!(error, Error::Locked(_)) && !time_left.is_zero() && self.is_new(reason) {
+            let message = format!("Waiting, because {reason}.");
+            self.emit(&Event::Waiting { message });
+        }
+    }
+
+    fn is_new(&self, text: &str) -> bool {
+        self.warned
+            .lock()
+            .map_or(true, |mut said| said.insert(text.to_owned()))
     }
 
     /// Warns of errors that do not end the command.

@@ -126,6 +126,11 @@ impl PlanOptions {
         })
     }
 
+    /// Returns true if the job stops unless a queue of the skipped commits would do the same.
+    pub(crate) fn needs_proof(&self) -> bool {
+        self.sequence.is_some() && !self.allow_skipped
+    }
+
     /// Returns true if the command makes further rounds for the work that an apply leaves.
     pub(super) fn leaves_no_work(&self) -> bool {
         let is_whole = matches!(self.selection, Selection::All) && !self.destroy;

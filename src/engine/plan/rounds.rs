@@ -5,6 +5,7 @@ use super::{PlanOptions, Planned};
 use crate::applied::Applied;
 use crate::context::Context;
 use crate::error::Error;
+use crate::platform::git::Snapshots;
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::policies::NamedRules;
@@ -25,12 +26,13 @@ pub(crate) struct Earlier {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
     pub(super) began: Option<Time>,
     /// The nodes that were applied, with their revisions.
-    pub(super) revisions: Arc<BTreeMap<Address, Revision>>,
+    pub(crate) revisions: Arc<BTreeMap<Address, Revision>>,
     pub(super) changes: Vec<Change>,
     /// The recorded rules that have judged them. The command can't lift those for its own rest.
     pub(super) rules: NamedRules,
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
     pub(super) limit: Option<Arc<Saved>>,
+    pub(super) snapshots: Arc<Snapshots>,
 }
 
 impl Earlier {

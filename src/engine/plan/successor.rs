@@ -1,12 +1,15 @@
-//! Tells if the job that has superseded this one has finished, and waits for that.
+//! Tells if the job that has superseded this one has finished, and waits for that. Also tells the
+//! next job that this one has failed.
 
+use super::PlanOptions;
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::retry;
-use pravo_model::Event;
 use pravo_model::transaction::short_hash;
+use pravo_model::{Event, Newest};
+use pravo_plan::saved::Selection;
 use std::time::{Duration, Instant};
 
 const PAUSE: Duration = Duration::from_secs(1);
@@ -70,5 +73,29 @@ impl Project {
             }
             retry::sleep(PAUSE.min(left), cancel)?;
         }
+    }
+}
+
+/// Notes in the mark that a job has run, if its plan has failed or it was cancelled before its
+/// first change. A refusal does not count.
+pub(super) fn note_failure(context: &Context, options: &PlanOptions, error: &Error) {
+    let is_job = options.sequence.is_some()
+        && matches!(options.selection, Selection::All)
+        && !options.destroy;
+    let has_failed = matches!(error, Error::Specification(_) | Error::Failed(_));
+    let Some(trunk) = options.trunk(context).filter(|_| is_job && has_failed) else {
+        return;
+    };
+
+    let is_of_commit = !options.cancel.is_cancelled();
+    let noted = context.writing_locker().and_then(|locker| {
+        let next =
+            |old: &Newest| Ok::<_, Error>(trunk.with_attempt(locker.holder(), old, is_of_commit));
+        context.wait(locker.state().update_newest(next))
+    });
+
+    // Without the note, the next job asks for a proof.
+    if let Err(error) = noted {
+        tracing::debug!(%error, "the failure of the job is not noted");
     }
 }

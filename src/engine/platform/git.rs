@@ -8,7 +8,7 @@ mod snapshot;
 pub(crate) use base::{Base, Bases};
 pub(crate) use history::History;
 pub(crate) use range::{Edit, EditKind, Range, Step};
-pub(crate) use snapshot::Snapshot;
+pub(crate) use snapshot::{Snapshot, Snapshots};
 
 use super::Platform;
 use pravo_model::Time;
@@ -133,12 +133,6 @@ impl Git {
     /// Returns the paths of all files that git tracks.
     pub(crate) fn tracked_paths(&self) -> Result<BTreeSet<PathBuf>, String> {
         let names = self.names(&["ls-files", "-z"])?;
-        Ok(names.iter().map(|it| self.directory.join(it)).collect())
-    }
-
-    /// Returns the paths of the files in which the checkout differs from a commit.
-    pub(crate) fn paths_changed_since(&self, commit: &str) -> Result<Vec<PathBuf>, String> {
-        let names = self.changed_files(&[commit])?;
         Ok(names.iter().map(|it| self.directory.join(it)).collect())
     }
 

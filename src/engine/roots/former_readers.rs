@@ -115,10 +115,10 @@ impl Previews<'_> {
 
     fn object(&mut self, index: usize, objection: Diagnostic) {
         let report = &mut self.all[index].report;
-        if self.options.allow_skipped {
-            self.roots.members[index].warn(report, Skipped::allowed(&objection));
-        } else {
+        if self.options.needs_proof() {
             report.fail(Skipped::refusal(objection).into());
+        } else {
+            self.roots.members[index].warn(report, Skipped::allowed(&objection));
         }
     }
 }

@@ -55,7 +55,10 @@ impl Roots {
     /// Fails if two roots write one state, or if some read each other in a circle. The errors of
     /// single roots are in [`Previews::report`].
     pub fn plan(&self, options: &PlanOptions) -> Result<Previews<'_>, Error> {
-        self.plan_after(options, &vec![Earlier::default(); self.members.len()])
+        self.plan_after(
+            options,
+            &Vec::from_iter(self.members.iter().map(|_| Earlier::default())),
+        )
     }
 
     /// Like [`Roots::plan`], for a command that has done this work in each root.

@@ -6,7 +6,7 @@
 use super::preview::Previews;
 use crate::context::Context;
 use crate::error::Error;
-use crate::platform::git::{Git, Range, Snapshot, is_source};
+use crate::platform::git::{Git, Range, Snapshots, checkout_of, is_source};
 use crate::platform::real_path;
 use crate::run::find_history;
 use crate::search::{self, relative};
@@ -27,7 +27,8 @@ impl Previews<'_> {
         let holder = context.holder();
         let own = holder.commit.as_ref().map(|it| it.hash.as_str());
         let plans = self.all.iter().flat_map(|it| &it.report.plan);
-        let marks = plans.filter_map(|it| trunk.skipped_since(&holder, &it.plan().seen.newest));
+        let marks =
+            plans.filter_map(|it| Some(trunk.stretch(&holder, &it.plan().seen.newest)?.finished));
         let marks = BTreeMap::from_iter(marks.filter_map(|it| Some((it.commit.clone()?, it))));
 
         for finished in marks.values() {
@@ -74,7 +75,7 @@ impl Previews<'_> {
                 commit,
                 &format!("has the root {name}, which is gone and {deed}"),
             );
-            if !self.options.allow_skipped {
+            if self.options.needs_proof() {
                 return Err(Skipped::refusal(objection).into());
             }
             context.warn(&Skipped::allowed(&objection));
@@ -97,7 +98,9 @@ impl Previews<'_> {
     /// Returns true if a commit has a root in a directory, with resources that no root has today.
     fn has_resources(&self, git: &Git, commit: &str, directory: &Path) -> Result<bool, Error> {
         let top = &self.roots.top;
-        let snapshot = Snapshot::of(git, commit)?;
+        let snapshot = Snapshots::default().of(git, commit)?;
+        snapshot.write_all(checkout_of(&top.root).unwrap_or(&top.root));
+        snapshot.check()?;
         let place = real_path(&snapshot.locate(directory));
         let found = search::below(top, &real_path(&snapshot.locate(&top.root)))?;
         let Some(root) = found.roots.iter().find(|it| it.project.root == place) else {

@@ -54,11 +54,16 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
         let of_this_state = found.filter(|it| commits::have_same_state(context, root, it));
         of_this_state.map(|it| read(&of_base, it)).transpose()
     });
+    base.snapshot
+        .check()
+        .map_err(|it| format!("{flag}: {it}"))?;
     let was = was.map_err(|error| {
         let commit = short_hash(&base.commit);
         let summary = format!("{flag}: the commit {commit} can't be evaluated here:");
         let diagnostic = Diagnostic::error(summary).with_causes(error.diagnostics());
-        Error::Failed(vec![diagnostic.with_help("plan without -base")])
+        let help = "this is an error of the base; plan without -base, which shows all that is not \
+                    applied yet";
+        Error::Failed(vec![diagnostic.with_help(help)])
     })?;
 
     // Without a base, each record would pass for the work of others, and no edit would show.

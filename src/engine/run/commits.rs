@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Variables;
-use crate::platform::git::{home_of, is_source};
+use crate::platform::git::{Snapshot, checkout_of, home_of, is_source};
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::Installed;
 use pravo_spec::CachedConfig;
@@ -32,12 +32,29 @@ pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
         return Ok(None);
     }
 
+    let has_cue = !of_commit.is_folder() || root.join(pravo_spec::terraform::CUE_FILE).exists();
+    if let Some(snapshot) = of_commit.snapshot.as_ref().filter(|_| has_cue) {
+        snapshot.write_all(reach_of_cue(snapshot, &of_commit.root));
+    }
+
     // A later commit may have added a variable, or taken one away together with its value.
     let of_commit = &with_declared_inputs(of_commit);
     let options = of_commit
         .kind
         .load_options(of_commit, Variables::MayBeUnknown)?;
     Ok(Some(CachedConfig::load(options, None)?))
+}
+
+/// Returns the directory in which the loader of CUE finds files by itself.
+fn reach_of_cue<'a>(snapshot: &Snapshot, root: &'a Path) -> &'a Path {
+    let has = |directory: &Path, name| snapshot.place_of(&directory.join(name)).exists();
+    match root.ancestors().find(|it| has(it, "cue.mod")) {
+        // Any directory may replace a module.
+        Some(module) if has(module, "cue.mod/local-module.cue") => {
+            checkout_of(root).unwrap_or(root)
+        }
+        module => module.unwrap_or(root),
+    }
 }
 
 fn with_declared_inputs(of_commit: &Context) -> Context {

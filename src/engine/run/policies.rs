@@ -122,14 +122,14 @@ impl Run {
     }
 
     /// Returns the rules that the skipped commits declare. If those were not read, the declared
-    /// rules stand in for them.
+    /// rules stand in for them in a job with a number.
     fn skipped_rules(&self) -> NamedRules {
         let Some(skipped) = self.session().skipped() else {
             return NamedRules::new();
         };
 
         let mut rules = skipped.rules.clone();
-        if !skipped.is_complete() {
+        if !skipped.is_complete() && self.locker.holder().sequence.is_some() {
             for (address, rule) in self.session().rules() {
                 let name = format!("{address}, which a skipped commit may have added,");
                 rules.push((name, rule.clone()));

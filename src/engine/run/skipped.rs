@@ -14,7 +14,7 @@ use super::start::Start;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
-use pravo_actors::{Content, Gap, Replay, Skipped, Trunk};
+use pravo_actors::{Content, Gap, Replay, Role, Skipped, Stretch, Trunk};
 use pravo_model::Newest;
 use pravo_model::newest::Finished;
 use pravo_model::transaction::short_hash;
@@ -35,9 +35,10 @@ pub(super) fn replay(
     newest: &Newest,
 ) -> Result<Option<Skipped>, Error> {
     let holder = start.context.holder();
-    let Some(finished) = trunk.skipped_since(&holder, newest) else {
+    let Some(stretch) = trunk.stretch(&holder, newest) else {
         return Ok(None);
     };
+    let finished = &stretch.finished;
     let own = holder.commit.as_ref().map(|it| it.hash.as_str());
 
     // The states that other commits read are no inputs of this job.
@@ -45,7 +46,7 @@ pub(super) fn replay(
         .context
         .without_planned_outputs()
         .with_current_outputs();
-    let history = find_history(context, &finished, own);
+    let history = find_history(context, finished, own);
     let base = history
         .as_ref()
         .ok()
@@ -55,8 +56,9 @@ pub(super) fn replay(
     let parents = match &history {
         Ok((git, range)) => {
             let reader = Reader::new(context, start, git, finished.commit.is_none());
-            add_commits(&mut replay, &reader, range)
+            add_commits(&mut replay, &reader, range, &stretch)
         }
+        Err(_) if stretch.is_next => return Ok(None),
         Err(gap) => {
             if !gap.may_import {
                 context.warn_once(format!(
@@ -77,8 +79,7 @@ pub(super) fn replay(
     let text = replay.read(&parents, Box::new(text), installed)?;
     let mut skipped = replay.finish(own, &parents, &text);
 
-    let first_parent = own.and_then(|it| trunk.ancestry.header(it).parents.into_iter().next());
-    if first_parent.is_some() && first_parent == finished.commit {
+    if stretch.merges_drafts && !stretch.is_next {
         skipped.take_as_drafts();
     }
     Ok(Some(skipped))
@@ -113,12 +114,19 @@ pub(crate) fn find_history(
     let git = Git::new(&context.root, &context.platform)
         .at_top()
         .map_err(unknown)?;
-    let range = Range::since(&git, finished, own).map_err(unknown)?;
+    let number = context.holder().sequence;
+    let find = if number.is_some() {
+        Range::find_or_fetch
+    } else {
+        Range::find
+    };
+    let range = find(&git, finished, own).map_err(unknown)?;
 
     // Only a number shows that a first job may have overtaken another.
-    let may_skip = finished.commit.is_some() || context.holder().sequence > Some(1);
+    let may_skip = finished.commit.is_some() || number > Some(1);
     if may_skip && !range.is_whole {
-        let summary = format!("this clone lacks the history {stretch}, and can't fetch it");
+        let tried = number.map_or("", |_| ", and can't fetch it");
+        let summary = format!("this clone lacks the history {stretch}{tried}");
         let help = "run \"git fetch --unshallow\", or the jobs in between; then run this job again";
         return Err(gap(summary, help));
     }
@@ -127,24 +135,37 @@ pub(crate) fn find_history(
 
 /// Adds the commits before this job's own, and returns the parents of that. A commit is read only
 /// if it differs from each parent in a file which that parent has read.
-fn add_commits(replay: &mut Replay<'_>, reader: &Reader<'_>, range: &Range) -> Vec<String> {
+fn add_commits(
+    replay: &mut Replay<'_>,
+    reader: &Reader<'_>,
+    range: &Range,
+    stretch: &Stretch,
+) -> Vec<String> {
     let Some((own, earlier)) = range.steps.split_last() else {
         return Vec::new();
     };
 
+    let roles = stretch.roles(&Vec::from_iter(earlier.iter().map(|it| it.commit.as_str())));
     let mut reads = HashMap::<&String, Rc<Read>>::new();
-    for step @ Step {
-        commit,
-        parents,
-        edits,
-    } in earlier
-    {
+    for (step, role) in earlier.iter().zip(roles) {
+        let Step {
+            commit,
+            parents,
+            edits,
+        } = step;
+        let read_anew = || reader.read(replay, step, role, range.finished.as_ref() == Some(commit));
+
         let mut before = parents.iter().map(|it| &reads[it]).zip(edits);
-        let read = match before.find(|(read, edits)| !reader.is_outdated(read, edits)) {
-            Some((read, _)) => Rc::clone(read),
-            None => reader
-                .read(replay, step, range.finished.as_ref() == Some(commit))
-                .into(),
+        let unchanged = before.find(|(read, edits)| !reader.is_outdated(read, edits));
+        let read = match (unchanged, parents.first(), role) {
+            (Some((read, _)), ..) => Rc::clone(read),
+            (_, None, _) | (.., Role::Skipped) => read_anew().into(),
+            (_, Some(parent), _) => {
+                let text = (role == Role::Attempted)
+                    .then(read_anew)
+                    .filter(Read::has_text);
+                text.unwrap_or_else(|| reads[parent].passed_on()).into()
+            }
         };
         replay.add(commit, parents, Rc::clone(&read.content));
         reads.insert(commit, read);

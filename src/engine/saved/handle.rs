@@ -50,7 +50,21 @@ impl Project {
     /// # Errors
     /// See [`SavedPlan::apply`].
     pub fn apply(&self, plan: &PlanRef, options: &ApplyOptions) -> Result<Applied, Error> {
-        super::apply(self, plan, None, options)
+        self.apply_and_show(plan, options, |_| {})
+    }
+
+    /// Like [`Project::apply`]. If a job with a number plans again, `show` gets each new plan
+    /// before it is applied.
+    ///
+    /// # Errors
+    /// See [`SavedPlan::apply`].
+    pub fn apply_and_show(
+        &self,
+        plan: &PlanRef,
+        options: &ApplyOptions,
+        show: impl Fn(&PlanDocument),
+    ) -> Result<Applied, Error> {
+        super::apply(self, plan, None, options, &show)
     }
 }
 
@@ -69,7 +83,13 @@ impl SavedPlan {
     /// See [`crate::Planned::apply`]. Also fails if the file holds another plan by now.
     pub fn apply(&self, options: &ApplyOptions) -> Result<Applied, Error> {
         let expected = &self.document.plan().header;
-        super::apply(&self.project, &self.source, Some(expected), options)
+        super::apply(
+            &self.project,
+            &self.source,
+            Some(expected),
+            options,
+            &|_| {},
+        )
     }
 
     /// Returns the plan as the JSON of `pravo plan --json --redact`.
@@ -103,7 +123,7 @@ pub struct ApplyOptions {
     pub policies: Vec<PathBuf>,
     /// The time to wait for locks that others hold.
     pub lock_timeout: Duration,
-    /// See [`PlanOptions::sequence`](crate::PlanOptions::sequence). If another job has changed any
+    /// See [`PlanOptions::sequence`](crate::PlanOptions::sequence). If an older job has changed any
     /// resource since the plan was made, a stored plan is stale, and a file limits a new plan.
     pub sequence: Option<u64>,
     /// If true, the plan is applied even if a newer commit has been applied since it was made.

@@ -1,13 +1,16 @@
 //! Applies a plan file for a job with a number, which other jobs may have overtaken.
 //!
-//! A file that is still current is applied as it is. Otherwise it is a limit: the job plans again,
-//! as with `-auto-approve`, and each of those plans may do no more than the file shows.
+//! A file that is still current is applied as it is. If only older jobs have made it stale, it is a
+//! limit: the job plans again, and each of those plans may do no more than the file shows.
+
+mod writers;
 
 use super::{ApplyOptions, Request, file};
 use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
+use crate::document::PlanDocument;
 use crate::error::Error;
-use crate::plan::{Earlier, PlanOptions, Purpose};
+use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
 use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::run::Run;
@@ -30,6 +33,7 @@ pub(super) fn run(
     file: &PlanFile,
     saved: Saved,
     request: &Request,
+    show: &dyn Fn(&PlanDocument),
 ) -> Result<Applied, Error> {
     let mut at_once = request.clone();
     at_once.can_plan_again = true;
@@ -47,13 +51,10 @@ pub(super) fn run(
     let options = plan_options(&saved, &request.options);
     let mut work = Earlier::within(Arc::clone(&saved));
     let applied = project.plan_and_apply_after(&options, &mut work, |planned| {
-        // The actors have compared all but the policies.
-        let mut policies = planned.as_document().plan().policies.iter();
-        if let Some(change) = policies.find(|it| !saved.plan.policies.contains(it)) {
-            return Err(
-                beyond_saved_plan(&[format!("it changes the policy {}", change.addr)]).into(),
-            );
+        if let Some(reason) = objection(planned, &saved)? {
+            return Err(beyond_saved_plan(&[reason]).into());
         }
+        show(planned.as_document());
         planned.check_apply().map(|()| true)
     })?;
 
@@ -70,6 +71,20 @@ pub(super) fn run(
         });
     }
     Ok(applied)
+}
+
+/// Says why a new plan can't stand in for the file. The actors have compared their changes.
+fn objection(planned: &Planned, saved: &Saved) -> Result<Option<String>, Error> {
+    let mut policies = planned.as_document().plan().policies.iter();
+    if let Some(change) = policies.find(|it| !saved.plan.policies.contains(it)) {
+        return Ok(Some(format!("it changes the policy {}", change.addr)));
+    }
+
+    let written = writers::find_other_write(planned, &saved.rest().plan)?;
+    Ok(written.map(|address| {
+        let address = planned.run.spelling.of(&address);
+        format!("{address} changed in state, and not by the completed work of an older job")
+    }))
 }
 
 /// Fails if the file can't be applied as it is, before its job supersedes any other.

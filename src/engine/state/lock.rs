@@ -1,6 +1,7 @@
 //! Lists the locks, and releases them by hand.
 
 use super::{Caller, Listing, State, StateEditor};
+use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use pravo_model::{
@@ -23,6 +24,16 @@ pub struct ReleasedLock {
     pub address: Address,
     /// The lock, or `None` if it was unreadable.
     pub lock: Option<Lock>,
+}
+
+/// The lock that jobs of this state hold on Terraform's state file.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct TfstateLock {
+    /// The ID that Terraform shows.
+    pub id: String,
+    /// A description of each job.
+    pub holders: Vec<String>,
 }
 
 impl Lock {
@@ -90,6 +101,18 @@ impl State {
         Ok(self.with_standing(self.context.wait(self.state.list_locks())?))
     }
 
+    /// Returns the lock on Terraform's state file, if jobs of this state hold it.
+    ///
+    /// # Errors
+    /// Fails if their list can't be read.
+    pub fn tfstate_lock(&self) -> Result<Option<TfstateLock>, Error> {
+        let list = self.context.wait(self.state.shared_lock())?;
+        Ok(list.map(|it| TfstateLock {
+            holders: it.holders(),
+            id: it.id,
+        }))
+    }
+
     pub(super) fn with_standing(
         &self,
         locks: pravo_store::Listing<Versioned<pravo_model::Lock>>,
@@ -102,6 +125,34 @@ impl State {
 }
 
 impl StateEditor {
+    /// Takes the jobs that hold Terraform's lock for dead, publishes their work, and releases it.
+    ///
+    /// # Errors
+    /// Returns [`Error::Locked`] while an apply holds a resource.
+    pub fn unlock_tfstate(&self) -> Result<(), Error> {
+        let context = &Context::begin(&self.project);
+        context.admit(StateEdit::Unlock)?;
+        let locker = context.writing_locker()?;
+        let Some((folder, mut backend)) = context.folder().zip(context.settings()?.backend) else {
+            return Err(Error::failed("only a Terraform folder has such a lock"));
+        };
+        if let Some(lock) = context.storage.running_apply(&locker)? {
+            let id = lock.txn.clone().unwrap_or_else(TransactionId::unknown);
+            return Err(Error::locked(format!(
+                "{}; wait for that apply, or first run {} if it was killed",
+                lock.refusal(&context.spelling()),
+                context.command(&format!("force-unlock {id}"))
+            )));
+        }
+
+        context.wait(locker.give_up_all_entries())?;
+        backend.is_published = true;
+        context.publish_after(folder.keep_terraform_out(
+            &backend,
+            locker.state(),
+            &CancelToken::default(),
+        ))
+    }
     /// Releases one lock, or without an address every stale one, and logs that.
     ///
     /// # Errors

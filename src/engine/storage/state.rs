@@ -6,7 +6,7 @@ use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_model::meta::Cloud;
 use pravo_model::time::brief_span;
-use pravo_model::{BucketLocation, Event, Lock, LockKind, StateLocation};
+use pravo_model::{BucketLocation, Event, Lock, LockKind, Standing, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -223,16 +223,26 @@ impl Storage {
         Ok(self.locker(self.wait(state.for_writing(&*self.machine))?))
     }
 
-    /// Returns a lock that an apply holds, or has held when it was killed.
-    pub(crate) fn running_apply(&self, state: &State) -> Result<Option<Lock>, Error> {
-        let mut locks = self.wait(state.list_locks())?.found.into_iter();
-        let found = locks.find(|lock| lock.kind == LockKind::Lock && lock.txn.is_some());
-        Ok(found.map(|it| it.value))
+    /// Returns the locks that applies hold, or have held when they were killed.
+    fn locks_of_applies(&self, state: &State) -> Result<impl Iterator<Item = Lock>, Error> {
+        let locks = self
+            .wait(state.list_locks())?
+            .found
+            .into_iter()
+            .map(|it| it.value);
+        Ok(locks.filter(|lock| lock.kind == LockKind::Lock && lock.txn.is_some()))
+    }
+
+    /// Returns a lock of an apply that is not known to be dead.
+    pub(crate) fn running_apply(&self, locker: &Locker) -> Result<Option<Lock>, Error> {
+        Ok(self
+            .locks_of_applies(locker.state())?
+            .find(|lock| locker.standing(lock) != Standing::Stale))
     }
 
     /// Fails if an apply holds a lock. `after_kill` is the command that helps if it was cut off.
     pub(crate) fn refuse_during_apply(&self, state: &State, after_kill: &str) -> Result<(), Error> {
-        if let Some(lock) = self.running_apply(state)? {
+        if let Some(lock) = self.locks_of_applies(state)?.next() {
             let advice = format!(
                 "wait for that apply, or run {} if it was cut off",
                 self.command(after_kill)

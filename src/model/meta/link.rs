@@ -42,6 +42,9 @@ pub struct TakeOver {
     pub exported: Option<(String, u64)>,
     /// The number of exports since the import.
     pub exports: u64,
+    /// The value of `publish_tfstate` in the last apply that had that setting.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub publishes: bool,
     /// The versions of the state file that pravo has written since the import.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub published: Option<Publication>,
@@ -62,6 +65,9 @@ pub struct TakeOver {
 pub struct Publication {
     /// The serial number of the newest confirmed version.
     pub serial: u64,
+    /// The highest number of [`TakeOver::begin_version`] whose records are in the file. It is above
+    /// the serial number if the file had them already.
+    pub covered: u64,
     /// True if pravo has begun an apply or an edit since it last set out to publish.
     pub is_outdated: bool,
     /// The digest of that version, and those of the later ones, each noted before its write.
@@ -170,6 +176,11 @@ impl TakeOver {
         self.take_serial(pulled.serial, SERIAL_STEP)
     }
 
+    /// Returns the number of the last version whose records have reached the file.
+    pub fn covered_serial(&self) -> Option<u64> {
+        self.published.as_ref().map(|it| it.covered.max(it.serial))
+    }
+
     /// Returns true if nothing has begun since [`TakeOver::begin_version`] gave out a number.
     pub fn is_undisturbed_since(&self, serial: u64) -> bool {
         let is_outdated = self.published.as_ref().is_none_or(|it| it.is_outdated);
@@ -189,11 +200,12 @@ impl TakeOver {
         }
     }
 
-    /// Notes that a version is in place. Returns false if a later one is confirmed already.
+    /// Notes that a version is in place, with the records that were read for the number `begun`.
+    /// Returns false if a later one is confirmed already.
     ///
     /// The versions that were announced before it are forgotten, since their writes are over or
     /// depend on a file that is gone. Where each checkout has its own file, they stay known.
-    pub fn confirm(&mut self, version: &Stamp, is_in_each_checkout: bool) -> bool {
+    pub fn confirm(&mut self, version: &Stamp, begun: u64, is_in_each_checkout: bool) -> bool {
         let published = self.published.get_or_insert_default();
         let Some(position) = published
             .digests
@@ -204,6 +216,7 @@ impl TakeOver {
         };
 
         published.serial = version.serial;
+        published.covered = published.covered.max(begun);
         self.may_lack_file = is_in_each_checkout;
         if !is_in_each_checkout {
             published.digests.drain(..position);

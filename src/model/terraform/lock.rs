@@ -29,7 +29,7 @@ impl LockInfo {
             id: id.to_owned(),
             who: format!("{}@{}", holder.user, holder.host.name()),
             operation: "OperationTypeApply".to_owned(),
-            info: NOTE.to_owned(),
+            info: format!("{NOTE}: {id}"),
             created: now.to_string(),
             ..Self::default()
         }
@@ -62,8 +62,9 @@ impl LockInfo {
         }
     }
 
-    /// Returns true if pravo has taken the lock.
+    /// Returns true if pravo has taken the lock. GitLab answers with the note of the request, which
+    /// then has another ID. The notes of earlier releases have none.
     pub fn is_of_pravo(&self) -> bool {
-        self.info == NOTE
+        self.info == NOTE || self.info == self.to_reason()
     }
 }

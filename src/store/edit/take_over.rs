@@ -72,6 +72,7 @@ impl Locker {
                 *link = TakeOver {
                     workspace: link.workspace.clone(),
                     place: link.place.clone(),
+                    publishes: link.publishes,
                     dialect: file.dialect.or(link.dialect),
                     tfstate: Some(Stamp::default()),
                     ..TakeOver::default()

@@ -161,7 +161,8 @@ impl Locker {
         }
     }
 
-    pub(crate) fn jittered(&self, pause: Duration) -> Duration {
+    /// Returns a pause of about this length, so that commands which wait fall out of step.
+    pub fn jittered(&self, pause: Duration) -> Duration {
         let [byte, ..] = self.clock.random();
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)
     }

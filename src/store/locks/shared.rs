@@ -2,6 +2,7 @@
 //! this list says when. Decision 18 has the steps.
 
 use super::{Locker, RENEW_EVERY};
+use crate::backoff::Backoff;
 use crate::{Error, State, Version, Written};
 use pravo_model::holder::{random_id, standing};
 use pravo_model::{Holder, Host, LockKind, Standing, Time, json};
@@ -36,7 +37,11 @@ struct Job {
 
 /// The jobs that had stopped at one moment. Records that are read later have all their work.
 #[derive(Default)]
-pub struct StoppedJobs(BTreeMap<String, Job>);
+pub struct StoppedJobs {
+    jobs: BTreeMap<String, Job>,
+    /// The number of the other jobs in the list.
+    pub running: usize,
+}
 
 /// The answer to a job that wants to enter the list.
 pub enum Entry {
@@ -49,20 +54,23 @@ pub enum Entry {
 }
 
 impl SharedLock {
-    /// Returns true if a job has not stopped.
-    pub fn has_running_job(&self, stopped: &StoppedJobs) -> bool {
-        self.jobs.iter().any(|(name, job)| !stopped.has(name, job))
+    /// Describes each job.
+    pub fn holders(&self) -> Vec<String> {
+        self.jobs.values().map(Job::description).collect()
     }
 }
 
 impl StoppedJobs {
     /// A job that has entered again since is running after all.
     fn has(&self, name: &str, job: &Job) -> bool {
-        self.0.get(name) == Some(job)
+        self.jobs.get(name) == Some(job)
     }
 }
 
 impl Job {
+    fn description(&self) -> String {
+        format!("{} (pid {} on {})", self.who, self.pid, self.host.name())
+    }
     fn is_process_of(&self, holder: &Holder) -> bool {
         self.pid == holder.pid && self.host.is_same(&holder.host)
     }
@@ -108,14 +116,7 @@ impl Locker {
             let mut others = list.jobs.iter().filter(|(other, _)| *other != name);
             match others.find(|(other, job)| !stopped.has(other, job)) {
                 Some(_) if list.is_closed => return Entry::Closed,
-                Some((_, job)) if takes_turns => {
-                    return Entry::Occupied(format!(
-                        "{} (pid {} on {})",
-                        job.who,
-                        job.pid,
-                        job.host.name()
-                    ));
-                }
+                Some((_, job)) if takes_turns => return Entry::Occupied(job.description()),
                 _ => {}
             }
 
@@ -138,6 +139,7 @@ impl Locker {
     /// Fails if the list or the locks can't be read.
     pub async fn stopped_jobs(&self) -> Result<StoppedJobs, Error> {
         let mut jobs = self.state.shared_lock().await?.unwrap_or_default().jobs;
+        let all = jobs.len();
         jobs.retain(|_, job| {
             let liveness = self
                 .processes
@@ -156,7 +158,10 @@ impl Locker {
                 }
             }
         }
-        Ok(StoppedJobs(jobs))
+        Ok(StoppedJobs {
+            running: all - jobs.len(),
+            jobs,
+        })
     }
 
     /// Takes a job off the list, with the stopped jobs whose work it has published. The last job
@@ -206,6 +211,14 @@ impl Locker {
         self.mark_stopped(|_, job| job.is_process_of(holder)).await
     }
 
+    /// Marks all jobs as stopped, because somebody breaks Terraform's lock.
+    ///
+    /// # Errors
+    /// Fails if the list can't be written.
+    pub async fn give_up_all_entries(&self) -> Result<(), Error> {
+        self.mark_stopped(|_, _| true).await
+    }
+
     async fn mark_stopped(&self, is_meant: impl Fn(&str, &Job) -> bool) -> Result<(), Error> {
         self.change_list(|list| {
             for (name, job) in &mut list.jobs {
@@ -218,6 +231,7 @@ impl Locker {
     }
 
     async fn change_list<T>(&self, change: impl Fn(&mut SharedLock) -> T) -> Result<T, Error> {
+        let mut backoff = Backoff::start();
         for _ in 0..ROUNDS {
             let (before, version) = self.state.stored_list().await?.unzip();
             let before = before.unwrap_or_default();
@@ -232,6 +246,7 @@ impl Locker {
             if is_stored {
                 return Ok(result);
             }
+            backoff.pause().await;
         }
         Err(Error::Busy {
             file: self.state.shown(KEY),

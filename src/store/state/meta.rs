@@ -1,6 +1,7 @@
 //! Reads and writes the metadata, which says that a state exists and which format it has.
 
 use super::{META, RECORDS, State, keys};
+use crate::backoff::Backoff;
 use crate::{Durability, Error, ObjectStore, Written};
 use pravo_model::meta::StatesRead;
 use pravo_model::meta::{GROUPS_FORMAT, MetaError};
@@ -16,6 +17,7 @@ impl State {
         &self,
         mut change: impl FnMut(&mut Meta) -> bool,
     ) -> Result<bool, Error> {
+        let mut backoff = Backoff::start();
         for _ in 0..ROUNDS {
             let stored = self.objects.get(META).await?;
             let stored = stored.ok_or_else(|| self.broken(META, "is missing"))?;
@@ -37,6 +39,7 @@ impl State {
                 self.objects.prepare().await?;
                 return Ok(true);
             }
+            backoff.pause().await;
         }
         Err(Error::Busy {
             file: self.shown(META),

@@ -1,9 +1,9 @@
 //! Hashes the text and the plain values that a provider's configuration combines with secrets.
 //!
 //! `merge(var.secret, { Team = "web" })` is sensitive as a whole, so its value is in no digest. To
-//! notice an edit of `"web"`, this walk follows the expression through locals, variables and outputs.
-//! It stops wherever a value is declared secret: at `sensitive()`, at a sensitive variable or output,
-//! and at an argument that the provider calls sensitive.
+//! notice an edit of `"web"`, this walk follows the expression through locals, variables and
+//! outputs. It stops wherever a value is declared secret: at `sensitive()`, at a sensitive variable
+//! or output, and at an argument that the provider calls sensitive.
 
 use super::Evaluation;
 use super::frame::{Frame, Owner};
@@ -205,8 +205,8 @@ impl<'a> Walk<'a> {
         self.expr(inner, &whole.expr, &rest);
     }
 
-    /// Returns the local, variable or output that a reference names, with the instance of its module
-    /// and the number of keys that name it.
+    /// Returns the local, variable or output that a reference names, with the instance of its
+    /// module and the number of keys that name it.
     fn target(&self, owner: &Owner, root: &str, keys: &[Key<'_>]) -> Option<(usize, Item, usize)> {
         let evaluation = self.evaluation;
         let instance = owner.instance;

@@ -106,7 +106,8 @@ impl Pair {
         Ok((program, good, None))
     }
 
-    /// Exports a text. Returns pravo's answer and the real one, if that is a value and pravo's differs.
+    /// Exports a text. Returns pravo's answer and the real one, if that is a value and pravo's
+    /// differs.
     ///
     /// # Errors
     /// Fails if a program can't be run.

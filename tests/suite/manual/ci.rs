@@ -59,6 +59,16 @@ fn main_file(endpoint: &str) -> String {
     backend + &String::from_iter((0..RESOURCES).map(resource)) + PACKED
 }
 
+/// Reads a workflow of a page. That of a trunk on GitHub gets the job `plan` from its second file.
+fn read_workflow(world: &World, page: &str, name: &str) -> Value {
+    let mut workflow = super::yaml_in(world, page, name);
+    if name.ends_with("pravo.yml") {
+        workflow["jobs"]["plan"] =
+            super::yaml_in(world, page, "pravo-plan.yml")["jobs"]["plan"].take();
+    }
+    workflow
+}
+
 impl Project {
     fn new(workflow: &str) -> Self {
         let (world, server) = (World::new("ci"), Server::start(&[]));
@@ -69,9 +79,8 @@ impl Project {
         }
         world.write("repo/infra/main.tf", main_file(&server.endpoint()));
 
-        let workflow = world.ok(&["cue", "export", &format!("repo/{workflow}")]);
         let project = Self {
-            workflow: serde_json::from_str(&workflow).unwrap(),
+            workflow: read_workflow(&world, "docs/guides/ci.md", workflow),
             world,
             _server: server,
         };
@@ -254,7 +263,7 @@ fn a_trunk_on_gitlab_ends_at_its_newest_commit() {
 #[ignore = "needs git; .ci/run runs it"]
 fn many_roots_end_at_their_newest_commit() {
     let mut project = Project::new(".github/workflows/pravo.yml");
-    project.workflow = super::yaml_in(&project.world, "docs/guides/roots.md", "pravo.yml");
+    project.workflow = read_workflow(&project.world, "docs/guides/roots.md", "pravo.yml");
     let text = project.world.read("repo/infra/main.tf");
     let (backend, _) = text.split_once("resource").unwrap();
     let (_, config) = backend.split_once("\"s3\" ").unwrap();
@@ -380,7 +389,10 @@ fn apply_branches(workflow: &str, count: usize) {
     has(&project.job(0, "apply", "b0"), "Nothing is left to do");
 
     for job in ["plan", "apply"] {
-        has(&project.job(3, job, "rival"), "rebase it on origin/main");
+        has(
+            &project.job(3, job, "rival"),
+            "another branch is applied and not merged",
+        );
     }
 
     let merge = format!("git -C repo merge -q -m merge {}", branches.join(" "));

@@ -114,6 +114,16 @@ fn a_job_on_another_machine_counts_until_its_entry_is_old() {
     shared.ends(0, "pravo", &apply(1));
     assert!(shared.is_locked());
 
+    has(
+        &shared.ends(0, "pravo", "state locks"),
+        "by bob (pid 7 on elsewhere), with the ID shared",
+    );
+    shared.ends(0, "pravo", "force-unlock -force shared");
+    assert_free_with(&shared, 1);
+
+    plant("2999-01-01T00:00:00.000Z");
+    shared.ends(0, "pravo", &apply(1));
+    assert!(shared.is_locked());
     plant("2020-01-01T00:00:00.000Z");
     has(&shared.ends(0, "pravo", &apply(1)), "No changes");
     assert_free_with(&shared, 1);
@@ -270,4 +280,17 @@ fn azure_keeps_a_snapshot_if_the_backend_asks_for_it() {
     shared.set("azurerm", "snapshot", &json!(true));
     shared.ends(0, "pravo", &apply(2));
     assert_eq!(shared.site.server().store().snapshots, [before]);
+}
+
+#[test]
+fn a_state_publishes_until_a_checkout_turns_that_off() {
+    let shared = folder(Kind::LockFile);
+    shared.ends(0, "pravo", &apply(1));
+    std::fs::remove_file(shared.world.dir.join("_pravo.cue")).unwrap();
+
+    for (size, settings) in [(2, ""), (3, "publish_tfstate = false"), (4, "")] {
+        shared.world.write("pravo.hcl", settings);
+        shared.ends(0, "pravo", &apply(size));
+        assert_free_with(&shared, 2);
+    }
 }

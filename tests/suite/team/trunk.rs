@@ -276,6 +276,7 @@ fn a_saved_plan_goes_live_beside_an_older_job() {
     estate.world.write("go", "");
     assert_eq!((ended(older).0, ended(newer).0), (0, 0));
     assert!(estate.world.read("printed").ends_with("job 2 is live.\n"));
+    has(&estate.world.read("printed"), "Plan: 0 to add, 2 to change");
     estate.ends(0, "apply both");
     assert_eq!(estate.deeds(), [""; 0]);
 }
@@ -401,4 +402,56 @@ fn a_number_that_was_raised_by_mistake_can_be_lowered() {
     edit(&estate, &text(2, 2));
     estate.ends(0, &job(3));
     assert_eq!(estate.deeds(), ["update a", "update b"]);
+}
+
+#[test]
+fn a_saved_plan_is_made_anew_only_after_an_older_job() {
+    let size_and_note = r#"a: T & {note: "1", size: 7}; b: T & {note: "1"}"#;
+    for (other, line, code, said) in [
+        (text(3, 1), job(1), 0, "1 changed"),
+        (
+            text(3, 1),
+            APPLY.to_owned(),
+            3,
+            "not by the completed work of an older job",
+        ),
+        (
+            text(3, 1),
+            job(2),
+            3,
+            "not by the completed work of an older job",
+        ),
+        (
+            size_and_note.to_owned(),
+            job(1),
+            3,
+            "in a way that was not shown",
+        ),
+    ] {
+        let wanted = r#"a: T & {note: "2", size: 1}; b: T & {note: "1"}"#;
+        let estate = standing(&wanted.replace('2', "1"));
+        edit(&estate, wanted);
+        estate.ends(0, "plan -out=saved");
+
+        edit(&estate, &other.replace(r#""3""#, r#""3", size: 1"#));
+        estate.ends(0, &line);
+        edit(&estate, wanted);
+        has(&estate.ends(code, "apply saved -sequence=2"), said);
+    }
+}
+
+#[test]
+fn a_saved_plan_does_not_repeat_a_killed_create() {
+    let mut estate = standing("b: T");
+    edit(&estate, "a: T; b: T");
+    estate.ends(0, "plan -out=saved");
+    let mut killed = held(&mut estate, "apply saved -sequence=1", "apply");
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+    estate.world.write("go", "");
+
+    has(
+        &estate.ends(3, "apply saved -sequence=1"),
+        "an apply was cut off",
+    );
 }

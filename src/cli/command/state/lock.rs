@@ -8,15 +8,28 @@ use pravo_render::text::{one_line, pretty_json};
 
 /// Lists the locks and reservations.
 pub(super) fn list(context: &Context) -> Result<Code, Failure> {
-    let locks = context.project.state()?.locks()?;
+    let state = context.project.state()?;
+    let locks = state.locks()?;
+    let of_file = state.tfstate_lock()?.map(|lock| {
+        let holders = one_line(&lock.holders.join(", "));
+        format!(
+            "Terraform's state file locked by {holders}, with the ID {}\n",
+            one_line(&lock.id)
+        )
+    });
     warn(context, &locks);
 
     let text = if context.global.json {
         pretty_json(&Vec::from_iter(locks.found.iter().map(Lock::to_json)))
-    } else if locks.found.is_empty() && locks.unreadable.is_empty() {
+    } else if locks.found.is_empty() && locks.unreadable.is_empty() && of_file.is_none() {
         "No locks or reservations held.\n".to_owned()
     } else {
-        locks.found.iter().map(|lock| line(context, lock)).collect()
+        locks
+            .found
+            .iter()
+            .map(|lock| line(context, lock))
+            .chain(of_file)
+            .collect()
     };
     context.ui.result(&text);
     Ok(Code::Done)

@@ -18,8 +18,8 @@ use super::vertex::{CloseInfo, Conjunct, TId, VId};
 /// - Both ends are steps that are waited for. Those in between may be, so they count as well.
 /// - A depth is used again once its step has ended. So a wait that outlives a step is cut with
 ///   `Stack::remaining`, and a stored one holds only while `Stack::still_waits` finds its `run`.
-/// - An answer that came with a wait is not final. Its reader is put back or makes a promise, and no
-///   vertex is finished with it.
+/// - An answer that came with a wait is not final. Its reader is put back or makes a promise, and
+///   no vertex is finished with it.
 /// - `is_undecided` has no depth, and ends only in a trial. No promise can stand for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Wait {

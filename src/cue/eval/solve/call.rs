@@ -259,8 +259,8 @@ impl Evaluator {
         }
     }
 
-    /// Evaluates an argument again, with all its fields allowed. `cue` checks closedness only in what
-    /// has a path, and programs such as `json.Marshal(#Statement & {Sid: "a"})` rely on that.
+    /// Evaluates an argument again, with all its fields allowed. `cue` checks closedness only in
+    /// what has a path, and programs such as `json.Marshal(#Statement & {Sid: "a"})` rely on that.
     fn open_argument(&mut self, x: XId, env: EnvId) -> Result<Val, ErrId> {
         let v = self.add_operand(x, env);
         self.vertices[v].key = self.vertices[v].key.with(v.0);

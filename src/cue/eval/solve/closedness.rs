@@ -78,7 +78,8 @@ impl Evaluator {
             && !self.vertices[frame.vertex].parent.is_some()
     }
 
-    /// Returns the history for the copy of a definition, or `None` if an earlier copy stands for it.
+    /// Returns the history for the copy of a definition, or `None` if an earlier copy stands for
+    /// it.
     pub(super) fn seal_copy(
         &mut self,
         v: VId,
@@ -120,8 +121,8 @@ impl Evaluator {
         part == self.key_of(&reference) && self.vertices.work(v).seen.contains(note)
     }
 
-    /// Counts a sealed copy. Returns true if there are enough, so that the fields of the first become
-    /// witnesses for this one too.
+    /// Counts a sealed copy. Returns true if there are enough, so that the fields of the first
+    /// become witnesses for this one too.
     fn reuses_copy(&mut self, v: VId, reference: Conjunct, target: Key, seal: MarkId) -> bool {
         let origin = target
             .with(self.key_of(&reference))
@@ -173,8 +174,8 @@ impl Evaluator {
         all
     }
 
-    /// Returns true in the argument of a function that, as in `cue`, allows any field. A trial still
-    /// needs its closedness to tell the alternatives apart.
+    /// Returns true in the argument of a function that, as in `cue`, allows any field. A trial
+    /// still needs its closedness to tell the alternatives apart.
     pub(super) fn ignores_closedness(&self, v: VId) -> bool {
         if self.caches.open_arguments.is_empty() {
             return false;

@@ -66,7 +66,8 @@ impl Evaluator {
 
     /// Returns true if two finished values allow the same.
     pub(crate) fn same_value(&mut self, a: VId, b: VId) -> bool {
-        // Alternatives of what is a list anyway, or by another disjunction, do not differ by being open.
+        // Alternatives of what is a list anyway, or by another disjunction, do not differ by being
+        // open.
         let owner = &self.vertices[self.vertices[a].owner];
         let is_choice = |it: &&Conjunct| {
             matches!(

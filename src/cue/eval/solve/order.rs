@@ -91,11 +91,14 @@ impl Evaluator {
         info
     }
 
-    /// Returns true for two declarations of a field of which one is computed. Such a field is printed
-    /// where a loop would yield it, so its struct has to be sorted.
+    /// Returns true for two declarations of a field of which one is computed. Such a field is
+    /// printed where a loop would yield it, so its struct has to be sorted.
     pub(super) fn compete_for_place(&self, one: &Conjunct, other: &Conjunct) -> bool {
         let is_computed = |d| matches!(self.program.decl(d), Decl::Dynamic { .. });
-        matches!((one.item, other.item), (Item::Decl(a), Item::Decl(b)) if a != b && (is_computed(a) || is_computed(b)))
+        match (one.item, other.item) {
+            (Item::Decl(a), Item::Decl(b)) => a != b && (is_computed(a) || is_computed(b)),
+            _ => false,
+        }
     }
 
     pub(super) fn sort_fields(&mut self, v: VId) {
@@ -213,8 +216,11 @@ impl Evaluator {
                 let mut rank = self.rank(place, x, 0);
                 rank.delays.remove(0);
                 if let Some(own) = rank.delays.first_mut().filter(|own| own.steps > 1) {
-                    own.is_postponed = self.frames.turns(place).any(|it| {
-                        Some(it.at) == leading && matches!(it.turn, Turn::Copy(_, copied) if copied > it.at && self.program.is_reference(copied))
+                    own.is_postponed = self.frames.turns(place).any(|it| match it.turn {
+                        Turn::Copy(_, copied) if Some(it.at) == leading => {
+                            copied > it.at && self.program.is_reference(copied)
+                        }
+                        _ => false,
                     });
                 }
                 let mut above = self
@@ -299,7 +305,8 @@ impl Evaluator {
                 }
                 Turn::Copy(source, copied) => {
                     // A reference to an earlier reference goes straight to the end of the chain.
-                    // So does a field of an earlier struct, which has followed that reference before.
+                    // So does a field of an earlier struct, which has followed that reference
+                    // before.
                     let is_followed =
                         || copied < place.at || is_in_earlier_struct && self.stands_alone(place);
                     if !(self.program.is_reference(copied) && is_followed()) {

@@ -135,7 +135,8 @@ impl Evaluator {
                 self.keep_promise(wait, promise);
                 true
             }
-            // A step that was put back has ended as unknown, which the reader would have had to see.
+            // A step that was put back has ended as unknown, which the reader would have had to
+            // see.
             Err(error) if self.is_unknown(error) && self.stack.learn_unknown_steps() => true,
             // The writer is not decided, so a clause that ran meanwhile has to learn that.
             Err(error) => {

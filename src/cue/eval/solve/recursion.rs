@@ -1,8 +1,8 @@
 //! Decides whether a reference that repeats is followed (rule 7).
 //!
 //! A recursive *type* unfolds as far as data feeds it, and is otherwise a structural cycle, which a
-//! disjunction may drop. A recursive *call* is always followed. If it does not end, that is a limit,
-//! which nothing can catch.
+//! disjunction may drop. A recursive *call* is always followed. If it does not end, that is a
+//! limit, which nothing can catch.
 
 use crate::eval::Evaluator;
 use crate::eval::model::error::{ErrId, args};

@@ -129,7 +129,8 @@ pub(crate) struct Stack {
 }
 
 impl Stack {
-    /// Notes that the steps which were put back in vain need not wait. Returns true if that is news.
+    /// Notes that the steps which were put back in vain need not wait. Returns true if that is
+    /// news.
     pub(crate) fn learn_unknown_steps(&mut self) -> bool {
         let known = self.unknown_steps.len();
         self.unknown_steps.extend(self.put_back_in_vain.drain(..));

@@ -185,8 +185,8 @@ impl View<'_> {
         }
     }
 
-    /// Returns true for a value such as a decoded document, which has the path of its reader only for
-    /// messages.
+    /// Returns true for a value such as a decoded document, which has the path of its reader only
+    /// for messages.
     pub(crate) fn borrows_path(&self, v: VId) -> bool {
         let vertex = &self.ev.vertices[v];
         vertex.role == Role::Apart && matches!(&vertex.conjuncts[..], [only] if !only.env.is_some())

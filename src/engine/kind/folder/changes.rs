@@ -22,6 +22,7 @@ impl Folder<'_> {
         state: &State,
         cancel: &CancelToken,
     ) -> Result<(), Error> {
+        let backend = &self.as_remembered(backend, state);
         let opened =
             link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
         let outdated = || {
@@ -45,6 +46,7 @@ impl Folder<'_> {
             .unwrap_or_else(|| self.dialect());
         let is_current = self.wait(state.change_link(|link| {
             link.dialect.get_or_insert(dialect);
+            link.publishes = self.publish_setting().unwrap_or(link.publishes);
             link.note_changes();
             link.tfstate == opened.tfstate
         }))?;
@@ -75,6 +77,16 @@ impl Folder<'_> {
         Ok(())
     }
 
+    /// Returns the backend as one that publishes if the state does, and the checkout does not say.
+    /// A branch may be older than the setting.
+    pub(crate) fn as_remembered(&self, backend: &Backend, state: &State) -> Backend {
+        let mut remembered = backend.clone();
+        remembered.is_published |= self.publish_setting().is_none()
+            && link(state).is_some_and(|it| it.publishes)
+            && self.refuse_to_publish(backend, state).is_ok();
+        remembered
+    }
+
     /// Takes Terraform's lock if the root publishes, and else checks that the lock is free.
     pub(crate) fn keep_terraform_out(
         &self,
@@ -82,6 +94,7 @@ impl Folder<'_> {
         state: &State,
         cancel: &CancelToken,
     ) -> Result<(), Error> {
+        let backend = &self.as_remembered(backend, state);
         let Some(place) = &backend.place.tfstate else {
             return Ok(());
         };

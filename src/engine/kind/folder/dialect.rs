@@ -95,8 +95,11 @@ impl Folder<'_> {
 
     /// Returns true if the settings have `publish_tfstate`.
     pub(crate) fn asks_to_publish(&self) -> bool {
-        let settings = self.written_settings();
-        settings.is_some_and(|it| it.publish_tfstate == Some(true))
+        self.publish_setting() == Some(true)
+    }
+
+    pub(super) fn publish_setting(&self) -> Option<bool> {
+        self.written_settings()?.publish_tfstate
     }
 
     /// Notes in a state file that is about to be imported which tool has written it.

@@ -361,16 +361,20 @@ impl Folder<'_> {
     }
 
     /// Gives the link of a state the digest of its place, if an earlier release left that out or
-    /// the state was moved by hand. A state that lies elsewhere also leaves its pointer.
+    /// the state was moved by hand. A state that lies elsewhere also leaves its pointer. The link
+    /// learns whether that place is kept current.
     pub(crate) fn note_place(&self, backend: &Backend, state: &State) -> Result<(), Error> {
         if backend.is_state_named {
             self.leave_pointer(backend, self.present_link(state)?.has_changes)?;
         }
 
         let digest = Some(backend.place.digest());
-        if link(state).is_some_and(|link| link.place != digest) {
+        let setting = self.publish_setting();
+        if link(state).is_some_and(|link| link.place != digest || setting == Some(!link.publishes))
+        {
             self.wait(state.change_link(|link| {
                 link.place.clone_from(&digest);
+                link.publishes = setting.unwrap_or(link.publishes);
                 true
             }))?;
         }

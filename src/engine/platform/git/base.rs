@@ -66,15 +66,16 @@ impl Base {
             root: root.to_owned(),
         };
 
-        let snapshot = Snapshot::of(&git, &commit);
+        let snapshot = super::Snapshots::default().of(&git, &commit);
         Ok(Self {
-            snapshot: Arc::new(snapshot.map_err(|it| format!("{it}; plan without -base"))?),
+            snapshot: snapshot.map_err(|it| format!("{it}; plan without -base"))?,
             began: commits
                 .clone()
                 .filter_map(|(time, _)| parse_time(time))
                 .min(),
             origin: Origin {
                 reference: reference.to_owned(),
+                is_current: commit == other,
                 commits: commits.map(|(_, hash)| hash.to_owned()).collect(),
                 files,
             },

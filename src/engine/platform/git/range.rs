@@ -57,18 +57,9 @@ pub(crate) enum EditKind {
 }
 
 impl Range {
-    /// Returns the commits since a finished job, or those that a first job looks at. `git` has to
-    /// run at the top of the checkout.
-    ///
-    /// # Errors
-    /// Returns git's complaint.
-    pub(crate) fn since(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
-        // The commit comes from the state, so git must not get any other text.
+    /// Like [`Range::find`], and fetches the commits that are missing.
+    pub(crate) fn find_or_fetch(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
         let last = finished.commit.as_deref();
-        if !last.is_none_or(is_hash) {
-            return Err("the mark of the newest job names no commit".to_owned());
-        }
-
         let found = Self::find(git, finished, own)?;
         if found.is_whole {
             return Ok(found);
@@ -83,7 +74,16 @@ impl Range {
         Self::find(git, finished, own)
     }
 
-    fn find(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
+    /// Returns the commits since a finished job, or those that a first job looks at. `git` has to
+    /// run at the top of the checkout.
+    ///
+    /// # Errors
+    /// Returns git's complaint.
+    pub(crate) fn find(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
+        // The commit comes from the state, so git must not get any other text.
+        if !finished.commit.as_deref().is_none_or(is_hash) {
+            return Err("the mark of the newest job names no commit".to_owned());
+        }
         let base = match &finished.commit {
             Some(last) => git.hash(&["merge-base", last, own]),
             None => git.start_of_first_look(finished.first_commit_at, own)?,

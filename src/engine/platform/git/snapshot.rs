@@ -1,52 +1,139 @@
 //! Writes the files of another commit to a temporary directory, so that its text can be read.
 
+mod tree;
+
 use super::Git;
 use crate::platform::real_path;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use tempfile::TempDir;
+use tree::{Depth, Tree};
 
-/// The mode of a submodule in a tree.
-const SUBMODULE: &str = "160000";
+/// The snapshots of one checkout, which all plans of a command share.
+#[derive(Default)]
+pub(crate) struct Snapshots {
+    checkout: OnceLock<Result<Arc<Checkout>, String>>,
+    by_commit: Mutex<BTreeMap<String, Arc<Snapshot>>>,
+}
+
+/// The files of the checkout.
+struct Checkout {
+    tracked: BTreeSet<PathBuf>,
+    /// What tools have installed or generated. Any other new file is an edit of the checkout.
+    of_tools: BTreeSet<String>,
+}
 
 /// The files of a commit, with links to those of the checkout that git does not have.
 pub(crate) struct Snapshot {
     /// The top directory of the checkout.
     checkout: PathBuf,
-    temporary: TempDir,
+    top: PathBuf,
+    tree: Mutex<Tree>,
+    /// The first failure to write a file.
+    failure: OnceLock<String>,
     /// The files and directories of the checkout that are linked because git does not track them.
     untracked: BTreeSet<PathBuf>,
     /// The places that [`Snapshot::locate`] has returned.
     asked: Mutex<BTreeSet<PathBuf>>,
+    _temporary: TempDir,
 }
 
-impl Snapshot {
-    /// Writes the files of a commit. `git` has to run at the top of the checkout.
+impl Snapshots {
+    /// Returns the files of a commit. `git` has to run at the top of the checkout.
     ///
     /// # Errors
     /// Returns a sentence if they can't be written, or if the commit has another submodule.
-    pub(crate) fn of(git: &Git, commit: &str) -> Result<Self, String> {
+    pub(crate) fn of(&self, git: &Git, commit: &str) -> Result<Arc<Snapshot>, String> {
+        let mut known = self
+            .by_commit
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if !known.contains_key(commit) {
+            let checkout = self
+                .checkout
+                .get_or_init(|| Checkout::list(git).map(Arc::new))
+                .as_ref()?;
+            known.insert(
+                commit.to_owned(),
+                Snapshot::new(git, commit, checkout)?.into(),
+            );
+        }
+        Ok(Arc::clone(&known[commit]))
+    }
+}
+
+impl Checkout {
+    fn list(git: &Git) -> Result<Self, String> {
+        let untracked = ["ls-files", "-z", "--others", "--directory"];
+        let ignored = [&untracked[..], &["--ignored", "--exclude-standard"]].concat();
+        let of_tools = git.names(&untracked)?.into_iter().filter(|name| {
+            let mut parts = name.split('/');
+            parts.any(|it| it.starts_with('.') || it == "cue.mod" || it.contains(".tfvars"))
+        });
+        Ok(Self {
+            tracked: git.tracked_paths()?,
+            of_tools: of_tools.chain(git.names(&ignored)?).collect(),
+        })
+    }
+}
+
+impl Snapshot {
+    fn new(git: &Git, commit: &str, checkout: &Arc<Checkout>) -> Result<Self, String> {
+        let no_directory = |error| format!("no directory: {error}");
+        let temporary = tempfile::tempdir().map_err(no_directory)?;
+        let top = real_path(temporary.path()).join("files");
+        fs::create_dir(&top).map_err(no_directory)?;
+
         let mut snapshot = Self {
             checkout: git.directory.clone(),
-            temporary: tempfile::tempdir().map_err(|error| format!("no directory: {error}"))?,
+            tree: Tree::new(git, commit, Arc::clone(checkout), top.clone())?.into(),
+            top,
+            failure: OnceLock::new(),
             untracked: BTreeSet::new(),
             asked: Mutex::default(),
+            _temporary: temporary,
         };
-        snapshot.write_files(git, commit)?;
-        snapshot.link_submodules(git, commit)?;
-        snapshot.link_untracked(git)?;
+        for name in &checkout.of_tools {
+            let linked = snapshot.link(name.trim_end_matches('/'));
+            if linked.map_err(|error| format!("cannot link {name}: {error}"))? {
+                snapshot.untracked.insert(git.directory.join(name));
+            }
+        }
         Ok(snapshot)
     }
 
-    /// Returns the place of a path of the checkout among these files.
+    /// Returns the place of a path of the checkout among these files. A directory has its entries,
+    /// but theirs have to be located too.
     pub(crate) fn locate(&self, path: &Path) -> PathBuf {
-        let place = self.place_of(path);
+        let place = self.write(path, Depth::Entries);
         self.asked().insert(place.clone());
         place
+    }
+
+    /// Writes all that lies below a directory, for a reader that does not locate each file.
+    pub(crate) fn write_all(&self, directory: &Path) {
+        let is_around = self.checkout.starts_with(directory);
+        self.write(
+            if is_around { &self.checkout } else { directory },
+            Depth::All,
+        );
+    }
+
+    /// Has to be called after reading, because a file that could not be written looks absent.
+    ///
+    /// # Errors
+    /// Returns a sentence about such a file.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        self.failure.get().cloned().map_or(Ok(()), Err)
+    }
+
+    /// Returns the paths of the files in which the checkout differs from the commit.
+    pub(crate) fn changed_paths(&self) -> Vec<PathBuf> {
+        self.tree().changed.keys().cloned().collect()
     }
 
     /// Returns the target that a path has as a symbolic link in this commit. The links by which the
@@ -61,10 +148,10 @@ impl Snapshot {
 
     /// Returns all that was located, as the paths in the checkout to which its links lead.
     pub(crate) fn located(&self) -> BTreeSet<PathBuf> {
-        let top = real_path(&self.top());
         let in_checkout = |place: &PathBuf| {
             let real = real_path(place);
-            self.checkout.join(real.strip_prefix(&top).unwrap_or(&real))
+            self.checkout
+                .join(real.strip_prefix(&self.top).unwrap_or(&real))
         };
         self.asked().iter().map(in_checkout).collect()
     }
@@ -103,11 +190,26 @@ impl Snapshot {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn place_of(&self, path: &Path) -> PathBuf {
-        match path.strip_prefix(&self.checkout) {
-            Ok(inner) => self.top().join(inner),
-            Err(_) => path.to_owned(),
+    fn tree(&self) -> MutexGuard<'_, Tree> {
+        self.tree.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Like [`Snapshot::locate`], without the entries of a directory, and without noting the path.
+    pub(crate) fn place_of(&self, path: &Path) -> PathBuf {
+        self.write(path, Depth::Itself)
+    }
+
+    fn write(&self, path: &Path, depth: Depth) -> PathBuf {
+        let Ok(inner) = path.strip_prefix(&self.checkout) else {
+            return path.to_owned();
+        };
+
+        let place = self.top.join(inner);
+        if let Err(error) = self.tree().write(&place, depth) {
+            self.failure
+                .get_or_init(|| format!("cannot check out {}: {error}", path.display()));
         }
+        place
     }
 
     /// Returns true if a file is the checkout's own here too, so that no edit of it shows.
@@ -115,62 +217,9 @@ impl Snapshot {
         path.ancestors().any(|it| self.untracked.contains(it))
     }
 
-    fn top(&self) -> PathBuf {
-        self.temporary.path().join("files")
-    }
-
-    /// Checks the commit out through an index of its own, which leaves the repository as it is.
-    fn write_files(&self, git: &Git, commit: &str) -> Result<(), String> {
-        let mut git = git.clone();
-        let index = self.temporary.path().join("index");
-        git.variables.push(("GIT_INDEX_FILE".into(), index.into()));
-
-        let prefix = format!("--prefix={}/", self.top().display());
-        git.text(&["-c", "core.splitIndex=false", "read-tree", commit])?;
-        git.text(&["checkout-index", "--all", &prefix]).map(drop)
-    }
-
-    fn link_submodules(&self, git: &Git, commit: &str) -> Result<(), String> {
-        let entries = git.names(&["ls-tree", "-r", "-z", commit])?;
-        let submodules = entries.iter().filter(|it| it.starts_with(SUBMODULE));
-        let names = Vec::from_iter(submodules.filter_map(|it| Some(it.split_once('\t')?.1)));
-        if names.is_empty() {
-            return Ok(());
-        }
-
-        let edited = git.changed_files(&[commit])?;
-        for name in names {
-            if edited.iter().any(|it| it == name) {
-                return Err(format!("the submodule {name} has changed"));
-            }
-
-            let linked = fs::remove_dir(self.top().join(name)).and_then(|()| self.link(name));
-            linked.map_err(|error| format!("cannot link {name}: {error}"))?;
-        }
-        Ok(())
-    }
-
-    /// Links what tools have installed or generated. Any other new file is an edit of the checkout.
-    fn link_untracked(&mut self, git: &Git) -> Result<(), String> {
-        let untracked = ["ls-files", "-z", "--others", "--directory"];
-        let ignored = [&untracked[..], &["--ignored", "--exclude-standard"]].concat();
-        let of_tools = git.names(&untracked)?.into_iter().filter(|name| {
-            let mut parts = name.split('/');
-            parts.any(|it| it.starts_with('.') || it == "cue.mod" || it.contains(".tfvars"))
-        });
-
-        for name in BTreeSet::from_iter(of_tools.chain(git.names(&ignored)?)) {
-            let linked = self.link(name.trim_end_matches('/'));
-            if linked.map_err(|error| format!("cannot link {name}: {error}"))? {
-                self.untracked.insert(self.checkout.join(name));
-            }
-        }
-        Ok(())
-    }
-
     /// Returns false if the commit has a file of that name itself.
     fn link(&self, name: &str) -> io::Result<bool> {
-        let place = self.top().join(name);
+        let place = self.place_of(&self.checkout.join(name));
         if place.symlink_metadata().is_ok() {
             return Ok(false);
         }
@@ -195,11 +244,7 @@ impl Snapshot {
         }
 
         let existing = place.ancestors().find_map(|it| it.canonicalize().ok());
-        if !existing.is_some_and(|it| {
-            self.top()
-                .canonicalize()
-                .is_ok_and(|top| it.starts_with(top))
-        }) {
+        if !existing.is_some_and(|it| it.starts_with(&self.top)) {
             return Err(io::Error::other("it is not a directory of the repository"));
         }
         Ok(())

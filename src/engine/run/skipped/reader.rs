@@ -9,7 +9,7 @@ use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
 use crate::platform::real_path;
 use crate::run::commits;
 use crate::run::start::Start;
-use pravo_actors::{Content, Gap, Replay, SkippedText};
+use pravo_actors::{Content, Gap, Replay, Role, SkippedText};
 use pravo_model::Diagnostic;
 use pravo_spec::codes;
 use std::collections::BTreeSet;
@@ -37,6 +37,20 @@ pub(super) struct Read {
     sources: Sources,
 }
 
+impl Read {
+    pub(super) fn has_text(&self) -> bool {
+        matches!(*self.content, Content::Text(_))
+    }
+
+    /// Returns the result for a later commit whose edits do not count.
+    pub(super) fn passed_on(&self) -> Self {
+        Self {
+            content: Rc::clone(&self.content),
+            sources: Sources::Unknown,
+        }
+    }
+}
+
 impl<'a> Reader<'a> {
     pub(super) fn new(
         context: &'a Context,
@@ -58,21 +72,32 @@ impl<'a> Reader<'a> {
     /// Returns true if a commit with these edits has to be read anew.
     pub(super) fn is_outdated(&self, read: &Read, edits: &[Edit]) -> bool {
         match &self.unit {
+            _ if matches!(read.sources, Sources::Unknown) => true,
             Some(unit) => edits.iter().any(|it| unit.is_changed_by(it)),
             None => read.sources.are_changed_by(edits),
         }
     }
 
-    pub(super) fn read(&self, replay: &Replay<'_>, step: &Step, is_finished: bool) -> Read {
-        let (content, sources) = self.try_read(replay, step).unwrap_or_else(|problem| {
+    pub(super) fn read(
+        &self,
+        replay: &Replay<'_>,
+        step: &Step,
+        role: Role,
+        is_finished: bool,
+    ) -> Read {
+        let (mut content, sources) = self.try_read(replay, step).unwrap_or_else(|problem| {
             (
                 unread(step, &Error::failed(problem), true),
                 Sources::AnySource,
             )
         });
 
+        if let Content::Text(text) = &mut content {
+            text.has_run = role != Role::Skipped;
+        }
+
         // The part that a failed read has not reached may differ in the next commit.
-        let is_partial = is_finished && !matches!(content, Content::Text(_));
+        let is_partial = is_finished && self.unit.is_none() && !matches!(content, Content::Text(_));
         Read {
             content: content.into(),
             sources: if is_partial {
@@ -86,9 +111,18 @@ impl<'a> Reader<'a> {
     /// # Errors
     /// Returns a sentence if the files of the commit can't be had.
     fn try_read(&self, replay: &Replay<'_>, step: &Step) -> Result<(Content, Sources), String> {
-        let snapshot = &Arc::new(Snapshot::of(self.git, &step.commit)?);
-        let changed = &self.git.paths_changed_since(&step.commit)?;
+        let snapshot = &self.context.snapshots.of(self.git, &step.commit)?;
+        let found = self.read_snapshot(replay, step, snapshot);
+        snapshot.check().map(|()| found)
+    }
 
+    fn read_snapshot(
+        &self,
+        replay: &Replay<'_>,
+        step: &Step,
+        snapshot: &Arc<Snapshot>,
+    ) -> (Content, Sources) {
+        let changed = &snapshot.changed_paths();
         let own = &self.start.specification;
         let restored = match &self.unit {
             Some(unit) => unit.restore(snapshot, changed),
@@ -101,10 +135,10 @@ impl<'a> Reader<'a> {
                 None => true,
             };
             let may_import = may_import || may_hide_import && !self.is_first;
-            return Ok((
+            return (
                 unread(step, &Error::failed(problem), may_import),
                 Sources::AnySource,
-            ));
+            );
         }
 
         let content = match self.evaluate(replay, step, snapshot) {
@@ -127,7 +161,7 @@ impl<'a> Reader<'a> {
         } else {
             Sources::AnySource
         };
-        Ok((content, sources))
+        (content, sources)
     }
 
     fn evaluate(

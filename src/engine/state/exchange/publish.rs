@@ -2,7 +2,8 @@
 //!
 //! A job publishes under Terraform's lock, and then ends its hold of that lock. In a bucket, jobs
 //! do so side by side. Each reads the file, then the records, and writes on the condition that the
-//! file is unchanged. So the last write has the newest records.
+//! file is unchanged. So the last write has the newest records. In a crowd, one job at a time sets
+//! out to write, and its version serves all jobs that had ended by then.
 //!
 //! A file that pravo has neither imported nor written holds the work of somebody else, and is never
 //! overwritten.
@@ -26,10 +27,16 @@ use pravo_model::terraform::{LockInfo, Stamp};
 use pravo_model::{Diagnostic, Severity, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{State, StoppedJobs};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The number of times that a job starts again because others were faster.
 const MOST_ATTEMPTS: usize = 100;
+
+/// The time for which a job waits for the write of another, which may have been killed.
+const LONGEST_WAIT: Duration = Duration::from_secs(10);
+
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_PAUSE: Duration = Duration::from_secs(4);
 
 impl Context {
     /// Publishes the state after an edit, whether that has succeeded or not.
@@ -155,7 +162,7 @@ fn publish(
         };
 
         *stopped = hold.stopped_jobs(&folder.storage)?;
-        publisher.run(&hold.own)
+        publisher.run(&hold.own, stopped.running > 1)
     })
 }
 
@@ -180,9 +187,9 @@ impl Publisher<'_> {
     /// stopped job.
     fn is_due(&self) -> Result<bool, Error> {
         let context = &*self.folder;
-        if let Some(list) = context.wait(self.state.shared_lock())? {
+        if context.wait(self.state.shared_lock())?.is_some() {
             let stopped = context.wait(context.locker(self.state.clone()).stopped_jobs())?;
-            return Ok(!(takes_turns(self.place) && list.has_running_job(&stopped)));
+            return Ok(!(takes_turns(self.place) && stopped.running > 0));
         }
         let Some(Present { file, state, .. }) = self.read()? else {
             return Ok(false);
@@ -202,16 +209,46 @@ impl Publisher<'_> {
         DigestItem::of(context, self.place)?.map_or(Ok(false), |it| Ok(!it.is_current()?))
     }
 
-    fn run(&self, lock: &LockInfo) -> Result<(), Error> {
+    /// `has_company` is true if other jobs share the lock.
+    fn run(&self, lock: &LockInfo, has_company: bool) -> Result<(), Error> {
+        let mut at_end = None;
         for _ in 0..MOST_ATTEMPTS {
+            let mut awaited = None;
+            if has_company {
+                let link = self.folder.present_link(self.state)?;
+                let at_end = *at_end.get_or_insert(link.highest_serial.unwrap_or_default());
+                let link = self.after_write_of_others(link, at_end)?;
+                if link.covered_serial() > Some(at_end) {
+                    return Ok(());
+                }
+                awaited = Some(link);
+            }
+
             let Some(present) = self.read()? else {
                 return Ok(());
             };
-            if self.write(present, lock)? {
+            if self.write(present, lock, awaited.as_ref())? {
                 return DigestItem::of(&self.folder, self.place)?.map_or(Ok(()), |it| it.update());
             }
         }
         Err(Error::failed(format!("others keep writing {}", self.place)))
+    }
+
+    /// Returns the link once no other job is writing, or once the file has a version that was begun
+    /// after the number `at_end`.
+    fn after_write_of_others(&self, mut link: TakeOver, at_end: u64) -> Result<TakeOver, Error> {
+        let started = Instant::now();
+        let mut pause = FIRST_PAUSE;
+        while let Some(covered) = link.covered_serial()
+            && covered <= at_end
+            && Some(covered) < link.highest_serial
+            && started.elapsed() < LONGEST_WAIT
+        {
+            std::thread::sleep(self.folder.locker(self.state.clone()).jittered(pause));
+            pause = (pause * 2).min(LONGEST_PAUSE);
+            link = self.folder.present_link(self.state)?;
+        }
+        Ok(link)
     }
 
     /// Reads the file, and then the link. Returns `None` if Terraform has written the file, and it
@@ -286,12 +323,18 @@ impl Publisher<'_> {
     }
 
     /// Writes the next version, unless the present one has the same contents. Returns false if
-    /// somebody else has written or imported the file in between.
+    /// somebody else has written or imported the file in between, or has set out to since the link
+    /// was as `awaited`.
     ///
     /// The version counts as complete, so that Terraform may go on from it, only if no apply was at
     /// work. An apply disturbs the link once it has its locks, and one that had them before is
     /// found by them.
-    fn write(&self, present: Present, lock: &LockInfo) -> Result<bool, Error> {
+    fn write(
+        &self,
+        present: Present,
+        lock: &LockInfo,
+        awaited: Option<&TakeOver>,
+    ) -> Result<bool, Error> {
         let context = &*self.folder;
         let locker = context.storage.writer(present.state)?;
         let state = locker.state();
@@ -305,11 +348,16 @@ impl Publisher<'_> {
 
         let pulled = stamp(context, state)?;
         let mut serial = 0;
-        if !change_link(&mut |link| serial = link.begin_version(&pulled))? {
+        let begin = |link: &mut TakeOver| {
+            let is_first = awaited.is_none_or(|it| it.highest_serial == link.highest_serial);
+            serial = link.begin_version(&pulled);
+            is_first && link.tfstate == opened.tfstate
+        };
+        if !context.wait(state.change_link(begin))? {
             return Ok(false);
         }
         let read_at = TransactionId::make(&*context.clock());
-        let is_quiet = context.storage.running_apply(state)?.is_none();
+        let is_quiet = context.storage.running_apply(&locker)?.is_none();
         let mut contents = Contents::read(context, state, pulled)?;
 
         let version = match present.version {
@@ -331,7 +379,7 @@ impl Publisher<'_> {
         };
 
         change_link(&mut |link| {
-            let is_newest = link.confirm(&version, self.is_in_each_checkout());
+            let is_newest = link.confirm(&version, serial, self.is_in_each_checkout());
             if is_newest && is_quiet && link.is_undisturbed_since(serial) {
                 link.exported = Some((version.lineage.clone(), version.serial));
                 link.newer_after = Some(read_at.clone());

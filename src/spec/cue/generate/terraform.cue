@@ -23,6 +23,9 @@ import (
 // again as part of the outer one, which CUE reports as a structural cycle. An argument that is
 // missing becomes an error, so that a default can replace the call.
 
+// In Terraform 1.0 equals 1, so the functions that compare elements drop such fractions outside of strings.
+_zeroFraction: #"("(?:[^"\\]|\\.)*")|\.0+\b"#
+
 // tostring(value) converts a number or a bool to a string. Null stays null.
 #tostring: {
 	args: [null | bool | number | string]
@@ -183,7 +186,7 @@ import (
 // distinct(list) keeps only the first of equal elements.
 #distinct: {
 	args: [[...]]
-	let data = json.Marshal(args)
+	let data = regexp.ReplaceAll(_zeroFraction, json.Marshal(args), "$1")
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let items = given[0]
 	result: [for index, item in items if !list.Contains(list.Take(items, index), item) {item}]
@@ -200,7 +203,7 @@ import (
 // index(list, value) returns the position of the first element that equals a value.
 #index: {
 	args: [[...], _]
-	let data = json.Marshal(args)
+	let data = regexp.ReplaceAll(_zeroFraction, json.Marshal(args), "$1")
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let found = [for position, item in given[0] if list.Contains([item], given[1]) {position}]
 	if len(found) == 0 {result: error("index: the list does not contain the value")}
@@ -236,7 +239,7 @@ import (
 // setintersection(list, ...) returns the elements that are in all of the lists.
 #setintersection: {
 	args: [[...], ...[...]]
-	let data = json.Marshal(args)
+	let data = regexp.ReplaceAll(_zeroFraction, json.Marshal(args), "$1")
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let sets = given
 	let shared = [for item in sets[0] if len([for set in sets if !list.Contains(set, item) {0}]) == 0 {item}]
@@ -246,7 +249,7 @@ import (
 // setsubtract(a, b) returns the elements of a that are not in b.
 #setsubtract: {
 	args: [[...], [...]]
-	let data = json.Marshal(args)
+	let data = regexp.ReplaceAll(_zeroFraction, json.Marshal(args), "$1")
 	let given = json.Unmarshal([if data == _|_ {error("wrong arguments \(args)")}, data][0])
 	let rest = [for item in given[0] if !list.Contains(given[1], item) {item}]
 	result: (#toset & {args: [rest]}).result

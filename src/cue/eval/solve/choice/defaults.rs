@@ -17,8 +17,8 @@ pub(super) struct Decision {
     pub(super) is_marked: bool,
     /// True if any alternative of the choice is marked.
     pub(super) has_marks: bool,
-    /// For a choice inside an alternative: true if the choices before it have left it a default, and
-    /// another value beside that.
+    /// For a choice inside an alternative: true if the choices before it have left it a default,
+    /// and another value beside that.
     pub(super) had_default: bool,
 }
 
@@ -78,8 +78,8 @@ pub(super) fn in_order(survivors: &[Survivor]) -> Option<Vec<bool>> {
     }))
 }
 
-/// Says whether a decision takes a default, with all the decisions inside it. `None` says that there
-/// was none to take.
+/// Says whether a decision takes a default, with all the decisions inside it. `None` says that
+/// there was none to take.
 fn verdict(way: &Way, decision: &Decision) -> Option<bool> {
     let has_default = decision.had_default || decision.has_marks && decision.around == Key::NONE;
     let own = has_default.then_some(decision.is_marked);

@@ -1,0 +1,147 @@
+//! Tells which of the commits before a job's own may have had a job that has not run.
+
+use super::{Rank, Trunk};
+use pravo_model::newest::{Attempt, Finished};
+use pravo_model::{Holder, Newest};
+
+/// The number of unfinished jobs that the mark remembers.
+const KEPT_ATTEMPTS: usize = 64;
+
+/// The history between the last finished job and this one.
+pub struct Stretch {
+    /// The last finished job. It has neither a commit nor a number if there is none.
+    pub finished: Finished,
+    /// True if every job before this one has run.
+    pub is_next: bool,
+    /// True if this job's commit merges a branch into a commit up to which every job has run.
+    pub merges_drafts: bool,
+    attempts: Vec<Attempt>,
+}
+
+/// Says what a job has to make of an earlier commit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// The commit may have a job that has not run.
+    Skipped,
+    /// Its job has run. Any move or forget that is left of it is followed, but it needs no proof.
+    Attempted,
+    /// It had no job, or one whose plan has failed.
+    PassedOver,
+}
+
+impl Stretch {
+    /// Returns the role of each of these commits, which come after their parents.
+    pub fn roles(&self, commits: &[&str]) -> Vec<Role> {
+        let attempt = |commit: &str| {
+            self.attempts
+                .iter()
+                .rfind(|it| it.commit.as_deref() == Some(commit))
+        };
+        let last_in_turn = commits
+            .iter()
+            .rposition(|it| attempt(it).is_some_and(|it| it.is_next));
+
+        let role = |(index, commit): (usize, &&str)| match attempt(commit) {
+            Some(attempt) if attempt.is_broken => Role::PassedOver,
+            Some(_) => Role::Attempted,
+            None if self.is_next || Some(index) < last_in_turn => Role::PassedOver,
+            None => Role::Skipped,
+        };
+        commits.iter().enumerate().map(role).collect()
+    }
+}
+
+impl Trunk {
+    /// Returns the history that the job of `holder` has to read, if there is any.
+    pub fn stretch(&self, holder: &Holder, newest: &Newest) -> Option<Stretch> {
+        let rank = Rank {
+            trunk: self,
+            holder,
+        };
+
+        // With `-allow-older` a low number says nothing, since the numbers may have started again.
+        if !self.allows_older && rank.refuse_if_superseded(newest).is_err() {
+            return None;
+        }
+        let stretch = rank.stretch(newest);
+        let is_empty = stretch.is_next && stretch.attempts.iter().all(|it| it.is_broken);
+        let is_late = || !self.allows_older && rank.is_older_than(&stretch.finished);
+        (!is_empty && !is_late()).then_some(stretch)
+    }
+
+    /// Returns the mark with a note that the job of `holder` has run.
+    pub fn with_attempt(&self, holder: &Holder, old: &Newest, has_plan_failed: bool) -> Newest {
+        let rank = Rank {
+            trunk: self,
+            holder,
+        };
+        let stretch = rank.stretch(old);
+        let mut new = old.clone();
+        let Some(number) = holder
+            .sequence
+            .filter(|it| Some(*it) > stretch.finished.number)
+        else {
+            return new;
+        };
+
+        // A plan out of turn may fail only for lack of the commits before it.
+        let is_next = stretch.is_next || stretch.merges_drafts;
+        let was_sound = old
+            .attempts
+            .iter()
+            .any(|it| it.number == number && !it.is_broken);
+        new.attempts.retain(|it| it.number != number);
+        new.attempts.push(Attempt {
+            number,
+            commit: rank.commit().map(str::to_owned),
+            is_next,
+            is_broken: has_plan_failed && is_next && !was_sound,
+        });
+
+        new.attempts.sort_by_key(|it| it.number);
+        new.attempts
+            .drain(..new.attempts.len().saturating_sub(KEPT_ATTEMPTS));
+        new
+    }
+}
+
+impl Rank<'_> {
+    fn stretch(self, newest: &Newest) -> Stretch {
+        let last = newest.last_finished().unwrap_or_default();
+        let mut finished = last.clone();
+        if self.has_number() {
+            finished.commit = finished.commit_of_number.take().or(finished.commit);
+        }
+        let mut attempts = newest.attempts.clone();
+        attempts.retain(|it| Some(it.number) < self.holder.sequence);
+
+        let in_turn = attempts.iter().filter(|it| it.is_next);
+        let mut jobs = Vec::from_iter(in_turn.map(|it| (it.commit.as_deref(), Some(it.number))));
+        jobs.extend([&last, &finished].map(|it| (it.commit.as_deref(), it.number)));
+
+        let parents = self.header().parents;
+        let first_parent = parents.first().map(String::as_str);
+        let is_next = jobs
+            .iter()
+            .any(|(commit, number)| self.follows(*commit, *number, &parents));
+        let merges_drafts =
+            parents.len() > 1 && jobs.iter().any(|(commit, _)| *commit == first_parent);
+        Stretch {
+            finished,
+            is_next,
+            merges_drafts,
+            attempts,
+        }
+    }
+
+    /// Returns true if there can be no job between another one and this one.
+    fn follows(self, commit: Option<&str>, number: Option<u64>, parents: &[String]) -> bool {
+        let numbers = number.zip(self.holder.sequence);
+        match (commit, self.commit(), numbers) {
+            (.., Some((last, own))) if last.checked_add(1) == Some(own) => true,
+            (Some(last), Some(own), _) => last == own || parents == [last],
+            (.., Some((last, own))) => own <= last,
+            _ => parents.is_empty(),
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Writes the files of a commit as they are asked for, since a root reads little of its repository.
+
+use super::Checkout;
+use crate::platform::git::Git;
+use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, io};
+
+/// The modes that git gives a submodule and a missing file.
+const SUBMODULE: &str = ":160000";
+const MISSING: &str = ":000000";
+
+/// Says how much of a directory is written.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Depth {
+    Itself,
+    Entries,
+    All,
+}
+
+/// The files of a commit, by their paths in the checkout.
+pub(super) struct Tree {
+    /// git with an index of its own, which leaves the repository as it is.
+    git: Git,
+    /// The commit, until it is read into that index.
+    unread: Option<String>,
+    checkout: Arc<Checkout>,
+    /// The files in which the checkout differs, each with true if the commit has it.
+    pub(super) changed: BTreeMap<PathBuf, bool>,
+    top: PathBuf,
+    written: BTreeSet<(PathBuf, Depth)>,
+}
+
+impl Tree {
+    /// Prepares to write to the real path `top`.
+    pub(super) fn new(
+        git: &Git,
+        commit: &str,
+        checkout: Arc<Checkout>,
+        top: PathBuf,
+    ) -> Result<Self, String> {
+        let diff = [
+            "diff",
+            "--raw",
+            "--no-renames",
+            "--ignore-submodules=untracked",
+            "-z",
+            commit,
+            "--",
+        ];
+        let mut changed = BTreeMap::new();
+        for [modes, name] in git.names(&diff)?.as_chunks().0 {
+            if modes.starts_with(SUBMODULE) {
+                return Err(format!("the submodule {name} has changed"));
+            }
+            changed.insert(git.directory.join(name), !modes.starts_with(MISSING));
+        }
+
+        let mut git = git.clone();
+        git.variables
+            .push(("GIT_INDEX_FILE".into(), top.with_file_name("index").into()));
+        Ok(Self {
+            git,
+            unread: Some(commit.to_owned()),
+            checkout,
+            changed,
+            top,
+            written: BTreeSet::new(),
+        })
+    }
+
+    /// Writes what the commit has at a place, and all that leads there.
+    pub(super) fn write(&mut self, place: &Path, depth: Depth) -> io::Result<()> {
+        let is_new = place.starts_with(&self.top) && self.written.insert((place.to_owned(), depth));
+        let Some(parent) = place.parent().filter(|_| is_new) else {
+            return Ok(());
+        };
+
+        self.write(parent, Depth::Itself)?;
+        if let Some((parent, name)) = self.real_name(parent).zip(place.file_name()) {
+            self.write_entries(&[parent.join(name)].into(), Depth::Itself)?;
+        }
+        let Some(directory) = self.real_name(place).filter(|_| depth != Depth::Itself) else {
+            return Ok(());
+        };
+
+        let (length, behind_links) = match depth {
+            Depth::All => (usize::MAX, Depth::All),
+            _ => (directory.iter().count() + 1, Depth::Itself),
+        };
+        let entries = self
+            .files_at(&directory)
+            .map(|it| it.iter().take(length).collect());
+        self.write_entries(&entries.collect(), behind_links)
+    }
+
+    /// Returns the name in the repository of what a place leads to.
+    fn real_name(&self, place: &Path) -> Option<PathBuf> {
+        Some(
+            place
+                .canonicalize()
+                .ok()?
+                .strip_prefix(&self.top)
+                .ok()?
+                .to_owned(),
+        )
+    }
+
+    /// Returns the names of the files that the commit has at or below a name.
+    fn files_at(&self, name: &Path) -> impl Iterator<Item = &Path> {
+        let path = self.git.directory.join(name);
+        let same = self.checkout.tracked.range(path.clone()..);
+        let other = self.changed.range(path.clone()..).map(|(file, _)| file);
+
+        let is_inside = move |file: &&PathBuf| file.starts_with(&path);
+        let all = same
+            .take_while(is_inside.clone())
+            .chain(other.take_while(is_inside));
+        all.filter(|it| self.changed.get(*it) != Some(&false))
+            .filter_map(|it| it.strip_prefix(&self.git.directory).ok())
+    }
+
+    fn write_entries(&mut self, names: &BTreeSet<PathBuf>, behind_links: Depth) -> io::Result<()> {
+        let mut of_git = String::new();
+        for name in names {
+            let (path, place) = (self.git.directory.join(name), self.top.join(name));
+            let Some(first) = self
+                .files_at(name)
+                .next()
+                .filter(|_| place.symlink_metadata().is_err())
+            else {
+                continue;
+            };
+
+            fs::create_dir_all(place.parent().unwrap_or(&place))?;
+            match path
+                .symlink_metadata()
+                .ok()
+                .filter(|_| !self.changed.contains_key(&path))
+            {
+                _ if first != name => fs::create_dir(place)?,
+                Some(same) if same.is_file() => fs::copy(path, place).map(drop)?,
+                Some(submodule) if submodule.is_dir() => symlink(path, place)?,
+                _ => of_git += &format!("{}\0", name.display()),
+            }
+        }
+        if !of_git.is_empty() {
+            self.check_out(&of_git).map_err(io::Error::other)?;
+        }
+
+        for name in names {
+            let place = self.top.join(name);
+            if let Ok(target) = fs::read_link(&place) {
+                self.write(&place.with_file_name(target), behind_links)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_out(&mut self, names: &str) -> Result<(), String> {
+        if let Some(commit) = self.unread.take() {
+            self.git
+                .text(&["-c", "core.splitIndex=false", "read-tree", &commit])?;
+        }
+        let prefix = format!("--prefix={}/", self.top.display());
+        self.git
+            .text_for(&["checkout-index", &prefix, "-z", "--stdin"], names)
+            .map(drop)
+    }
+}
