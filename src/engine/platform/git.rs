@@ -13,6 +13,7 @@ pub(crate) use snapshot::{Snapshot, Snapshots};
 use super::Platform;
 use pravo_model::Time;
 use pravo_model::transaction::Commit;
+use rustix::fs::{Access, access};
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::{self, Write};
@@ -41,13 +42,20 @@ const TOOL_MARK: &str = ".terragrunt-source-version";
 /// The program git, in a directory.
 #[derive(Clone)]
 pub(crate) struct Git {
+    /// With a full path the system starts it without a copy of this process, which is quicker.
+    program: PathBuf,
     directory: PathBuf,
     variables: Vec<(OsString, OsString)>,
 }
 
 impl Git {
     pub(crate) fn new(root: &Path, platform: &Platform) -> Self {
+        let search = platform.variable("PATH").unwrap_or_default();
+        let mut programs = std::env::split_paths(&search).map(|it| it.join("git"));
+        let is_program =
+            |it: &PathBuf| it.is_absolute() && it.is_file() && access(it, Access::EXEC_OK).is_ok();
         Self {
+            program: programs.find(is_program).unwrap_or_else(|| "git".into()),
             directory: home_of(root).to_owned(),
             variables: platform.public_variables(),
         }
@@ -71,7 +79,7 @@ impl Git {
 
     /// Returns a command that changes nothing in the repository, and fetches nothing.
     fn command(&self) -> Command {
-        let mut command = Command::new("git");
+        let mut command = Command::new(&self.program);
         command
             .arg("--no-optional-locks")
             .current_dir(&self.directory)
@@ -84,6 +92,10 @@ impl Git {
 
     /// Runs git with a text as its input.
     fn run(&self, arguments: &[&str], input: &str) -> io::Result<Output> {
+        if input.is_empty() {
+            return self.command().args(arguments).output();
+        }
+
         let mut child = self
             .command()
             .args(arguments)
@@ -107,6 +119,10 @@ impl Git {
 
     /// Like [`Git::text`], with an input.
     fn text_for(&self, arguments: &[&str], input: &str) -> Result<String, String> {
+        Ok(String::from_utf8_lossy(&self.bytes_for(arguments, input)?).into_owned())
+    }
+
+    fn bytes_for(&self, arguments: &[&str], input: &str) -> Result<Vec<u8>, String> {
         let output = self.run(arguments, input);
         let output = output.map_err(|error| format!("git can't be run: {error}"))?;
         if !output.status.success() {
@@ -116,7 +132,7 @@ impl Git {
                 complaint.lines().next().unwrap_or_default()
             ));
         }
-        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        Ok(output.stdout)
     }
 
     fn hash(&self, arguments: &[&str]) -> Option<String> {

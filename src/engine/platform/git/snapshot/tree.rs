@@ -3,14 +3,17 @@
 use super::Checkout;
 use crate::platform::git::Git;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-/// The modes that git gives a submodule and a missing file.
-const SUBMODULE: &str = ":160000";
-const MISSING: &str = ":000000";
+/// The modes that git gives a submodule, a symbolic link and a missing file.
+const SUBMODULE: &str = "160000";
+const LINK: &str = "120000";
+const MISSING: &str = "000000";
 
 /// Says how much of a directory is written.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,13 +25,11 @@ pub(super) enum Depth {
 
 /// The files of a commit, by their paths in the checkout.
 pub(super) struct Tree {
-    /// git with an index of its own, which leaves the repository as it is.
     git: Git,
-    /// The commit, until it is read into that index.
-    unread: Option<String>,
+    commit: String,
     checkout: Arc<Checkout>,
-    /// The files in which the checkout differs, each with true if the commit has it.
-    pub(super) changed: BTreeMap<PathBuf, bool>,
+    /// The files in which the checkout differs, each with its mode in the commit.
+    pub(super) changed: BTreeMap<PathBuf, String>,
     top: PathBuf,
     written: BTreeSet<(PathBuf, Depth)>,
 }
@@ -52,18 +53,16 @@ impl Tree {
         ];
         let mut changed = BTreeMap::new();
         for [modes, name] in git.names(&diff)?.as_chunks().0 {
-            if modes.starts_with(SUBMODULE) {
+            let mode = modes.get(1..=MISSING.len()).unwrap_or_default();
+            if mode == SUBMODULE {
                 return Err(format!("the submodule {name} has changed"));
             }
-            changed.insert(git.directory.join(name), !modes.starts_with(MISSING));
+            changed.insert(git.directory.join(name), mode.to_owned());
         }
 
-        let mut git = git.clone();
-        git.variables
-            .push(("GIT_INDEX_FILE".into(), top.with_file_name("index").into()));
         Ok(Self {
-            git,
-            unread: Some(commit.to_owned()),
+            git: git.clone(),
+            commit: commit.to_owned(),
             checkout,
             changed,
             top,
@@ -118,12 +117,11 @@ impl Tree {
         let all = same
             .take_while(is_inside.clone())
             .chain(other.take_while(is_inside));
-        all.filter(|it| self.changed.get(*it) != Some(&false))
+        all.filter(|it| self.changed.get(*it).is_none_or(|mode| mode != MISSING))
             .filter_map(|it| it.strip_prefix(&self.git.directory).ok())
     }
 
     fn write_entries(&mut self, names: &BTreeSet<PathBuf>, behind_links: Depth) -> io::Result<()> {
-        let mut of_git = String::new();
         for name in names {
             let (path, place) = (self.git.directory.join(name), self.top.join(name));
             let Some(first) = self
@@ -142,12 +140,10 @@ impl Tree {
             {
                 _ if first != name => fs::create_dir(place)?,
                 Some(same) if same.is_file() => fs::copy(path, place).map(drop)?,
-                Some(submodule) if submodule.is_dir() => symlink(path, place)?,
-                _ => of_git += &format!("{}\0", name.display()),
+                Some(same) if same.is_symlink() => symlink(fs::read_link(path)?, place)?,
+                Some(_submodule) => symlink(path, place)?,
+                None => self.check_out(name, &place)?,
             }
-        }
-        if !of_git.is_empty() {
-            self.check_out(&of_git).map_err(io::Error::other)?;
         }
 
         for name in names {
@@ -159,14 +155,27 @@ impl Tree {
         Ok(())
     }
 
-    fn check_out(&mut self, names: &str) -> Result<(), String> {
-        if let Some(commit) = self.unread.take() {
-            self.git
-                .text(&["-c", "core.splitIndex=false", "read-tree", &commit])?;
+    fn check_out(&self, name: &Path, place: &Path) -> io::Result<()> {
+        let git = |arguments: &[&str]| self.git.bytes_for(arguments, "").map_err(io::Error::other);
+
+        // A sparse checkout lacks files that have not changed.
+        let mode = match self.changed.get(&self.git.directory.join(name)) {
+            Some(mode) => mode.clone().into_bytes(),
+            None => git(&["ls-tree", &self.commit, "--", &name.to_string_lossy()])?,
+        };
+        if mode.starts_with(SUBMODULE.as_bytes()) {
+            return fs::create_dir(place);
         }
-        let prefix = format!("--prefix={}/", self.top.display());
-        self.git
-            .text_for(&["checkout-index", &prefix, "-z", "--stdin"], names)
-            .map(drop)
+
+        let bytes = git(&[
+            "cat-file",
+            "--filters",
+            &format!("{}:{}", self.commit, name.display()),
+        ])?;
+        if mode.starts_with(LINK.as_bytes()) {
+            symlink(OsStr::from_bytes(&bytes), place)
+        } else {
+            fs::write(place, bytes)
+        }
     }
 }
