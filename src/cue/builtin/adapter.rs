@@ -341,7 +341,14 @@ impl Host for EvaluatorHost<'_> {
         let style = DataStyle {
             literals: purpose == Purpose::Yaml,
         };
-        match to_data(self.ev, self.val(value), style) {
+        let data = to_data(self.ev, self.val(value), style);
+        if let Err(DataError::NotData(e)) = &data
+            && e.is_over_limit()
+        {
+            self.ev.meter().stop(&e.text);
+        }
+
+        match data {
             Ok(data) => Ok(data),
             Err(_) if purpose == Purpose::Template => {
                 let mut faults = Vec::new();

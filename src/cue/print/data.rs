@@ -31,6 +31,16 @@ pub enum DataError {
     NotData(NotData),
 }
 
+/// The start of the text for a value that exceeds the limit.
+const TOO_LARGE: &str = "value of more than";
+
+impl NotData {
+    /// Returns true if the value is data, but too large.
+    pub(crate) fn is_over_limit(&self) -> bool {
+        self.text.starts_with(TOO_LARGE)
+    }
+}
+
 /// A value that can't be converted to data.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NotData {
@@ -104,7 +114,7 @@ impl Converter<'_> {
                 _ => VId::NONE,
             };
             return Err(DataError::NotData(NotData {
-                text: format!("value of more than {} parts", self.ev.view().most_parts()),
+                text: format!("{TOO_LARGE} {} parts", self.ev.view().most_parts()),
                 value: v,
                 vertex,
                 incomplete: false,

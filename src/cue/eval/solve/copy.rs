@@ -48,7 +48,7 @@ impl Evaluator {
 
         repeats |= self.is_within(self.vertices[v].parent, key);
         if repeats && self.is_call(v, conjunct) {
-            conjunct.info.trail = self.trail_of_call(v, conjunct.info.trail, key);
+            conjunct.info.trail = self.trail_of_call(v, conjunct, key);
             repeats = false;
         }
         if repeats && !self.may_repeat(v, conjunct, key) {

@@ -1,7 +1,7 @@
 //! Decides whether a reference that repeats is followed (rule 7).
 //!
 //! A recursive *type* unfolds as far as data feeds it, and is otherwise a structural cycle, which a
-//! disjunction may drop. A recursive *call* is always followed. If it does not end, that is a
+//! disjunction may drop. A recursive *call* is followed. If it does not end, that is a
 //! limit, which nothing can catch.
 
 use crate::eval::Evaluator;
@@ -32,14 +32,53 @@ impl Evaluator {
     }
 
     /// Returns the trail on which a call goes on, as if it were the first of its function.
-    pub(super) fn trail_of_call(&mut self, v: VId, trail: RefId, function: Key) -> RefId {
-        let depth = self.vertices.upwards(v).count();
+    pub(super) fn trail_of_call(&mut self, v: VId, reference: Conjunct, function: Key) -> RefId {
+        if self.is_third_bare_call(v, reference) {
+            self.meter().stop(
+                "structural cycle: a struct calls itself more than twice; put the call into a \
+                 struct or a list of its result",
+            );
+        }
+
+        let trail = reference.info.trail;
+        // A call whose result is that of the next one adds to the trail, and not to the ancestors.
+        let depth = self
+            .vertices
+            .upwards(v)
+            .count()
+            .max(2 * self.frames.trail(trail).count());
         self.count_looks(v, depth);
         self.meter().check_calls(v, depth);
 
         let visits = self.frames.trail(trail);
         let first = visits.filter(|visit| visit.target == function).last();
         first.map_or(trail, |visit| visit.next)
+    }
+
+    /// Returns true if a clause makes the same call three times over, with no field in between.
+    /// `cue` refuses that, whatever the data.
+    fn is_third_bare_call(&self, v: VId, reference: Conjunct) -> bool {
+        let text = |v: VId| {
+            let vertex = &self.vertices[v];
+            (
+                vertex.role,
+                vertex
+                    .conjuncts
+                    .first()
+                    .map(|it| self.program.conjunct_expr(it)),
+            )
+        };
+        let calls = self
+            .vertices
+            .upwards(v)
+            .take_while(|it| text(*it) == (Role::Operand, text(v).1));
+
+        let around = || self.vertices[self.vertices[v].parent].literals();
+        let is_of_clause = |it: &Literal| {
+            let above = self.frames[it.info.place].up;
+            it.env == reference.env && matches!(self.frames[above].turn, Turn::Round(_))
+        };
+        calls.take(3).count() == 3 && around().iter().any(is_of_clause)
     }
 
     /// Returns true if the vertex is fed or, for a field, if the vertex of the last visit was.

@@ -131,3 +131,9 @@ fn size_of_a_regular_expression() {
 fn size_of_a_shift() {
     assert_fatal("bits.Lsh(1, 10000000000)", |_| {}, "shift count too large");
 }
+
+#[test]
+fn calls_without_a_field_in_between() {
+    let text = "{f: {N=n: int, out: *1 | int, if N > 1 {out: (f & {n: N - 1}).out}}, r: (f & {n: 4}).out}.r";
+    assert_fatal(text, |_| {}, "calls itself more than twice");
+}
