@@ -101,6 +101,19 @@ impl Secrets {
         found.any(|length| length >= MIN_INFIX_BYTES)
     }
 
+    /// Returns the secrets that are in none of these texts.
+    pub(crate) fn except_those_in(&self, texts: &[String]) -> Self {
+        let mut rest = Self::default();
+        for form in self
+            .forms
+            .iter()
+            .filter(|form| !texts.iter().any(|it| it.contains(*form)))
+        {
+            rest.insert(form.clone());
+        }
+        rest
+    }
+
     /// Adds those of others.
     pub(crate) fn join(&mut self, others: &Self) {
         self.forms.extend(others.forms.iter().cloned());

@@ -240,7 +240,7 @@ pub(crate) enum Command {
     #[command(after_help = "Example:\n  pravo plan -var-file prod.tfvars -out next.plan")]
     Plan(Plan),
     /// Say why each resource is changed or left alone
-    #[command(after_help = "Example:\n  pravo why web")]
+    #[command(after_help = "Example:\n  pravo why aws_instance.web")]
     Why(Why),
     /// Print a saved plan, or the state of a Terraform folder
     #[command(after_help = "Example:\n  pravo show next.plan")]
@@ -258,7 +258,7 @@ pub(crate) enum Command {
     #[command(after_help = "Example:\n  pravo drift || echo 'somebody was faster'")]
     Drift(Drift),
     /// Import an existing object into a declared resource
-    #[command(after_help = "Example:\n  pravo import web i-0abc123")]
+    #[command(after_help = "Example:\n  pravo import aws_instance.web i-0abc123")]
     Import(Import),
     /// In a Terraform folder: record what has changed outside pravo, and change no object
     #[command(after_help = "Example:\n  pravo refresh")]
@@ -271,7 +271,7 @@ pub(crate) enum Command {
         address: Address,
     },
     /// Keep an object whose creation failed halfway, instead of replacing it
-    #[command(after_help = "Example:\n  pravo untaint db")]
+    #[command(after_help = "Example:\n  pravo untaint aws_instance.web")]
     Untaint {
         /// The tainted resource
         #[arg(value_parser = Address::parse)]
@@ -358,7 +358,7 @@ pub(crate) struct Init {
     /// The directory with the .tftest.hcl files, whose modules are installed too [default: tests]
     #[arg(long, value_name = "DIR")]
     pub(crate) test_directory: Option<String>,
-    /// Choose the newest versions that $version allows, whatever pravo.lock.hcl holds
+    /// Choose the newest allowed versions, whatever the lock file holds
     #[arg(long)]
     pub(crate) upgrade: bool,
     /// The flags for many roots.

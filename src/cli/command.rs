@@ -4,6 +4,7 @@ mod adopt;
 mod all;
 mod apply;
 mod backup;
+mod compare;
 mod console;
 pub(crate) mod cue;
 mod describe;

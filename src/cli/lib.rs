@@ -50,11 +50,11 @@ fn dispatch(ui: Ui, arguments: &[String]) -> u8 {
     // Plugins and editors start pravo often, so they are served before the grammar is built.
     let plugin = command::plugin::called_as(program).or_else(|| command::plugin::asked_for(words));
     if let Some(name) = plugin {
-        logging::start(Voice::Pravo).ok();
+        logging::start().ok();
         return command::plugin::serve(name);
     }
 
-    let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start(it)?)));
+    let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start()?)));
     match started {
         Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask),
         // "tofu -install-autocomplete" makes the shell start the program for each Tab.

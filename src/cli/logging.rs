@@ -1,7 +1,6 @@
 //! Sets up the log that `PRAVO_LOG` asks for. No secret may reach it.
 
 use crate::system;
-use crate::voice::Voice;
 use pravo_engine::LogMask;
 use std::fs::File;
 use std::os::unix::fs::OpenOptionsExt;
@@ -15,24 +14,26 @@ use tracing_subscriber::prelude::*;
 /// The libraries that may log credentials and whole objects. No filter turns them on.
 const SILENCED: [&str; 5] = ["aws_", "oci_client", "opendal", "reqsign", "reqwest"];
 
-/// Starts the log if `PRAVO_LOG` is set, or in OpenTofu's voice `TF_LOG`. Returns the mask to add
+/// Starts the log if `PRAVO_LOG` or `TF_LOG` is set. Returns the mask to add
 /// secrets to.
 ///
 /// # Errors
 /// Fails if the file that `TF_LOG_PATH` names can't be opened.
-pub(crate) fn start(voice: Voice) -> Result<Option<LogMask>, String> {
-    let of_opentofu = |name| system::variable(name).filter(|_| voice == Voice::OpenTofu);
-    let level = || level_of(&of_opentofu("TF_LOG")?);
+pub(crate) fn start() -> Result<Option<LogMask>, String> {
+    let level = || level_of(&system::variable("TF_LOG")?);
     let Some(wanted) = system::variable("PRAVO_LOG").or_else(level) else {
         return Ok(None);
     };
 
-    let file = of_opentofu("TF_LOG_PATH").map(open).transpose()?;
+    let file = system::variable("TF_LOG_PATH").map(open).transpose()?;
     let is_terminal = file.is_none() && system::stderr_is_terminal();
     let writer = file.map_or_else(|| BoxMakeWriter::new(std::io::stderr), BoxMakeWriter::new);
 
-    // HTTP/2 logs every frame, so it is shown only to those who name it.
-    let filter = EnvFilter::new(format!("h2=off,{wanted}"));
+    // A bare level leaves out the libraries. HTTP/2 logs every frame, so it has to be named.
+    let filter = EnvFilter::new(match wanted.parse::<tracing::Level>() {
+        Ok(level) => format!("pravo={level}"),
+        Err(_) => format!("h2=off,{wanted}"),
+    });
     let unless_silenced =
         filter_fn(|line| !SILENCED.iter().any(|it| line.target().starts_with(it)));
 

@@ -99,7 +99,11 @@ pub(crate) fn window() -> Option<(usize, usize)> {
     let out = std::io::stdout();
     let size = rustix::termios::tcgetwinsize(&out).ok()?;
     let is_own = rustix::termios::tcgetpgrp(&out).ok()? == rustix::process::getpgrp();
-    let draws = variable("TERM")? != "dumb" && variable("CI").or(variable("PRAVO_LOG")).is_none();
+    let draws = variable("TERM")? != "dumb"
+        && variable("CI")
+            .or(variable("PRAVO_LOG"))
+            .or(variable("TF_LOG"))
+            .is_none();
     (is_own && draws && size.ws_col > 0).then_some((size.ws_col.into(), size.ws_row.into()))
 }
 

@@ -27,7 +27,7 @@ use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::{search, stored};
-use pravo_actors::ApplyOptions;
+use pravo_actors::{ApplyOptions, Writes};
 use pravo_model::Event;
 use pravo_model::policy::Approved;
 use pravo_plan::saved::Saved;
@@ -116,6 +116,10 @@ impl Planned {
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
         let made = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
             let mut session = options.for_session(time_left, context.storage.wants_seal());
+            // Nothing will confirm the moves and imports of a plan that is only shown.
+            if context.is_folder() && options.purpose == Purpose::Show && !options.read_only {
+                session.writes = Writes::Reads;
+            }
             session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);
             session.limit.clone_from(&earlier.limit);
@@ -183,6 +187,9 @@ impl Planned {
         self.run.refuse_copy()?;
         self.admitted = None;
         self.admitted = Some(self.admit()?);
+        if self.options.purpose == Purpose::Confirm && self.has_changes() {
+            self.run.warn_of_outdated_tfstate();
+        }
         self.has_passed = true;
         Ok(())
     }

@@ -23,6 +23,7 @@ pub(crate) enum Attempt {
 }
 
 /// Says if and when a failed attempt is repeated.
+#[derive(Debug)]
 enum Retry {
     Now,
     AfterPause,
@@ -47,7 +48,13 @@ pub(crate) fn within<T>(
             result => return result,
         };
 
-        match after(&error, kind, given, left()) {
+        let retry = after(&error, kind, given, left());
+        tracing::debug!(
+            exit_code = error.exit_code(),
+            ?retry,
+            "an attempt has failed"
+        );
+        match retry {
             Retry::Now => {}
             Retry::AfterPause => {
                 sleep(pause.min(left()), cancel)?;

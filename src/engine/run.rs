@@ -373,6 +373,13 @@ impl Run {
         )
     }
 
+    /// Warns if an apply would leave Terraform's state file behind.
+    pub(crate) fn warn_of_outdated_tfstate(&self) {
+        if let Some((folder, backend)) = self.folder() {
+            folder.warn_of_outdated_file(backend, self.locker.state());
+        }
+    }
+
     /// Returns the root with its backend, if it is a Terraform folder that has one.
     fn folder(&self) -> Option<(Folder<'_>, &Backend)> {
         self.context.folder().zip(self.backend.as_ref())

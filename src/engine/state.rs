@@ -1,6 +1,7 @@
 //! Reads the state with [`State`], and changes it by hand with [`StateEditor`].
 
 mod attributes;
+mod backup;
 mod check;
 mod copy;
 mod edit;

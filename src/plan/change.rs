@@ -221,6 +221,20 @@ impl Change {
         changed.map(|(name, _)| name).collect()
     }
 
+    /// Returns the address that the resource is moved from, as the user writes it.
+    pub fn former_address(&self, syntax: Syntax) -> Option<String> {
+        Some(syntax.address(self.moved_from()?, self.mode, self.former_type()))
+    }
+
+    /// Returns the type that its record has.
+    pub fn former_type(&self) -> &str {
+        let other = self.reasons.iter().find_map(|reason| match reason {
+            Reason::TypeChanged(was, _) => Some(&**was),
+            _ => None,
+        });
+        other.unwrap_or(&self.type_name)
+    }
+
     /// Returns true if the text of a plan has a heading for the resource itself.
     pub(crate) fn has_heading(&self) -> bool {
         self.heading(false, Syntax::default()).is_some()
@@ -229,12 +243,9 @@ impl Change {
     /// Returns the heading after `# ADDR (TYPE) `, or `None` if the entry is not shown. `destroy`
     /// is true if the whole plan is a destroy.
     pub fn heading(&self, destroy: bool, syntax: Syntax) -> Option<String> {
-        let mut moved = self.moved_from().map(|from| {
-            format!(
-                "moved from {}",
-                syntax.address(from, self.mode, &self.type_name)
-            )
-        });
+        let mut moved = self
+            .former_address(syntax)
+            .map(|from| format!("moved from {from}"));
         let mut imported = self.extras.imported.as_deref().map(imported_as);
         let mut converted = self
             .converted_from()

@@ -1,6 +1,7 @@
 //! Chooses the action for one object by comparing its prior and planned values.
 
 pub mod destroy;
+pub mod naming;
 pub mod same;
 
 use crate::propose::inside;

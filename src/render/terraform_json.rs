@@ -5,6 +5,7 @@
 //! `docs/reference/terraform-json.md` lists the differences that are left.
 
 mod changes;
+pub mod compare;
 mod configuration;
 mod outputs;
 mod resource;

@@ -79,7 +79,8 @@ fn planned(change: &Change, action: &str) -> Value {
     let mut entry = json!({"resource": resource(&name), "action": action});
 
     if let Some(former) = change.moved_from() {
-        entry["previous_resource"] = resource(&name_of(former, change.mode, &change.type_name));
+        let type_name = change.former_type();
+        entry["previous_resource"] = resource(&name_of(former, change.mode, type_name));
     }
     if let Some(id) = change.planned_import() {
         entry["importing"] = json!({ "id": id });

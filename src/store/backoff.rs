@@ -27,6 +27,7 @@ impl Backoff {
 
     pub(crate) async fn pause(&mut self) {
         let longest = (self.attempt_began.elapsed() * self.attempts).min(LONGEST_PAUSE);
+        tracing::debug!(?longest, "lost a race for an object, and pausing");
         let [random, ..] = RandomState::new()
             .hash_one(self.attempt_began)
             .to_le_bytes();

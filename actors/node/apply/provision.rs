@@ -89,6 +89,13 @@ impl Run<'_> {
             .ask(KnownSecrets)
             .await
             .map_err(Stopped::Fatal)?;
+        // Without a secret the plan has shown the command, with all that came by `nonsensitive`.
+        let shown = if command.has_secret {
+            &[][..]
+        } else {
+            &process.words
+        };
+        let secrets = secrets.except_those_in(shown);
 
         let mut last_lines = VecDeque::new();
         let mut print = |line: &str| {

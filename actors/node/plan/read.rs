@@ -156,7 +156,9 @@ impl Prior {
                 return Ok(());
             }
         } else if found == ReadResult::Same
-            && proposal.is_some_and(|plan| is_put_back(recorded, &object.data, &plan.planned))
+            && proposal.is_some_and(|plan| {
+                plan.action != Action::Replace && is_put_back(recorded, &object.data, &plan.planned)
+            })
         {
             found = ReadResult::Differs;
         }

@@ -133,6 +133,12 @@ pub(super) async fn take(
         || older > 0
         || may_have_missed
             && has_missed(&context.locker, &context.graph.rules, plan, survey).await?;
+    tracing::debug!(
+        older,
+        awaited = awaited.len(),
+        is_overtaken,
+        "looked for other jobs"
+    );
     if !is_overtaken && awaited.is_empty() {
         return Ok(Turn::Whole);
     }

@@ -6,7 +6,7 @@
 use super::PlanRun;
 use crate::run::RunError;
 use pravo_model::Address;
-use pravo_plan::decide::same::object_name;
+use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::saved::{Selection, closure, reversed};
 use pravo_plan::{Action, Order, Plan};
 use std::collections::{BTreeMap, BTreeSet};
@@ -177,10 +177,15 @@ impl PlanRun<'_> {
         let (graph, findings) = (&self.context.graph, &self.findings);
         let going = findings.records.undeclared();
         let mut names = BTreeMap::new();
+        let mut by_type = BTreeMap::new();
         for record in going.filter(|record| findings.left_out.contains(&record.addr)) {
             let name = graph.type_of(record).and_then(|typed| {
                 let object = typed.object(record).ok()?;
-                object_name(&typed.block, &object)
+                let attributes = NameAttributes::of(&typed.block, &object)?;
+                by_type
+                    .entry(&record.origin.type_name)
+                    .or_insert(attributes)
+                    .name_of(&object)
             });
             let origin = (&record.origin.provider_key, &record.origin.type_name);
             names.extend(name.map(|name| ((origin, name), &record.addr)));
@@ -188,7 +193,7 @@ impl PlanRun<'_> {
         let made = plan.changes.iter().filter(|it| it.action == Action::Create);
         for change in made.filter(|_| !names.is_empty()) {
             let after = change.after.as_deref();
-            let name = after.and_then(|object| object_name(&change.schema, object));
+            let name = after.and_then(|object| by_type.get(&change.type_name)?.name_of(object));
             let origin = (&change.provider, &change.type_name);
             if let Some(old) = name.and_then(|name| names.get(&(origin, name))) {
                 return Err(RunError::failed(format!(

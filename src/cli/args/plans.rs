@@ -145,6 +145,10 @@ pub(crate) struct Plan {
     /// Write nothing to the state: no reads, moves, imports or locks
     #[arg(long, conflicts_with_all = ["store", "reserve"], help_heading = SAVING)]
     pub(crate) read_only: bool,
+    /// Compare the plan with this output of "tofu show -json PLAN", and write nothing
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
+    #[arg(conflicts_with_all = ["out", "store", "reserve", "all", "format", "policy", "detailed_exitcode"])]
+    pub(crate) compare: Option<PathBuf>,
     /// Exit with 2 when there are changes
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) detailed_exitcode: bool,

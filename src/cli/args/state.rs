@@ -21,7 +21,7 @@ pub(crate) enum State {
         mode: Option<String>,
     },
     /// Show one record
-    #[command(after_help = "Example:\n  pravo state show web.name")]
+    #[command(after_help = "Example:\n  pravo state show aws_instance.web")]
     Show {
         /// The address of the record
         address: String,
@@ -39,7 +39,7 @@ pub(crate) enum State {
         dot: bool,
     },
     /// List everything that a change of one node can reach
-    #[command(after_help = "Example:\n  pravo state dependents net.main")]
+    #[command(after_help = "Example:\n  pravo state dependents aws_vpc.main")]
     Dependents {
         /// The address of the node
         address: String,
@@ -60,7 +60,7 @@ pub(crate) enum State {
         limit: Option<usize>,
     },
     /// Forget records and leave their objects as they are
-    #[command(after_help = "Example:\n  pravo state rm net.web")]
+    #[command(after_help = "Example:\n  pravo state rm aws_instance.web")]
     #[command(alias = "remove")]
     Rm {
         /// The addresses of the records
@@ -71,7 +71,7 @@ pub(crate) enum State {
         auto_approve: bool,
     },
     /// Move a record, or all below a path, to the address that its resource has now
-    #[command(after_help = "Example:\n  pravo state mv services.web services.shop")]
+    #[command(after_help = "Example:\n  pravo state mv module.web module.shop")]
     #[command(alias = "move")]
     Mv {
         /// The address of the record, or the path that records lie below

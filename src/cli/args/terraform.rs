@@ -79,8 +79,9 @@ pub(super) fn translate(
         "adopt" | "cue" => false,
         "fmt" => true,
         _ if voice == Voice::OpenTofu || all::is_given(&words) => true,
-        _ => system::plain_project(&root)
-            .is_some_and(|it| it.is_terraform() || names_file && !it.is_cue()),
+        _ => system::plain_project(&root).is_some_and(|it| {
+            it.is_terraform() || (names_file || command == "console") && !it.is_cue()
+        }),
     };
     if !has_opentofu_flags {
         return Ok(None);

@@ -24,6 +24,10 @@ const MIN_SAVED_READS: usize = 10;
 
 /// Runs the command.
 pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Failure> {
+    if let Some(file) = &arguments.compare {
+        return super::compare::run(context, file, &plan_options(context, arguments));
+    }
+
     let ui = context.ui;
     if let Some(file) = &arguments.out {
         context.project.check_plan_file(file)?;

@@ -135,6 +135,7 @@ impl Lock {
         };
 
         self.is_taken = holder.id == own.id;
+        tracing::debug!(file = %self.place, id = holder.id, is_taken = self.is_taken, "asked for Terraform's lock");
         if self.is_taken {
             Ok(())
         } else {
@@ -144,6 +145,7 @@ impl Lock {
 
     /// Releases the lock if it has the ID of `own`.
     pub(super) fn release(&mut self, storage: &Storage, own: &LockInfo) -> Result<(), Error> {
+        tracing::debug!(file = %self.place, id = own.id, "releasing Terraform's lock");
         match &mut self.form {
             Form::Bucket(bucket, place) => storage.wait(
                 storage

@@ -5,9 +5,6 @@ use pravo_actors::plugins::{Bundled, ConfigLocations, LOCK_FILE, LockFile, Optio
 use std::fs;
 use std::path::PathBuf;
 
-/// A file that exists if `init` has shared the lock file with OpenTofu.
-pub(crate) const SHARED_LOCK: &str = ".pravo/shared-lock";
-
 /// The file with the values of `-plugin-dir`, one a line.
 pub(crate) const PLUGIN_DIRS: &str = ".pravo/plugin-dirs";
 
@@ -61,9 +58,9 @@ fn configuration(invocation: &Invocation) -> ConfigLocations {
 
 /// Returns the file that locks the providers of a root.
 pub(crate) fn lock_file(invocation: &Invocation) -> LockFile {
-    let root = &invocation.root;
-    let was_shared = root.join(SHARED_LOCK).exists() && !root.join(LOCK_FILE).exists();
-    if invocation.is_folder() && (invocation.options.shares_lock_file || was_shared) {
+    // Earlier releases gave a folder a lock file of pravo's own.
+    let has_own = invocation.root.join(LOCK_FILE).exists();
+    if invocation.is_folder() && (invocation.options.shares_lock_file || !has_own) {
         LockFile::Shared
     } else {
         LockFile::Own

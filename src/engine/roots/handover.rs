@@ -6,9 +6,10 @@ use crate::error::Error;
 use crate::plan::Planned;
 use pravo_actors::codes;
 use pravo_model::{Block, Commands, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
+use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// The objects that one root destroys, and those that it takes.
@@ -20,8 +21,8 @@ pub(super) struct Objects {
     new_imports: Vec<Object>,
     /// The IDs of the imports that wait for an apply. One that is computed is `None`.
     waiting_imports: Vec<Option<String>>,
-    /// The objects that it creates, by their type and their name.
-    created: HashMap<(Name, String), Created>,
+    /// The objects that it creates, by their type.
+    created: HashMap<Name, Vec<Created>>,
     /// The records of earlier imports, by [`same::key`].
     earlier_imports: HashMap<String, Vec<Record>>,
 }
@@ -29,9 +30,13 @@ pub(super) struct Objects {
 /// An object that a root creates.
 struct Created {
     address: String,
+    values: Arc<Data>,
     /// The configuration of its provider, if another record of that instance shows it.
     provider_config: Option<ProviderConfig>,
 }
+
+/// The created objects of each type that has been asked for, by their names.
+type CreatedByName<'a> = BTreeMap<(Name, NameAttributes), HashMap<String, &'a Created>>;
 
 /// The present object of a change.
 struct Object {
@@ -76,15 +81,17 @@ impl Objects {
                 .after
                 .as_ref()
                 .filter(|_| change.action == Action::Create)
-                && let Some(name) = same::object_name(&change.schema, after)
             {
                 let created = Created {
+                    values: Arc::clone(after),
                     address: plan.address_of(change),
                     provider_config: configs.get(&change.provider).copied().cloned(),
                 };
                 objects
                     .created
-                    .insert((change.type_name.clone(), name), created);
+                    .entry(change.type_name.clone())
+                    .or_default()
+                    .push(created);
             }
             if matches!(change.action, Action::Delete | Action::Forget) {
                 given_up.insert(&change.address);
@@ -120,6 +127,7 @@ impl Objects {
         let forget = forget.as_str();
         const ALONE: &str = "if the object is to go, apply this root first, with -only";
 
+        let mut names = CreatedByName::new();
         let conflict = |doomed: &Object| {
             let (reason, help) = if let Some(importer) = other.importer_of(doomed) {
                 (format!("imports its object as {importer}"), &[forget][..])
@@ -129,7 +137,7 @@ impl Objects {
                     &[forget, ALONE][..],
                 )
             } else {
-                let namesake = other.namesake_of(doomed)?;
+                let namesake = other.namesake_of(doomed, &mut names)?;
                 (
                     format!("creates {namesake} with the same name"),
                     &[forget, ALONE][..],
@@ -150,9 +158,18 @@ impl Objects {
     }
 
     /// Returns the resource that gets the name of an object, unless it lies in another account.
-    fn namesake_of(&self, doomed: &Object) -> Option<&String> {
-        let name = same::object_name(&doomed.schema, &doomed.values)?;
-        let created = self.created.get(&(doomed.type_name.clone(), name))?;
+    fn namesake_of<'a>(
+        &'a self,
+        doomed: &Object,
+        names: &mut CreatedByName<'a>,
+    ) -> Option<&'a String> {
+        let of_type = self.created.get(&doomed.type_name)?.iter();
+        let attributes = NameAttributes::of(&doomed.schema, &doomed.values)?;
+        let named = of_type.filter_map(|it| Some((attributes.name_of(&it.values)?, it)));
+        let by_name = names
+            .entry((doomed.type_name.clone(), attributes.clone()))
+            .or_insert_with(|| named.collect());
+        let created = *by_name.get(&attributes.name_of(&doomed.values)?)?;
 
         let configs = created.provider_config.as_ref().zip(doomed.record.as_ref());
         let is_elsewhere =

@@ -153,6 +153,7 @@ fn add_commits(
             parents,
             edits,
         } = step;
+        tracing::debug!(commit, ?role, "following an earlier commit");
         let read_anew = || reader.read(replay, step, role, range.finished.as_ref() == Some(commit));
 
         let mut before = parents.iter().map(|it| &reads[it]).zip(edits);

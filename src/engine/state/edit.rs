@@ -88,7 +88,10 @@ impl Removal {
                     *it = record(context, &edited.state, &it.addr)?;
                 }
             }
-            context.wait(edited.locker()?.remove_records(&records))
+            let locker = edited.locker()?;
+            edited.with_backup(&[], &records, || {
+                context.wait(locker.remove_records(&records))
+            })
         })
     }
 }
@@ -102,6 +105,12 @@ impl StateEditor {
         let context = Context::begin(&self.project);
         let edited = context.open_for_edit(StateEdit::Remove)?;
         let (are_stored, state) = (edited.is_stored(), edited.state);
+
+        // A state that can't be read as a whole may need this very edit.
+        let all = context.wait(state.records()).unwrap_or_default();
+        for path in addresses {
+            refuse_planned_moves(&context, &all, path)?;
+        }
 
         let wanted = BTreeSet::from_iter(context.kind.records_in(&context, &state, addresses));
         let records = wanted
@@ -358,6 +367,8 @@ fn moves_below(
     from: &Address,
     to: &Address,
 ) -> Result<Vec<Move>, Error> {
+    refuse_planned_moves(context, records, from)?;
+
     let (old, new) = (from.steps(), to.steps());
     let mut moves = Vec::new();
     for stored in records.values() {
@@ -372,6 +383,27 @@ fn moves_below(
         return Err(no_record(from, &context.spelling()));
     }
     Ok(moves)
+}
+
+/// Fails if a plan has moved a record out of a path or into it, and no apply has confirmed that. An
+/// edit of the path would take other records than its user means.
+fn refuse_planned_moves(context: &Context, records: &Records, path: &Address) -> Result<(), Error> {
+    for record in records.values().filter(|it| it.addr != *path) {
+        if let Some(home) = record.extras.moved_from.first()
+            && home.is_in(path.as_str()) != record.addr.is_in(path.as_str())
+            && !records.contains_key(home)
+        {
+            let spelling = context.spelling();
+            return Err(Error::failed(format!(
+                "a plan that is not applied has moved {} to {}; apply it, or take the move back \
+                 with {} in a checkout without it",
+                spelling.of(home),
+                spelling.of(&record.addr),
+                context.command("plan -out FILE")
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn refuse_taken(records: &Records, moves: &[Move], spelling: &Spelling) -> Result<(), Error> {

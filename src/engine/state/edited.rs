@@ -10,7 +10,7 @@ use pravo_store::{Locker, State, moves};
 
 /// The state that an edit works on.
 pub(super) struct Edited<'a> {
-    context: &'a Context,
+    pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
 }

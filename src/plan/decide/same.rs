@@ -133,8 +133,8 @@ pub fn is_named(block: &Block, old: &Data, new: &Data) -> bool {
     required.any(|a| new.get(&a.name).and_then(Data::as_str).is_some()) || has_part_of(new, id)
 }
 
-/// Returns the name of an object: its required attributes, if all are known and one is a string.
-pub fn object_name(block: &Block, object: &Data) -> Option<String> {
+/// Returns the required attributes of an object, if all are known and one is a string.
+fn required_values(block: &Block, object: &Data) -> Option<String> {
     let required = block.attributes.iter().filter(|a| a.required);
     let values = required.map(|a| object.get(&a.name));
     values.clone().find_map(|value| value?.as_str())?;
@@ -143,7 +143,8 @@ pub fn object_name(block: &Block, object: &Data) -> Option<String> {
 }
 
 /// Returns the names that another record of the same type has too if it holds the same object: the
-/// [`object_name`], and the `id` if that is made of a value which can be configured.
+/// required attributes, and the `id` if that is made of a value which can be configured. Two
+/// objects may share them too, so they only decide what is refreshed.
 pub fn names(block: &Block, object: &Data) -> Vec<String> {
     let is_chosen = |id: &&str| {
         let settable = block
@@ -154,7 +155,10 @@ pub fn names(block: &Block, object: &Data) -> Vec<String> {
         values.any(|value| has_part_of(value, id))
     };
     let id = id(object).filter(is_chosen).map(str::to_owned);
-    object_name(block, object).into_iter().chain(id).collect()
+    required_values(block, object)
+        .into_iter()
+        .chain(id)
+        .collect()
 }
 
 fn has_part_of(value: &Data, id: &str) -> bool {

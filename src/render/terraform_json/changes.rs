@@ -138,11 +138,7 @@ fn entry<'a>(
 
 fn previous_address(change: &Change) -> Option<String> {
     let address = change.moved_from()?;
-    let former_type = change.reasons.iter().find_map(|reason| match reason {
-        Reason::TypeChanged(was, _) => Some(&**was),
-        _ => None,
-    });
-    let kind = former_type.unwrap_or(&change.type_name);
+    let kind = change.former_type();
 
     let name = InstanceName::parse(address, change.mode, kind)
         .unwrap_or_else(|| InstanceName::flat(address, change.mode, kind));

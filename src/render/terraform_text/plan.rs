@@ -250,7 +250,7 @@ fn heading(change: &Change, plan: &Plan) -> Option<String> {
         Action::Replace => "must be replaced",
         Action::Read if change.deferred() => "will be read during apply",
         Action::Read => return None,
-        Action::NoOp => match former_address(change, plan) {
+        Action::NoOp => match change.former_address(plan.header.syntax) {
             Some(former) => return Some(format!("{former} has moved to {address}")),
             None if change.planned_import().is_some() => "will be imported",
             None if change.extras.imported.is_some() && !change.needs_consent() => return None,
@@ -258,11 +258,6 @@ fn heading(change: &Change, plan: &Plan) -> Option<String> {
         },
     };
     Some(format!("{address} {outcome}"))
-}
-
-fn former_address(change: &Change, plan: &Plan) -> Option<String> {
-    let syntax = plan.header.syntax;
-    Some(syntax.address(change.moved_from()?, change.mode, &change.type_name))
 }
 
 /// Returns the lines below the heading of a change.
@@ -295,7 +290,11 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
     }
 
     if change.action != Action::NoOp {
-        remarks.extend(former_address(change, plan).map(|it| format!("moved from {it}")));
+        remarks.extend(
+            change
+                .former_address(plan.header.syntax)
+                .map(|it| format!("moved from {it}")),
+        );
         let id = change.planned_import();
         remarks.extend(id.map(|id| format!("imported from {}", text::quote(id))));
     }

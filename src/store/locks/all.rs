@@ -172,6 +172,7 @@ impl Locker {
     /// # Errors
     /// Returns the first failure.
     pub async fn release_all(&self, held: Vec<HeldLock>, ending: Ending) -> Result<(), Error> {
+        tracing::debug!(count = held.len(), "releasing locks");
         let held = self.release_in_bulk(held, ending).await;
 
         let mut failed = None;

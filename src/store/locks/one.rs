@@ -15,6 +15,7 @@ impl Locker {
     pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, LockError> {
         let nonce = self.nonce();
         let taken = self.take(addr, &nonce, purpose).await;
+        tracing::debug!(%addr, is_taken = taken.is_ok(), "asked for a lock");
         if let Err(LockError::State(_)) = taken {
             mutex::lock(&self.given_up).insert(nonce);
         }

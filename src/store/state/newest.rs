@@ -34,6 +34,7 @@ impl State {
                 return Ok(old);
             }
 
+            tracing::debug!(?old, ?new, "writing the mark of the newest job");
             self.refuse_if_sealed_since().await?;
             let version = object.as_ref().map(|it| &it.version);
             if self.put(NEWEST, json::pretty(&new), version).await? != Written::Refused {

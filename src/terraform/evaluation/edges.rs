@@ -89,7 +89,8 @@ impl Evaluation {
     /// Returns the edges of a node. A trace must be running.
     pub(super) fn edges_of_node(&self, node: usize) -> Edges {
         // An error that remains with known values is reported when the node is planned.
-        let origins = self.origins(node).ok().flatten().unwrap_or_default();
+        let mut origins = self.origins(node).ok().flatten().unwrap_or_default();
+        origins.nodes.extend(self.siblings_in_commands(node));
         let may_group = self.resource_of(node).category.has_record();
         self.edges(&self.targets_of_node(node), &origins, may_group)
     }
@@ -222,6 +223,40 @@ impl Evaluation {
             is_complete: !owners.any(|it| self.has_computed_keys(it.instance, it.item)),
             ..self.origins_in(nodes)
         }))
+    }
+
+    /// Returns the other instances of its own block that the provisioners of a node read. The graph
+    /// of blocks has no edge for these.
+    fn siblings_in_commands(&self, node: usize) -> Vec<usize> {
+        let frame = Frame::of_node(self, node);
+        let expressions = self
+            .resource_of(node)
+            .provisioners
+            .iter()
+            .flat_map(|it| it.expressions());
+
+        let mut read = Vec::new();
+        for expression in expressions {
+            let mut evaluator = Evaluator::new(Some(&frame));
+            let value = evaluator.evaluate(expression);
+            let mut values = evaluator.into_operands();
+            values.extend(value);
+            read.extend(
+                self.trace
+                    .iter()
+                    .filter_map(|it| it.nodes(&values))
+                    .flatten(),
+            );
+        }
+
+        let block = |node: usize| {
+            (
+                self.tree.nodes[node].instance,
+                self.tree.nodes[node].resource,
+            )
+        };
+        read.retain(|other| *other != node && block(*other) == block(node));
+        read
     }
 
     fn origins_in(&self, nodes: Vec<usize>) -> Origins {

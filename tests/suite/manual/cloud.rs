@@ -24,7 +24,7 @@ impl Example {
         for entry in fs::read_dir(source.join(name)).unwrap() {
             let entry = entry.unwrap();
             let file = entry.file_name().into_string().unwrap();
-            if entry.path().is_file() && file != "pravo.lock.hcl" {
+            if entry.path().is_file() && !file.ends_with(".lock.hcl") {
                 world.write(&file, fs::read(entry.path()).unwrap());
             }
         }

@@ -3,15 +3,23 @@
 
 use super::makes;
 use pravo_plan::Change;
-use pravo_plan::decide::same::object_name;
+use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::order::{Making, ObjectChange, Successor, successors};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Finds a successor for each object that is destroyed while another of the same name is created.
 /// `known` are the successors that have the same configuration.
 pub(super) fn find(changes: &[Change], known: &[Successor]) -> Vec<Successor> {
     let old: BTreeSet<usize> = known.iter().map(|successor| successor.old).collect();
     let new: BTreeSet<usize> = known.iter().map(|successor| successor.new).collect();
+    let destroyed = changes.iter().filter(|it| it.destroys_object());
+    let by_type = BTreeMap::from_iter(destroyed.filter_map(|it| {
+        Some((
+            &it.type_name,
+            NameAttributes::of(&it.schema, it.before.as_ref()?)?,
+        ))
+    }));
+
     let names = changes.iter().enumerate().map(|(at, change)| {
         let before = change.before.as_deref();
         let before = before.filter(|_| change.destroys_object() && !old.contains(&at));
@@ -19,7 +27,7 @@ pub(super) fn find(changes: &[Change], known: &[Successor]) -> Vec<Successor> {
         let after = after.filter(|_| makes(change) && !new.contains(&at));
         (
             at,
-            [before, after].map(|object| object_name(&change.schema, object?)),
+            [before, after].map(|object| by_type.get(&change.type_name)?.name_of(object?)),
         )
     });
     let names: Vec<_> = names.filter(|(_, [old, new])| old != new).collect();

@@ -54,10 +54,16 @@ impl Folder<'_> {
             return Err(outdated());
         }
 
-        let was_current = match &opened.published {
+        self.warn_of_outdated_file(backend, state);
+        Ok(())
+    }
+
+    /// Warns if Terraform's file is current, and will not get the next changes.
+    pub(crate) fn warn_of_outdated_file(&self, backend: &Backend, state: &State) {
+        let was_current = link(state).is_some_and(|opened| match &opened.published {
             Some(published) => !published.is_outdated,
             None => opened.tfstate.is_some() && !opened.has_changes,
-        };
+        });
         if was_current && !backend.is_published {
             let or_publish = if self.refuse_to_publish(backend, state).is_ok() {
                 format!(
@@ -74,7 +80,6 @@ impl Folder<'_> {
                 self.command("state export-tfstate")
             ));
         }
-        Ok(())
     }
 
     /// Returns the backend as one that publishes if the state does, and the checkout does not say.

@@ -1,7 +1,6 @@
 //! Initialises a Terraform folder: the settings of its backend, its modules and its providers.
 //!
-//! A backend is contacted only if it has changed. Terraform's lock file is written only if the
-//! folder shares it.
+//! A backend is contacted only if it has changed.
 
 use super::Folder;
 use super::installation::{Installed, wanted};
@@ -65,8 +64,8 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
         Folder::of(context).remember_plugin_dirs(directories)?;
     }
     let terraform_lock = match lock_file(context) {
-        LockFile::Own => seed_lock_file(context)?,
-        LockFile::Shared => Lock::default(),
+        LockFile::Own if !arguments.upgrade => read_terraform_lock(context)?,
+        _ => Lock::default(),
     };
 
     let listener = |event: pravo_install::Event<'_>| emit(&context.storage, event);
@@ -135,7 +134,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
             ));
         }
     }
-    if lock_file(context) == LockFile::Shared {
+    if context.options.shares_lock_file {
         Folder::of(context).finish_shared_init(arguments.is_lock_file_readonly)?;
     }
 
@@ -246,18 +245,13 @@ pub(crate) fn install_called(
     Ok(requirements)
 }
 
-/// Starts pravo's lock file as a copy of Terraform's, and returns the latter.
-fn seed_lock_file(context: &Context) -> Result<Lock, Error> {
+fn read_terraform_lock(context: &Context) -> Result<Lock, Error> {
     let Some(bytes) = context.read_optional(TERRAFORM_LOCK_FILE)? else {
         return Ok(Lock::default());
     };
     let lock = Lock::parse(&pravo_spec::decode(bytes).text)
         .map_err(|problem| format!("{TERRAFORM_LOCK_FILE}: {problem}"))?;
 
-    let own = context.root.join(LOCK_FILE);
-    if !own.exists() && !lock.is_empty() {
-        write(&own, lock.to_string().as_bytes(), 0o644)?;
-    }
     Ok(lock)
 }
 

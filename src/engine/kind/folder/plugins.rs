@@ -4,7 +4,7 @@
 use super::Folder;
 use crate::context::Context;
 use crate::error::Error;
-use crate::invocation::plugins::{PLUGIN_DIRS, SHARED_LOCK, lock_file};
+use crate::invocation::plugins::{PLUGIN_DIRS, lock_file};
 use crate::invocation::write;
 use pravo_actors::plugins::{Lock, LockFile, TERRAFORM_LOCK_FILE};
 use std::fs;
@@ -27,8 +27,6 @@ impl Folder<'_> {
     /// Leaves the files that OpenTofu's `init` leaves. Without them, Terragrunt runs `init` before
     /// every command.
     pub(super) fn finish_shared_init(&self, is_lock_file_readonly: bool) -> Result<(), Error> {
-        write(&self.root.join(SHARED_LOCK), b"", 0o644)?;
-
         if !is_lock_file_readonly && !self.root.join(TERRAFORM_LOCK_FILE).exists() {
             let written = LockFile::Shared.write(&self.root, &read_lock(self)?);
             written.map_err(|error| format!("cannot write {TERRAFORM_LOCK_FILE}: {error}"))?;

@@ -80,6 +80,7 @@ impl Folder<'_> {
             return Ok(stored);
         }
         if let Some(file) = &mut file {
+            tracing::debug!(file = %name_of(backend), serial = file.stamp.serial, "importing Terraform's state");
             let edges = edges(declared);
             file.link(&edges);
             if link(&stored.state).is_some() {

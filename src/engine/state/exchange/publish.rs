@@ -219,6 +219,7 @@ impl Publisher<'_> {
                 let at_end = *at_end.get_or_insert(link.highest_serial.unwrap_or_default());
                 let link = self.after_write_of_others(link, at_end)?;
                 if link.covered_serial() > Some(at_end) {
+                    tracing::debug!(file = %self.place, "another job has published these changes");
                     return Ok(());
                 }
                 awaited = Some(link);
@@ -370,6 +371,7 @@ impl Publisher<'_> {
             old => {
                 let text = contents.text_at(context, serial)?;
                 let new = version_of(&text);
+                tracing::debug!(file = %self.place, serial, is_quiet, "publishing the state");
                 let is_noted = change_link(&mut |link| link.announce(&new, old.as_ref()))?;
                 if !is_noted || !present.file.replace(context, self.place, lock, &text)? {
                     return Ok(false);

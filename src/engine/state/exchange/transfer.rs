@@ -149,7 +149,9 @@ fn push(
     };
     let written = Vec::from_iter(written.iter().map(|(new, old)| (new, *old)));
     let locker = edited.locker()?;
-    context.wait(locker.push_records(&written, &removed, Some(&outputs)))?;
+    edited.with_backup(&written, &removed, || {
+        context.wait(locker.push_records(&written, &removed, Some(&outputs)))
+    })?;
     Ok(count)
 }
 
