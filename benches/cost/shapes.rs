@@ -60,7 +60,8 @@ pub static SHAPES: [Shape; 18] = [
     looped(
         "repeated-default",
         1,
-        r#"for name in _names {_team: {roles: *["read"] | [...string], mode: *"closed" | string}}
+        r#"_team: {}
+        for name in _names {_team: {roles: *["read"] | [...string], mode: *"closed" | string}}
         hosts: {for name in _names {(name): Thing & {triggers: (_team.mode): _team.roles[0]}}}"#,
     ),
     looped(

@@ -67,15 +67,16 @@ impl Evaluator {
     /// Returns true if two finished values allow the same.
     pub(crate) fn same_value(&mut self, a: VId, b: VId) -> bool {
         // Alternatives of what is a list anyway, or by another disjunction, do not differ by being
-        // open.
+        // open. A list that every choice has as its default stays apart.
         let owner = &self.vertices[self.vertices[a].owner];
-        let is_choice = |it: &&Conjunct| {
-            matches!(
-                self.program.expr(self.program.conjunct_expr(it)),
-                Expr::Disjunction(..)
-            )
+        let has_default = |it: &Conjunct| match self.program.expr(self.program.conjunct_expr(it)) {
+            Expr::Disjunction(run, _) => Some(self.program.disjunct_list(run).iter().any(
+                |(x, is_marked)| *is_marked && matches!(self.program.expr(*x), Expr::List(_)),
+            )),
+            _ => None,
         };
-        if (owner.kind == Kind::LIST || owner.conjuncts.iter().filter(is_choice).nth(1).is_some())
+        let choices = || owner.conjuncts.iter().filter_map(has_default);
+        if (owner.kind == Kind::LIST || choices().nth(1).is_some() && !choices().all(|it| it))
             && self.node(a).is_list()
             && self.node(b).is_list()
         {

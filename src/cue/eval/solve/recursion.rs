@@ -9,6 +9,7 @@ use crate::eval::model::error::{ErrId, args};
 use crate::eval::model::history::Turn;
 use crate::eval::model::key::Key;
 use crate::eval::model::kind::Code;
+use crate::eval::model::program::Expr;
 use crate::eval::model::vertex::{Conjunct, Literal, RefId, RefNode, Role, VId};
 use crate::eval::model::work::Job;
 use crate::syntax::source::Pos;
@@ -18,7 +19,19 @@ impl Evaluator {
     /// `(#F & {in: x}).out`, or a field that a clause adds inside such an expression.
     pub(super) fn is_call(&self, v: VId, reference: Conjunct) -> bool {
         let vertex = &self.vertices[v];
-        if self.so_far(v).parts < 2 || vertex.owner.is_some() || self.has_path(v) {
+        // The braces of `{a}.b` are no argument.
+        let only_embeds = |it: &Literal| match self.program.expr(it.x) {
+            Expr::Struct(literal) => {
+                it.env == reference.env && self.program.struct_decls(literal).len() == 1
+            }
+            _ => false,
+        };
+        let least = if vertex.literals().iter().any(only_embeds) {
+            3
+        } else {
+            2
+        };
+        if self.so_far(v).parts < least || vertex.owner.is_some() || self.has_path(v) {
             return false;
         }
 

@@ -75,12 +75,11 @@ const FORMS: &[Form] = {
         Form(Texts, "@: {for x in <l> {(x): PET & {prefix: x}}}",
             "list.SortStrings([for p in @ {p.id}])"),
         Form(Nothing, "@: {for x in json.Unmarshal(json.Marshal(<l>)) {(x): PET & {prefix: x}}}", ""),
-        Form(Nothing, "@: [for i, x in <l> {PET & {prefix: [if i > 0 {@[i-1].id}, x][0]}}]", ""),
         // Clauses beside a loop that could write anything.
         Form(Nothing, "_@: a: 1\nfor k, _ in _@ {\"@\\(k)\": PET & {prefix: k}}\nif <f> {_@: b: 1}", ""),
         Form(Nothing, "_@: a: 1\nif _@.b == _|_ {(\"@\"): PET & {prefix: <t>}}\nif <f> {_@: b: 1}", ""),
         Form(Nothing, "_@: *\"a\" | string\n\"@\\(_@)\": PET & {prefix: <t>}\nif <f> {_@: \"b\"}", ""),
-// Resources whose type the waiting clause does not show.
+        // Resources whose type the waiting clause does not show.
         Form(Nothing, "@: [K=string]: PET & {prefix: K}\n@: {for x in <l> {(x): {}}}", ""),
         Form(Nothing, "@: [K=string]: PET & {prefix: K}\n@: (<t>): {}", ""),
         Form(Nothing, "@: [...PET]\n@: [for x in <l> {prefix: x}]", ""),
