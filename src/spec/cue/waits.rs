@@ -21,6 +21,9 @@ pub(crate) struct SeenReads {
     things: FxHashMap<Path, BTreeSet<Path>>,
     /// For each gap, the paths that it waited for; what is found there later depends on them.
     gaps: FxHashMap<Path, BTreeSet<Path>>,
+    /// For each reader of a gap, the attributes that both it and the gap waited for. The gap stands
+    /// for them only as long as it is open.
+    through_gaps: FxHashMap<Path, BTreeSet<Path>>,
 }
 
 impl SeenReads {
@@ -35,6 +38,12 @@ impl SeenReads {
             let around = (0..=path.len()).filter_map(|length| self.gaps.get(&path[..length]));
             around.flatten().cloned().collect()
         })
+    }
+
+    /// Returns true if the node at a path is known to wait for the node of an attribute.
+    fn waits_for(&mut self, node: &[Label], attribute: &[Label]) -> bool {
+        let mut reads = self.of_thing(node).iter();
+        attribute.starts_with(node) || reads.any(|read| attribute.starts_with(read))
     }
 }
 
@@ -66,12 +75,26 @@ impl Waits {
             None => None,
         };
         let mut attributes = self.unexplained(view, graph, unknown, hits);
-        attributes.retain(|(node, _)| !through_gaps.contains(node) && graph.node(*node) != path);
+        attributes.retain(|(node, _)| graph.node(*node) != path);
+
+        let (covered, attributes): (Vec<_>, Vec<_>) = attributes
+            .into_iter()
+            .partition(|(node, _)| through_gaps.contains(node));
+        if !covered.is_empty() {
+            let noted = view
+                .seen_reads
+                .through_gaps
+                .entry(path.to_vec())
+                .or_default();
+            noted.extend(covered.into_iter().map(|at| path_of(graph, at)));
+        }
+        let uncovered = no_longer_covered(view, graph, path, hits, through_gaps);
         let direct = hits.iter().filter(|hit| !hit.by_provider);
         let read = attributes_of(direct, graph).map(|at| path_of(graph, at));
         let read: BTreeSet<Path> = read.collect();
         let seen = view.seen_reads.of_thing(path);
         seen.extend(attributes.into_iter().map(|at| path_of(graph, at)));
+        seen.extend(uncovered);
         let beyond = seen.difference(&read).cloned().map(Reference::reading);
         let beyond = beyond.collect();
         if unknown.is_some() {
@@ -125,6 +148,26 @@ impl Waits {
         }
         left
     }
+}
+
+/// Returns the attributes that a reader once waited for through a gap, and that neither a gap nor
+/// one of the nodes that it reads waits for now.
+fn no_longer_covered(
+    view: &mut View,
+    graph: &Graph<Label>,
+    reader: &[Label],
+    hits: &[Hit<Label>],
+    through_gaps: &BTreeSet<usize>,
+) -> BTreeSet<Path> {
+    let seen = &mut view.seen_reads;
+    let mut attributes = seen.through_gaps.get(reader).cloned().unwrap_or_default();
+
+    attributes.retain(|attribute| {
+        let read = attributes_of(hits.iter(), graph).map(|(node, _)| node);
+        let mut nodes = read.chain(through_gaps.iter().copied());
+        !nodes.any(|node| seen.waits_for(graph.node(node), attribute))
+    });
+    attributes
 }
 
 /// Returns the attributes of nodes that hits lead to.

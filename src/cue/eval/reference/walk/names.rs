@@ -9,8 +9,18 @@ use crate::eval::model::value::Data;
 use crate::eval::model::vertex::{EnvId, VId};
 use crate::eval::reference::Reference;
 
-/// The steps of a reference, last first. `None` is a step whose label is not known.
-type Tail = Vec<Option<Label>>;
+/// The steps of a reference, last first.
+type Tail = Vec<Step>;
+
+/// A selector or an index.
+#[derive(Clone, Copy)]
+enum Step {
+    Fixed(Label),
+    /// An index in a branch that may not be taken, so that its field need not exist.
+    IfPresent(Label),
+    /// An index that is not known.
+    Any,
+}
 
 /// The longest chain of `let` clauses that is followed.
 const MAX_LETS: usize = 100;
@@ -34,15 +44,19 @@ impl Walk<'_> {
             }
         };
         let mut paths = vec![base];
-        while let Some(label) = tail.pop() {
-            if let Some(label) = label {
+        while let Some(step) = tail.pop() {
+            if let Step::Fixed(label) = step {
                 paths.iter_mut().for_each(|path| path.push(label));
                 continue;
             }
             for path in std::mem::take(&mut paths) {
                 match self.by_round.then(|| fields(ev, self.root, &path)) {
                     Some(labels) if !labels.is_empty() => {
-                        let below = labels.into_iter().map(|label| {
+                        let selected = labels.into_iter().filter(|label| match step {
+                            Step::IfPresent(wanted) => *label == wanted,
+                            _ => true,
+                        });
+                        let below = selected.map(|label| {
                             let mut path = path.clone();
                             path.push(label);
                             path
@@ -69,12 +83,12 @@ impl Walk<'_> {
         loop {
             match ev.program.expr(x) {
                 Expr::Selector { x: y, sel, .. } => {
-                    tail.push(Some(sel));
+                    tail.push(Step::Fixed(sel));
                     x = y;
                 }
                 Expr::Index { x: y, index, .. } => {
                     self.push(index, scope);
-                    tail.push(index_label(ev, index, scope));
+                    tail.push(self.index(ev, index, scope)?);
                     x = y;
                 }
                 Expr::Field { up, label, .. } | Expr::Let { up, label } => {
@@ -103,7 +117,7 @@ impl Walk<'_> {
                 Expr::DynamicRef { up, label, .. } => {
                     let frame = self.frame(ev, scope, up)?;
                     self.push(label, scope);
-                    tail.push(None);
+                    tail.push(Step::Any);
                     return self.path(ev, ev.view().frame(frame).vertex);
                 }
                 Expr::Import(..) => {
@@ -126,10 +140,48 @@ impl Walk<'_> {
         }
     }
 
+    /// Evaluates an index, unless it reads a name of a literal or clause that has no frame.
+    /// Returns `None` if it selects nothing, like `i-1` in a branch that a loop's first round
+    /// skips.
+    fn index(&self, ev: &mut Evaluator, index: XId, mut scope: Scope) -> Option<Step> {
+        let mut depth = 0;
+        let env = loop {
+            match scope {
+                Scope::Frame(env) => break env,
+                Scope::Local(local) => scope = self.locals[local as usize].outer,
+            }
+            depth += 1;
+        };
+
+        let is_in_branch = depth > 0 && !matches!(ev.program.expr(index), Expr::Val(_));
+        if is_in_branch && !(self.by_round && reads_only_beyond(ev, index, depth)) {
+            return Some(Step::Any);
+        }
+
+        let value = match ev.program.expr(index) {
+            Expr::Val(value) => Ok(value),
+            _ => {
+                let env = (0..depth).fold(env, |env, _| ev.new_env(env, VId::NONE));
+                ev.evaluate(index, env)
+            }
+        };
+        let label = match value.map(|value| value.data) {
+            Ok(Data::Str(name)) => Label::string(name),
+            Ok(Data::Int(number)) => Label::index_of(usize::try_from(number).ok()?),
+            Err(error) if is_in_branch && ev.errors.is_fatal(error) => return None,
+            _ => return Some(Step::Any),
+        };
+        Some(if is_in_branch {
+            Step::IfPresent(label)
+        } else {
+            Step::Fixed(label)
+        })
+    }
+
     /// Walks a value without a path from which something is selected. A reference in it stands for
     /// regular fields only, so the hidden fields and definitions that the steps select are added.
     fn selected_from(&mut self, ev: &mut Evaluator, value: Work, tail: &Tail) {
-        let is_hidden = |step: &Option<Label>| step.is_some_and(|label| !label.is_regular());
+        let is_hidden = |step: &Step| matches!(step, Step::Fixed(label) if !label.is_regular());
         let Some(hidden) = tail.iter().position(is_hidden) else {
             self.work.push(value);
             return;
@@ -194,7 +246,7 @@ impl Walk<'_> {
         let Local { outer, clause } = &self.locals[local as usize];
         match clause.filter(|_| self.by_round)? {
             Clause::For { value, source, .. } if value == label => {
-                tail.push(None);
+                tail.push(Step::Any);
                 Some((source, *outer))
             }
             Clause::Let { value, .. } => Some((value, *outer)),
@@ -251,11 +303,14 @@ fn fields(ev: &Evaluator, root: VId, path: &[Label]) -> Vec<Label> {
 }
 
 /// Returns the paths that exist when some steps are taken from a path.
-fn existing(ev: &Evaluator, root: VId, from: &[Label], tail: &[Option<Label>]) -> Vec<Vec<Label>> {
+fn existing(ev: &Evaluator, root: VId, from: &[Label], tail: &[Step]) -> Vec<Vec<Label>> {
     let mut paths = vec![from.to_vec()];
     for step in tail.iter().rev() {
         let below = |path: &Vec<Label>| {
-            let labels = step.map_or_else(|| fields(ev, root, path), |label| vec![label]);
+            let labels = match step {
+                Step::Fixed(label) | Step::IfPresent(label) => vec![*label],
+                Step::Any => fields(ev, root, path),
+            };
             let longer = labels
                 .into_iter()
                 .map(|label| [path, &[label][..]].concat());
@@ -277,17 +332,18 @@ enum Named {
     Nothing,
 }
 
-/// Returns the label an index stands for, if it is a constant or its frame is one of the
-/// evaluation.
-fn index_label(ev: &mut Evaluator, index: XId, scope: Scope) -> Option<Label> {
-    let val = match (ev.program.expr(index), scope) {
-        (Expr::Val(val), _) => val,
-        (_, Scope::Frame(env)) => ev.evaluate(index, env).ok()?,
-        _ => return None,
-    };
-    match val.data {
-        Data::Str(name) => Some(Label::string(name)),
-        Data::Int(i) => Some(Label::index_of(usize::try_from(i).ok()?)),
-        _ => None,
+/// Returns true if all names in an expression are declared outside the innermost `depth` frames.
+fn reads_only_beyond(ev: &Evaluator, x: XId, depth: u32) -> bool {
+    let mut parts = vec![x];
+    while let Some(x) = parts.pop() {
+        match ev.program.expr(x) {
+            Expr::Field { up, .. } | Expr::Let { up, .. } if up < depth => return false,
+            Expr::LabelRef { up, .. } | Expr::ValueRef { up, .. } if up <= depth => return false,
+            Expr::Struct(_) | Expr::List(_) | Expr::DynamicRef { .. } => return false,
+            Expr::Selector { x, .. } => parts.push(x),
+            Expr::Index { x, index, .. } => parts.extend([x, index]),
+            _ => ev.program.push_operands(x, &mut parts),
+        }
     }
+    true
 }

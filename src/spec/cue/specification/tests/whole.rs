@@ -243,6 +243,41 @@ fn the_same_objects_exist_when_the_guess_is_switched_off() {
     check_random_specifications("unguessed", Shortcuts::NoGuess);
 }
 
+#[test]
+fn an_edge_outlasts_an_unrelated_loop_that_waits_for_the_same_node() {
+    check_specification(
+        "outlasts",
+        r#"
+        v: *{size: <3, tier: "s"} | {size: >=3, tier: "l"}
+        v: size: n0.result
+        r: PET & {prefix: v.tier}
+        _keys: a: 1
+        for k, _ in _keys {"pet\(k)": PET & {prefix: k}}
+        if n0.result > 1 {_keys: b: 1}
+        "#,
+    );
+}
+
+#[test]
+fn an_element_may_read_its_neighbour_in_a_branch() {
+    check_specification(
+        "neighbours",
+        r#"
+        _l: ["a", "b", "c"]
+        before: [for i, x in _l {PET & {prefix: [if i > 0 {before[i-1].id}, x][0]}}]
+        after: [for i, x in _l {PET & {prefix: [if i+1 < len(_l) {after[i+1].id}, x][0]}}]
+        named: {for i, x in _l {"p\(i)": PET & {prefix: [if i > 0 {named["p\(i-1)"].id}, x][0]}}}
+        keyed: {for i, x in _l {(x): PET & {prefix: [if i > 0 {keyed[_l[i-1]].id}, x][0]}}}
+        split: [for i, x in _l {PET & {if i > 0 {prefix: split[i-1].id}, if i == 0 {prefix: x}}}]
+        "#,
+    );
+}
+
+fn check_specification(name: &str, declarations: &str) {
+    let text = forms::with_start(declarations);
+    check(&unpack(name, &[]), &text, [0, 0, 3], 0, Shortcuts::All).unwrap();
+}
+
 /// `PROPTEST_RNG_SEED` in the environment asks for other cases.
 fn check_random_specifications(name: &str, shortcuts: Shortcuts) {
     let mut config = ProptestConfig {

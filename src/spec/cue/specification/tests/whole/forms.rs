@@ -47,7 +47,7 @@ const FORMS: &[Form] = {
         Form(Text, "@: {let inner = <t>, outer: strings.ToUpper(inner)}", "@.outer"),
         // Conditions and tests.
         Form(Text, "", "[if <f> {<t>}, <u>][0]"),
-        Form(Text, "@: mode: string | *\"off\"\nif <f> {@: mode: <t>}", "@.mode"),
+        Form(Text, "@: mode: string | *\"off\"\nif <f> {@: mode: <t>}", r#""\(@.mode)""#),
         Form(Number, "@: {base: 1, if <f> {extra: 2}}", "len(@)"),
         Form(Flag, "_@: base: 1\nif <f> {_@: extra: 2}", "(_@.extra != _|_)"),
         Form(Flag, "", "((<n> & >=2) != _|_)"),
@@ -71,6 +71,7 @@ const FORMS: &[Form] = {
             ""),
         Form(Nothing, "@: *{on: true, pet: PET & {prefix: <t>}} | {on: false}\n@: on: <f>", ""),
         Form(Nothing, "@: [for x in <l> {PET & {prefix: x}}]", ""),
+        Form(Nothing, "@: [for i, x in <l> {PET & {prefix: [if i > 0 {@[i-1].id}, x][0]}}]", ""),
         Form(Flag, "@: {if <f> {pet: PET & {prefix: <t>}}}", "(@.pet != _|_)"),
         Form(Texts, "@: {for x in <l> {(x): PET & {prefix: x}}}",
             "list.SortStrings([for p in @ {p.id}])"),
@@ -121,7 +122,7 @@ pub(super) fn text(steps: &[Step]) -> String {
         (Makes::Texts, r#"["a", "n\(n0.result)"]"#),
     ];
     let mut made: Vec<(Makes, String)> = first.map(|(kind, x)| (kind, x.to_owned())).into();
-    let mut text = START.to_owned();
+    let mut text = String::new();
     for (number, step) in steps.iter().enumerate() {
         let Form(makes, declarations, expression) = FORMS[step.form];
         let fill = |form: &str| filled(form, &format!("v{number}"), step, &made);
@@ -133,7 +134,12 @@ pub(super) fn text(steps: &[Step]) -> String {
             made.push((makes, expression));
         }
     }
-    text.replace("PET", "$random.#Resource.random_pet")
+    with_start(&text)
+}
+
+/// Returns a whole specification with these declarations.
+pub(super) fn with_start(declarations: &str) -> String {
+    START.to_owned() + &declarations.replace("PET", "$random.#Resource.random_pet")
 }
 
 /// Puts a name and expressions into a form. Low operands take the latest expressions.
