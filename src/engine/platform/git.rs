@@ -1,6 +1,7 @@
 //! Runs git in a root, and finds its commit.
 
 mod base;
+mod batch;
 mod history;
 mod range;
 mod snapshot;
@@ -233,7 +234,10 @@ fn ask_git(
         let dirty = true;
         return Some(Commit { dirty, ..commit });
     }
-    let text = String::from_utf8_lossy(&output.stdout);
+    parse_status(&String::from_utf8_lossy(&output.stdout))
+}
+
+fn parse_status(text: &str) -> Option<Commit> {
     let mut lines = text.lines();
     let hash = lines.find_map(|line| line.strip_prefix("# branch.oid "))?;
     Some(Commit {

@@ -2,15 +2,17 @@
 
 use super::{Git, is_hash};
 use pravo_actors::{Ancestry, CommitHeader, Relation};
-use std::collections::{HashMap, HashSet};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::{Mutex, PoisonError};
+
+/// The headers that this process has read, by commit. Each root and each round needs the same.
+static HEADERS: Mutex<BTreeMap<String, CommitHeader>> = Mutex::new(BTreeMap::new());
 
 /// The history of a repository. It is asked about one commit of its own.
 #[derive(Debug)]
 pub(crate) struct History {
     git: Git,
     answers: Mutex<HashMap<String, Relation>>,
-    header: OnceLock<CommitHeader>,
 }
 
 impl History {
@@ -18,7 +20,6 @@ impl History {
         Self {
             git,
             answers: Mutex::default(),
-            header: OnceLock::new(),
         }
     }
 
@@ -83,10 +84,15 @@ impl Ancestry for History {
     }
 
     fn header(&self, own: &str) -> CommitHeader {
+        let mut headers = HEADERS.lock().unwrap_or_else(PoisonError::into_inner);
+
         // Only the raw text has the parents that a shallow clone lacks.
-        let read = || self.git.text(&["cat-file", "commit", own]);
-        let parse = || parse_header(&read().unwrap_or_default());
-        self.header.get_or_init(parse).clone()
+        if !headers.contains_key(own)
+            && let Ok(text) = self.git.text(&["cat-file", "commit", own])
+        {
+            headers.insert(own.to_owned(), parse_header(&text));
+        }
+        headers.get(own).cloned().unwrap_or_default()
     }
 }
 

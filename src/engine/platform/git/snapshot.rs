@@ -1,9 +1,11 @@
 //! Writes the files of another commit to a temporary directory, so that its text can be read.
 
+mod checkout;
 mod tree;
 
 use super::Git;
 use crate::platform::real_path;
+use checkout::Checkout;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
@@ -18,13 +20,6 @@ use tree::{Depth, Tree};
 pub(crate) struct Snapshots {
     checkout: OnceLock<Result<Arc<Checkout>, String>>,
     by_commit: Mutex<BTreeMap<String, Arc<Snapshot>>>,
-}
-
-/// The files of the checkout.
-struct Checkout {
-    tracked: BTreeSet<PathBuf>,
-    /// What tools have installed or generated. Any other new file is an edit of the checkout.
-    of_tools: BTreeSet<String>,
 }
 
 /// The files of a commit, with links to those of the checkout that git does not have.
@@ -66,21 +61,6 @@ impl Snapshots {
     }
 }
 
-impl Checkout {
-    fn list(git: &Git) -> Result<Self, String> {
-        let untracked = ["ls-files", "-z", "--others", "--directory"];
-        let ignored = [&untracked[..], &["--ignored", "--exclude-standard"]].concat();
-        let of_tools = git.names(&untracked)?.into_iter().filter(|name| {
-            let mut parts = name.split('/');
-            parts.any(|it| it.starts_with('.') || it == "cue.mod" || it.contains(".tfvars"))
-        });
-        Ok(Self {
-            tracked: git.tracked_paths()?,
-            of_tools: of_tools.chain(git.names(&ignored)?).collect(),
-        })
-    }
-}
-
 impl Snapshot {
     fn new(git: &Git, commit: &str, checkout: &Arc<Checkout>) -> Result<Self, String> {
         let no_directory = |error| format!("no directory: {error}");
@@ -90,14 +70,14 @@ impl Snapshot {
 
         let mut snapshot = Self {
             checkout: git.directory.clone(),
-            tree: Tree::new(git, commit, Arc::clone(checkout), top.clone())?.into(),
+            tree: Tree::new(commit, Arc::clone(checkout), top.clone())?.into(),
             top,
             failure: OnceLock::new(),
             untracked: BTreeSet::new(),
             asked: Mutex::default(),
             _temporary: temporary,
         };
-        for name in &checkout.of_tools {
+        for name in &checkout.generated {
             let linked = snapshot.link(name.trim_end_matches('/'));
             if linked.map_err(|error| format!("cannot link {name}: {error}"))? {
                 snapshot.untracked.insert(git.directory.join(name));

@@ -1,7 +1,6 @@
 //! Writes the files of a commit as they are asked for, since a root reads little of its repository.
 
-use super::Checkout;
-use crate::platform::git::Git;
+use super::checkout::{Checkout, TreeEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
@@ -25,43 +24,24 @@ pub(super) enum Depth {
 
 /// The files of a commit, by their paths in the checkout.
 pub(super) struct Tree {
-    git: Git,
     commit: String,
     checkout: Arc<Checkout>,
-    /// The files in which the checkout differs, each with its mode in the commit.
-    pub(super) changed: BTreeMap<PathBuf, String>,
+    /// The files in which the checkout differs, as the commit has them.
+    pub(super) changed: BTreeMap<PathBuf, TreeEntry>,
     top: PathBuf,
     written: BTreeSet<(PathBuf, Depth)>,
 }
 
 impl Tree {
     /// Prepares to write to the real path `top`.
-    pub(super) fn new(
-        git: &Git,
-        commit: &str,
-        checkout: Arc<Checkout>,
-        top: PathBuf,
-    ) -> Result<Self, String> {
-        let diff = [
-            "diff",
-            "--raw",
-            "--no-renames",
-            "--ignore-submodules=untracked",
-            "-z",
-            commit,
-            "--",
-        ];
-        let mut changed = BTreeMap::new();
-        for [modes, name] in git.names(&diff)?.as_chunks().0 {
-            let mode = modes.get(1..=MISSING.len()).unwrap_or_default();
-            if mode == SUBMODULE {
-                return Err(format!("the submodule {name} has changed"));
-            }
-            changed.insert(git.directory.join(name), mode.to_owned());
+    pub(super) fn new(commit: &str, checkout: Arc<Checkout>, top: PathBuf) -> Result<Self, String> {
+        let changed = checkout.diff(commit)?;
+        if let Some((path, _)) = changed.iter().find(|(_, entry)| entry.mode == SUBMODULE) {
+            let name = path.strip_prefix(&checkout.git.directory).unwrap_or(path);
+            return Err(format!("the submodule {} has changed", name.display()));
         }
 
         Ok(Self {
-            git: git.clone(),
             commit: commit.to_owned(),
             checkout,
             changed,
@@ -109,7 +89,7 @@ impl Tree {
 
     /// Returns the names of the files that the commit has at or below a name.
     fn files_at(&self, name: &Path) -> impl Iterator<Item = &Path> {
-        let path = self.git.directory.join(name);
+        let path = self.checkout.git.directory.join(name);
         let same = self.checkout.tracked.range(path.clone()..);
         let other = self.changed.range(path.clone()..).map(|(file, _)| file);
 
@@ -117,13 +97,17 @@ impl Tree {
         let all = same
             .take_while(is_inside.clone())
             .chain(other.take_while(is_inside));
-        all.filter(|it| self.changed.get(*it).is_none_or(|mode| mode != MISSING))
-            .filter_map(|it| it.strip_prefix(&self.git.directory).ok())
+        all.filter(|it| {
+            self.changed
+                .get(*it)
+                .is_none_or(|entry| entry.mode != MISSING)
+        })
+        .filter_map(|it| it.strip_prefix(&self.checkout.git.directory).ok())
     }
 
     fn write_entries(&mut self, names: &BTreeSet<PathBuf>, behind_links: Depth) -> io::Result<()> {
         for name in names {
-            let (path, place) = (self.git.directory.join(name), self.top.join(name));
+            let (path, place) = (self.checkout.git.directory.join(name), self.top.join(name));
             let Some(first) = self
                 .files_at(name)
                 .next()
@@ -156,22 +140,28 @@ impl Tree {
     }
 
     fn check_out(&self, name: &Path, place: &Path) -> io::Result<()> {
-        let git = |arguments: &[&str]| self.git.bytes_for(arguments, "").map_err(io::Error::other);
+        let git = |arguments: &[&str]| {
+            self.checkout
+                .git
+                .bytes_for(arguments, "")
+                .map_err(io::Error::other)
+        };
 
         // A sparse checkout lacks files that have not changed.
-        let mode = match self.changed.get(&self.git.directory.join(name)) {
-            Some(mode) => mode.clone().into_bytes(),
+        let entry = self.changed.get(&self.checkout.git.directory.join(name));
+        let mode = match entry {
+            Some(entry) => entry.mode.clone().into_bytes(),
             None => git(&["ls-tree", &self.commit, "--", &name.to_string_lossy()])?,
         };
         if mode.starts_with(SUBMODULE.as_bytes()) {
             return fs::create_dir(place);
         }
 
-        let bytes = git(&[
-            "cat-file",
-            "--filters",
-            &format!("{}:{}", self.commit, name.display()),
-        ])?;
+        let regular = entry.filter(|it| it.mode != LINK);
+        let bytes = self
+            .checkout
+            .content(&self.commit, name, regular)
+            .map_err(io::Error::other)?;
         if mode.starts_with(LINK.as_bytes()) {
             symlink(OsStr::from_bytes(&bytes), place)
         } else {
