@@ -58,7 +58,7 @@ impl<'a> Part<'a> {
 /// The resources are grouped by path. If that gives too many groups, they are grouped by type, or
 /// else by the family of their type. Then groups are opened for as long as the limit allows, those
 /// with the fewest children first.
-pub(super) fn fold<'a>(
+fn fold<'a>(
     members: Vec<&'a Address>,
     most: usize,
     kind_of: &impl Fn(&Address) -> &'a str,
@@ -97,6 +97,40 @@ pub(super) fn fold<'a>(
             _ => return parts.into_iter().map(|(_, part)| part).collect(),
         }
     }
+}
+
+/// Like [`fold`], but if the resources don't all fit, each outermost module
+/// call is one box, and the other resources share the boxes that are left.
+pub(super) fn fold_by_module<'a>(
+    members: Vec<&'a Address>,
+    most: usize,
+    kind_of: &impl Fn(&Address) -> &'a str,
+) -> Vec<Part<'a>> {
+    let holds_calls = |path: &str| path == "module" || path.ends_with(".module");
+    let mut all = Part::new(members, "");
+    let mut calls = Vec::new();
+    let mut others = Vec::new();
+
+    for part in all.by_path() {
+        if holds_calls(all.under) {
+            calls.push(part);
+        } else if holds_calls(part.under) {
+            let groups = by_next_step(&part.members, part.under.len());
+            calls.extend(
+                groups
+                    .into_iter()
+                    .map(|(path, members)| Part::new(members, path)),
+            );
+        } else {
+            others.extend(part.members);
+        }
+    }
+
+    if all.members.len() <= most || calls.len() + others.len().min(1) > most {
+        return fold(all.members, most, kind_of);
+    }
+    calls.extend(fold(others, most - calls.len(), kind_of));
+    calls
 }
 
 /// Returns the first two words of a type, such as `aws_s3`. They usually name a service.
@@ -184,6 +218,22 @@ mod tests {
         let names = ["s.p.a", "s.p.b", "s.q.a", "s.q.b", "s.r.a", "s.r.b"];
         assert_eq!(boxes(&names, 2), ["s/one 3", "s/other 3"]);
         assert_eq!(boxes(&["b", "c", "d", "e"], 3), ["b", "c", "2 more"]);
+    }
+
+    #[test]
+    fn a_large_folder_opens_on_its_modules() {
+        let names = [
+            "t.a",
+            "t.b",
+            "module.m.t.a",
+            "module.m.t.b",
+            "module.n.t.a",
+            "module.n.u.a",
+        ];
+        let addresses = names.map(|name| Address::parse(name).unwrap());
+        let parts = super::fold_by_module(addresses.iter().collect(), 5, &|it| kind_of(it));
+        let paths = Vec::from_iter(parts.iter().map(|part| part.under));
+        assert_eq!(paths, ["module.m", "module.n", "t.a", "t.b"]);
     }
 
     #[test]

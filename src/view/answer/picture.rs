@@ -1,6 +1,6 @@
 //! The picture: which resources a question is about, folded into boxes and laid out.
 
-use super::fold::{Part, fold, has_type};
+use super::fold::{Part, fold_by_module, has_type};
 use super::scope::{ALL_PLANS, Scope};
 use crate::snapshot::natural_order;
 use pravo_draw::{Graph, Node};
@@ -30,7 +30,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let pinned = pinned
         .filter(|_| count > MOST_BOXES)
         .map(|at| members.remove(at));
-    let mut parts = fold(members, MOST_BOXES, &|address| scope.kind(address));
+    let mut parts = fold_by_module(members, MOST_BOXES, &|address| scope.kind(address));
     parts.extend(pinned.map(|address| Part::new(vec![address], "")));
 
     let mut edges = edges(scope, &parts);
@@ -38,7 +38,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         drop_shortcuts(&mut edges);
     }
     let graph = Graph {
-        nodes: parts.iter().map(|part| node(scope, part)).collect(),
+        nodes: nodes(scope, &parts),
         edges: edges.keys().copied().collect(),
     };
     let layout = graph
@@ -190,6 +190,43 @@ fn type_filter(scope: &Scope<'_>, part: &Part<'_>) -> Option<String> {
     })
 }
 
+/// Returns the texts of all boxes. No two of them have the same title.
+fn nodes(scope: &Scope<'_>, parts: &[Part<'_>]) -> Vec<Node> {
+    let mut nodes = Vec::from_iter(parts.iter().map(|part| node(scope, part)));
+    let names = Vec::from_iter(parts.iter().map(|part| {
+        match (&part.members[..], type_filter(scope, part)) {
+            ([only], _) => scope.name(only),
+            (_, Some(kind)) => format!("{} {kind}", scope.path_name(part.under)),
+            (_, None) => scope.path_name(part.under),
+        }
+    }));
+    tell_apart(&mut nodes, &names);
+    nodes
+}
+
+/// Gives boxes with the same title their full names, without the steps that those all begin with.
+fn tell_apart(nodes: &mut [Node], names: &[String]) {
+    for may_shorten in [true, false] {
+        let mut by_title = HashMap::<String, Vec<usize>>::new();
+        for (index, node) in nodes.iter().enumerate() {
+            by_title.entry(node.label.clone()).or_default().push(index);
+        }
+
+        for same in by_title.values().filter(|it| it.len() > 1) {
+            let first = &names[same[0]];
+            let mut ends = first.match_indices(['.', ' ']).map(|(at, _)| at + 1);
+            let shared =
+                ends.rfind(|end| same.iter().all(|it| names[*it].starts_with(&first[..*end])));
+            for &index in same {
+                nodes[index].label = match shared {
+                    Some(end) if may_shorten => format!("…{}", &names[index][end..]),
+                    _ => names[index].clone(),
+                };
+            }
+        }
+    }
+}
+
 fn node(scope: &Scope<'_>, part: &Part<'_>) -> Node {
     let count = counted(part.members.len(), "resource");
     let (label, detail) = match (&part.members[..], type_filter(scope, part)) {
@@ -231,4 +268,26 @@ fn shorten(text: &str) -> String {
     let (head, tail) = (LONGEST_LABEL / 3, LONGEST_LABEL - LONGEST_LABEL / 3 - 1);
     let (head, tail) = (&characters[..head], &characters[characters.len() - tail..]);
     head.iter().chain(&['…']).chain(tail).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Node, tell_apart};
+
+    #[test]
+    fn boxes_with_the_same_short_title_show_where_their_names_differ() {
+        let boxes = [
+            ("m…this", "m.vpc.this", "m.vpc.this"),
+            ("m…this", "m.acl.this", "…acl.this"),
+            ("n…this", "n.vpc.this", "n.vpc.this"),
+            ("n…this", "n.nat.this", "…nat.this"),
+            ("n…other", "n.nat.other", "n…other"),
+        ];
+        let mut nodes = boxes.map(|(label, ..)| Node {
+            label: label.to_owned(),
+            detail: String::new(),
+        });
+        tell_apart(&mut nodes, &boxes.map(|(_, name, _)| name.to_owned()));
+        assert_eq!(nodes.map(|it| it.label), boxes.map(|(.., title)| title));
+    }
 }
