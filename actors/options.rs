@@ -72,6 +72,8 @@ pub struct Options {
     pub log_mask: Option<LogMask>,
     /// The permission to run the commands of provisioners, if the user has given it.
     pub local_exec: Option<LocalExec>,
+    /// The imports whose configurations the plan generates.
+    pub generator: Option<ConfigGenerator>,
     /// The rules for jobs of other commits. A destroy, an import and a drift check have none.
     pub trunk: Option<Trunk>,
     /// The effects of the commits since the last finished job, if there may be any.
@@ -81,6 +83,16 @@ pub struct Options {
     /// The resources that an earlier part of this command has applied, with their revisions. They
     /// are not changed twice, as `-replace` or a time in their configuration would have it.
     pub done: Arc<BTreeMap<Address, Revision>>,
+}
+
+/// Asks a plan for the configurations of imported objects. They are sent at once, since the plan
+/// may fail for a value that the provider does not return.
+#[derive(Clone, Debug)]
+pub struct ConfigGenerator {
+    /// The resources to import.
+    pub targets: std::collections::BTreeSet<Address>,
+    /// Takes each of them with its schema and its configuration.
+    pub results: crossbeam_channel::Sender<(Address, Arc<Block>, Data)>,
 }
 
 /// The options of one apply.
@@ -153,6 +165,7 @@ impl Default for Options {
             inject_vars: false,
             log_mask: None,
             local_exec: None,
+            generator: None,
             trunk: None,
             skipped: None,
             limit: None,

@@ -20,6 +20,8 @@ mod removed;
 
 pub use apply_run::PreviewedTurn;
 
+pub use gather::commands::refuse_commands;
+
 use crate::evaluator::rounds::Inspect;
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};

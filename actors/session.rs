@@ -399,6 +399,7 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
         files,
         apply_follows: job.options.apply_follows,
         local_exec: job.options.local_exec.clone(),
+        generator: job.options.generator.clone(),
     });
 
     RunContext {

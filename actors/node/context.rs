@@ -33,4 +33,5 @@ pub(crate) struct NodeContext {
     /// True if the command applies its own plan.
     pub(crate) apply_follows: bool,
     pub(crate) local_exec: Option<LocalExec>,
+    pub(crate) generator: Option<crate::ConfigGenerator>,
 }

@@ -69,7 +69,9 @@ pub(super) async fn apply_plan(
         lock_timeout,
         mut options,
     } = request;
-    super::gather::commands::check_allowed(context, &plan.changes)?;
+    if context.nodes.local_exec.is_none() {
+        super::refuse_commands(&plan.changes, &context.graph.spelling)?;
+    }
 
     let unused = plan.take_unused_answers();
     let later = options.later.take();

@@ -83,10 +83,10 @@ pub(super) async fn gather(
 
     // These plans are never applied, so neither reservations nor provisioners concern them.
     let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
-    let mut lost_commands = None;
+    let mut command_warnings = Vec::new();
     if options.goal != Goal::Drift && !is_planned_test {
         refuse_reserved(context, findings, &entries.changes)?;
-        lost_commands = commands::add(context, &findings.records, &mut entries).await?;
+        command_warnings = commands::add(context, &findings.records, &mut entries).await?;
     }
 
     let rename_warnings = renamed::note(graph, findings, &mut entries);
@@ -109,7 +109,7 @@ pub(super) async fn gather(
         warnings.extend(rename_warnings);
     }
     warnings.extend(announce::left_behind(graph, &changes));
-    warnings.extend(lost_commands);
+    warnings.extend(command_warnings);
     warnings.extend(announce::held(graph, &postponed.held));
     warnings.extend(announce::awaiting_provider(
         graph,

@@ -14,7 +14,7 @@ pub(crate) mod test;
 
 use crate::voice::Voice;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-pub(crate) use folder::{Metadata, Providers, Refresh, Workspace};
+pub(crate) use folder::{Metadata, Providers, ProvidersLock, Refresh, Workspace};
 pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
     AllRoots, Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Planning, Policy, Show,

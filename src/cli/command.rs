@@ -100,6 +100,9 @@ fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
         Command::Providers {
             command: Some(Providers::Schema),
         } => describe::schemas(context),
+        Command::Providers {
+            command: Some(Providers::Lock(arguments)),
+        } => init::lock(context, arguments),
         Command::Metadata(Metadata::Functions) => describe::functions(context),
         Command::Graph => describe::graph(context),
         Command::Output(arguments) => output::run(context, &arguments),

@@ -1,5 +1,6 @@
 //! Imports an existing object into a declared resource.
 
+mod blocks;
 mod declaration;
 
 use crate::cancel::CancelToken;
@@ -82,7 +83,7 @@ impl Project {
             (Some(file), _) => {
                 if context.is_folder() {
                     return Err(Error::failed(
-                        "-generate writes CUE, so it is not for a Terraform folder",
+                        "-generate writes CUE; in a folder, add an import block and plan with -generate-config-out",
                     ));
                 }
                 check(context, file, address)?;
@@ -150,19 +151,25 @@ fn check(context: &Context, file: &Path, address: &Address) -> Result<(), Error>
             "{name}: want a name that ends in .cue"
         )));
     }
-    if context.root.join(file).symlink_metadata().is_ok() {
-        return Err(Error::failed(taken(file)));
-    }
-    let directory = file
-        .parent()
-        .filter(|directory| !directory.as_os_str().is_empty());
-    if directory.is_some_and(|directory| !context.root.join(directory).is_dir()) {
-        return Err(Error::failed(format!("{name}: there is no such directory")));
-    }
+    check_new_file(context, file)?;
     if address.steps().iter().any(|s| matches!(s, Step::Index(_))) {
         return Err(Error::failed(format!(
             "{address} is an element of a list, which another file can't add to; import it without \
              -generate"
+        )));
+    }
+    Ok(())
+}
+
+fn check_new_file(context: &Context, file: &Path) -> Result<(), Error> {
+    let path = context.root.join(file);
+    if path.symlink_metadata().is_ok() {
+        return Err(Error::failed(taken(file)));
+    }
+    if !path.parent().is_some_and(Path::is_dir) {
+        return Err(Error::failed(format!(
+            "{}: there is no such directory",
+            file.display()
         )));
     }
     Ok(())

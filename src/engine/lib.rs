@@ -55,7 +55,9 @@ pub use eval::EvalOptions;
 pub use import::{ImportOptions, Imported};
 pub use init::{BackendChange, InitOptions, InitReport, InstalledProvider};
 pub use kind::folder::workspace::Workspaces;
-pub use kind::folder::{RequiredProviders, terraform_functions, terraform_value_text};
+pub use kind::folder::{
+    ProviderLockOptions, RequiredProviders, terraform_functions, terraform_value_text,
+};
 pub use plan::{PlanOptions, Planned, Purpose, SaveOptions};
 pub use pravo_actors::LogMask;
 pub use pravo_model::event::{Outline, OutlinedChange, SavedPart};

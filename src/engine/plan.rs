@@ -185,6 +185,7 @@ impl Planned {
     /// Returns [`Error::Refused`] or [`Error::MissingApprovals`] if you may not.
     pub fn check_apply(&mut self) -> Result<(), Error> {
         self.run.refuse_copy()?;
+        self.run.check_commands(self.document.plan())?;
         self.admitted = None;
         self.admitted = Some(self.admit()?);
         if self.options.purpose == Purpose::Confirm && self.has_changes() {

@@ -260,8 +260,18 @@ impl Run {
         Ok(result?)
     }
 
+    /// Fails if a plan would run a `local-exec` provisioner without permission.
+    pub(crate) fn check_commands(&self, plan: &Plan) -> Result<(), Error> {
+        if self.context.local_exec().is_none() {
+            pravo_actors::refuse_commands(&plan.changes, &self.spelling)?;
+        }
+        Ok(())
+    }
+
     /// Applies a plan.
     pub(crate) fn apply(&self, mut options: ApplyOptions, plan: Plan) -> Result<Applied, Error> {
+        self.check_commands(&plan)?;
+
         let moves_or_imports = plan
             .changes
             .iter()

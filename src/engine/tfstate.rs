@@ -58,6 +58,8 @@ struct Head {
 #[derive(Deserialize)]
 struct File {
     #[serde(default)]
+    terraform_version: Value,
+    #[serde(default)]
     lineage: String,
     #[serde(default)]
     serial: u64,

@@ -33,19 +33,25 @@ pub(crate) struct Sums {
 /// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
 pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, InstallError> {
     let sums = unzip(file, directory)?;
-    let program = executable(directory, kind)
-        .ok_or_else(|| format!("it holds no executable terraform-provider-{kind}"))?;
+    let program = executable(directory, kind).ok_or_else(|| {
+        InstallError::BadPackage(format!("it holds no executable terraform-provider-{kind}"))
+    })?;
     fs::set_permissions(&program, Permissions::from_mode(0o755))
-        .map_err(|error| format!("{}: {error}", program.display()))?;
+        .map_err(|error| InstallError::file(&program, error))?;
     Ok(sums)
 }
 
 /// Unpacks a zip archive into an empty directory.
 pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallError> {
-    let broken = |error: zip::result::ZipError| format!("it is not a usable archive: {error}");
+    let broken = |error: zip::result::ZipError| {
+        InstallError::BadPackage(format!("it is not a usable archive: {error}"))
+    };
     let mut archive = ZipArchive::new(file).map_err(broken)?;
     if archive.len() > LIMITS.0 {
-        return Err(format!("it holds more than {} files", LIMITS.0).into());
+        return Err(InstallError::BadPackage(format!(
+            "it holds more than {} files",
+            LIMITS.0
+        )));
     }
     let (mut files, mut entries, mut space) = (Vec::new(), Vec::new(), LIMITS.1);
     for index in 0..archive.len() {
@@ -54,20 +60,23 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallEr
         let plain = plain_name(&name)?;
         let path = directory.join(&plain);
         if entry.is_dir() {
-            fs::create_dir_all(&path).map_err(|error| format!("{name}: {error}"))?;
+            fs::create_dir_all(&path).map_err(|error| InstallError::io(&name, error))?;
             let nothing = sha256(io::empty())?;
             entries.push((name, nothing));
         } else if entry.is_file() {
             let mode = entry.unix_mode().unwrap_or(0o644);
             let sum = store(&mut entry, &path, mode, &mut space);
-            let sum = sum.map_err(|error| format!("{name}: {error}"))?;
+            let sum = sum.map_err(|error| InstallError::io(&name, error))?;
             files.push((plain, sum));
             entries.push((name, sum));
         } else {
-            return Err(format!("its entry {name:?} is a link").into());
+            return Err(InstallError::BadPackage(format!(
+                "its entry {name:?} is a link"
+            )));
         }
     }
-    let sum = |files| checksum_of(files).map_err(|error| error.to_string());
+    let sum =
+        |files| checksum_of(files).map_err(|error| InstallError::BadPackage(error.to_string()));
     Ok(Sums {
         unpacked: sum(files)?,
         packed: sum(entries)?,
@@ -78,7 +87,9 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallEr
 pub(crate) fn plain_name(name: &str) -> Result<String, InstallError> {
     let inside = |part: Component<'_>| matches!(part, Component::Normal(_) | Component::CurDir);
     if !Path::new(name).components().all(inside) || name.contains(['\\', '\0']) {
-        return Err(format!("its entry {name:?} leaves the directory of the package").into());
+        return Err(InstallError::BadPackage(format!(
+            "its entry {name:?} leaves the directory of the package"
+        )));
     }
     let parts = name.split('/').filter(|part| !matches!(*part, "" | "."));
     Ok(Vec::from_iter(parts).join("/"))

@@ -7,7 +7,6 @@ use crate::installer::{Installer, Taken};
 use crate::mirror::Mirror;
 use crate::registry::{self, Registry};
 use pravo_provider::find::config::{Method, PluginSource};
-use pravo_provider::package::platform;
 use pravo_provider::{Constraint, Source, Version};
 use std::path::PathBuf;
 
@@ -82,7 +81,7 @@ impl Installer<'_> {
                 ""
             };
             answers.looked.push(if texts.is_empty() {
-                format!("{location}: has no version for {}", platform())
+                format!("{location}: has no version for {}", self.platform)
             } else {
                 format!("{location}: only {}{more}", texts.join(", "))
             });
@@ -125,7 +124,7 @@ impl Installer<'_> {
     ) -> Result<Option<Vec<Version>>, SourceError> {
         let versions = match &method.location {
             PluginSource::Directory(path) => {
-                let packages = directory::packages(path, source).into_iter();
+                let packages = directory::packages(path, source, &self.platform).into_iter();
                 let versions: Vec<Version> = packages.map(|(version, _)| version).collect();
                 (!versions.is_empty()).then_some(versions)
             }
@@ -150,7 +149,7 @@ impl Installer<'_> {
     ) -> Result<Option<Found>, SourceError> {
         Ok(match &method.location {
             PluginSource::Directory(path) => {
-                let mut packages = directory::packages(path, source).into_iter();
+                let mut packages = directory::packages(path, source, &self.platform).into_iter();
                 let found = packages.find(|(other, _)| other == version);
                 found.map(|(_, package)| match package {
                     Package::Unpacked(directory) => Found::Ready(directory),
@@ -159,7 +158,9 @@ impl Installer<'_> {
             }
             PluginSource::Mirror(address) => {
                 let mirror = Mirror::new(self.web()?, address)?;
-                mirror.package(source, version)?.map(Found::Server)
+                mirror
+                    .package(source, version, &self.platform)?
+                    .map(Found::Server)
             }
             PluginSource::Registry => {
                 let registry = self.registry(source)?;
@@ -182,7 +183,13 @@ impl Installer<'_> {
         };
         let mut services = self.services.borrow_mut();
         services.insert(source.host.clone(), base.clone());
-        Ok(Registry::new(web, &source.host, base, self.enforced()))
+        Ok(Registry::new(
+            web,
+            &source.host,
+            base,
+            self.enforced(),
+            &self.platform,
+        ))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Filesystem mirrors: packages in a directory, unpacked or as archives.
 
-use pravo_provider::package::{directories, platform, unpacked};
+use pravo_provider::package::{directories, unpacked};
 use pravo_provider::{Source, Version};
 use std::path::{Path, PathBuf};
 
@@ -13,13 +13,13 @@ pub(crate) enum Package {
     Packed(PathBuf),
 }
 
-/// Returns the packages of a provider for this machine in a mirror. Of a version that is there in
+/// Returns the packages of a provider for a platform in a mirror. Of a version that is there in
 /// both forms the unpacked one comes first.
-pub(crate) fn packages(mirror: &Path, source: &Source) -> Vec<(Version, Package)> {
-    let ready = unpacked(mirror, source).into_iter();
+pub(crate) fn packages(mirror: &Path, source: &Source, platform: &str) -> Vec<(Version, Package)> {
+    let ready = unpacked(mirror, source, platform).into_iter();
     let ready = ready.map(|(version, directory)| (version, Package::Unpacked(directory)));
     let start = format!("terraform-provider-{}_", source.kind);
-    let end = format!("_{}.zip", platform());
+    let end = format!("_{platform}.zip");
     let archive = |path: PathBuf| {
         let name = path.file_name()?.to_str()?.to_lowercase();
         let version = name.strip_prefix(&start)?.strip_suffix(&end)?;

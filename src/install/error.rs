@@ -17,15 +17,66 @@ pub enum InstallError {
     /// The file system failed. The caller adds what was being installed.
     #[error(transparent)]
     Io(#[from] std::io::Error),
-    /// A sentence, and perhaps a line for each source that was queried.
+    /// The same, with the file or the action that failed.
+    #[error("{subject}: {problem}")]
+    File {
+        /// The path, or the action.
+        subject: String,
+        /// The error of the system.
+        problem: String,
+    },
+    /// A source address, a constraint, an argument or a manifest is wrong.
     #[error("{0}")]
-    Failed(String),
+    Invalid(String),
+    /// No source has the package, or it is not installed.
+    #[error("{0}")]
+    NotFound(String),
+    /// The source can't be used: pravo is offline, does not support it, or was refused.
+    #[error("{0}")]
+    Unavailable(String),
+    /// A package is not the one that its source or the lock file describes.
+    #[error("{0}")]
+    ChecksumMismatch(String),
+    /// A package is damaged, too large, or unsafe to unpack.
+    #[error("{0}")]
+    BadPackage(String),
+    /// git has failed.
+    #[error("git {command} failed: {output}")]
+    Git {
+        /// The subcommand.
+        command: String,
+        /// Its error output, without credentials.
+        output: String,
+    },
+    /// One of the other errors, with the package that it is about.
+    #[error("{package}: {cause}")]
+    InPackage {
+        /// The name of the package, as the start of a message.
+        package: String,
+        /// The error.
+        cause: Box<Self>,
+    },
 }
 
 impl InstallError {
-    /// Creates an [`InstallError::Failed`].
-    pub fn failed(problem: impl fmt::Display) -> Self {
-        Self::Failed(problem.to_string())
+    /// Creates an [`InstallError::Unavailable`].
+    pub fn unavailable(problem: impl fmt::Display) -> Self {
+        Self::Unavailable(problem.to_string())
+    }
+
+    /// Creates an [`InstallError::File`].
+    pub fn io(subject: impl fmt::Display, problem: impl fmt::Display) -> Self {
+        Self::File {
+            subject: subject.to_string(),
+            problem: problem.to_string(),
+        }
+    }
+
+    pub(crate) fn in_package(self, package: impl fmt::Display) -> Self {
+        Self::InPackage {
+            package: package.to_string(),
+            cause: Box::new(self),
+        }
     }
 
     /// Creates the error for a provider that no source has in a matching version. `looked` has the
@@ -36,7 +87,7 @@ impl InstallError {
             constraint => format!(" in a version that meets {constraint:?}"),
         };
         let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();
-        Self::Failed(format!(
+        Self::NotFound(format!(
             "the provider {source} was not found{which}{looked}"
         ))
     }
@@ -44,7 +95,7 @@ impl InstallError {
     /// No source has the version that the lock file names.
     pub(crate) fn locked_nowhere(source: &Source, version: &Version, looked: &[String]) -> Self {
         let looked: String = looked.iter().map(|line| format!("\n  - {line}")).collect();
-        Self::Failed(format!(
+        Self::NotFound(format!(
             "the provider {source} was not found in the version {version}, which the lock file \
              names; pass -upgrade to init to choose another{looked}"
         ))
@@ -55,28 +106,16 @@ impl InstallError {
         source: &Source,
         version: &Version,
         location: &str,
-        problem: &Self,
+        problem: Self,
     ) -> Self {
-        Self::Failed(format!(
-            "the provider {source} {version} was not installed\n  - {location}: {problem}"
+        problem.in_package(format!(
+            "the provider {source} {version} was not installed\n  - {location}"
         ))
     }
 
     /// A file or directory of this machine cannot be used.
     pub(crate) fn file(path: &Path, problem: impl fmt::Display) -> Self {
-        Self::Failed(format!("{}: {problem}", path.display()))
-    }
-}
-
-impl From<String> for InstallError {
-    fn from(problem: String) -> Self {
-        Self::Failed(problem)
-    }
-}
-
-impl From<&str> for InstallError {
-    fn from(problem: &str) -> Self {
-        Self::failed(problem)
+        Self::io(path.display(), problem)
     }
 }
 

@@ -37,10 +37,34 @@ impl Installer<'_> {
         found: Found,
         locked: &BTreeSet<String>,
     ) -> Result<BTreeSet<String>, InstallError> {
+        self.unpack(source, version, found, Some(locked))
+    }
+
+    /// Returns the checksums of a package, once they fit what its source says. It installs nothing.
+    pub(crate) fn verify(
+        &self,
+        source: &Source,
+        version: &Version,
+        found: Found,
+    ) -> Result<BTreeSet<String>, InstallError> {
+        self.unpack(source, version, found, None)
+    }
+
+    /// Returns the checksums of a package. Given the locked checksums, it also installs it.
+    fn unpack(
+        &self,
+        source: &Source,
+        version: &Version,
+        found: Found,
+        locked: Option<&BTreeSet<String>>,
+    ) -> Result<BTreeSet<String>, InstallError> {
         let (mut archive, offer) = match found {
             Found::Ready(directory) => {
                 let sums = BTreeSet::from([self.checksum(&directory)?]);
-                return self.check_locked(locked, &sums).map(|()| sums);
+                if let Some(locked) = locked {
+                    self.check_locked(locked, &sums)?;
+                }
+                return Ok(sums);
             }
             Found::Archive(path) => {
                 let file = File::open(path)?;
@@ -52,9 +76,9 @@ impl Installer<'_> {
         if let Some(stated) = offer.as_ref().and_then(|offer| offer.size)
             && stated != size
         {
-            return Err(format!(
+            return Err(InstallError::ChecksumMismatch(format!(
                 "the archive has {size} bytes, but the registry says {stated}; report this to its operator"
-            ).into());
+            )));
         }
         let plugin_dir = self.plugin_dir()?;
         let shared = self.shared()?;
@@ -66,10 +90,12 @@ impl Installer<'_> {
             && !offer.wanted.is_empty()
             && offer.wanted.is_disjoint(&sums)
         {
-            return Err(altered(offer).into());
+            return Err(InstallError::ChecksumMismatch(altered(offer)));
         }
-        self.check_locked(locked, &sums)?;
-        plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version)?;
+        if let Some(locked) = locked {
+            self.check_locked(locked, &sums)?;
+            plugin_dir.put(&staging, &mine[1], shared.as_deref(), source, version)?;
+        }
         if let Some(path) = archive.left {
             fs::remove_file(path)?;
         }
@@ -87,13 +113,12 @@ impl Installer<'_> {
             return Ok(());
         }
         let file = self.options.plugins.lock_file.name();
-        Err(format!(
+        Err(InstallError::ChecksumMismatch(format!(
             "the package has none of the checksums in {file}. Either it was changed, or the file \
              was written on another kind of machine from a mirror: if you trust the package, \
              remove the provider's block from {file} and run {} again",
             self.options.plugins.commands.quote("init")
-        )
-        .into())
+        )))
     }
 
     /// Downloads an archive. If its checksum is known, an earlier partial download is resumed.
@@ -104,7 +129,7 @@ impl Installer<'_> {
         offer: &Offer,
     ) -> Result<Archive, InstallError> {
         let plugin_dir = self.plugin_dir()?;
-        let web = self.web().map_err(InstallError::failed)?;
+        let web = self.web().map_err(InstallError::unavailable)?;
         let read = |file: &mut File| {
             let mut progress = |done, total| {
                 self.emit(Event::Download {
@@ -137,7 +162,7 @@ impl Installer<'_> {
             return Ok(archive);
         }
         fs::remove_file(path)?;
-        Err(altered(offer).into())
+        Err(InstallError::ChecksumMismatch(altered(offer)))
     }
 }
 

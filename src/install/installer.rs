@@ -102,7 +102,9 @@ pub struct Installer<'a> {
     pub(crate) config: Config,
     /// The lock file as it was found.
     before: Lock,
-    lock: Lock,
+    pub(crate) lock: Lock,
+    /// The platform whose packages are looked for.
+    pub(crate) platform: String,
     /// The providers that are done, with their origins.
     done: BTreeMap<Source, Taken>,
     web: OnceCell<Web<'a>>,
@@ -131,6 +133,7 @@ impl<'a> Installer<'a> {
             config,
             lock: before.clone(),
             before,
+            platform: pravo_provider::package::platform(),
             done: BTreeMap::new(),
             web: OnceCell::new(),
             plugin_dir: OnceCell::new(),
@@ -161,15 +164,7 @@ impl<'a> Installer<'a> {
         let fixed = self.before.get(&source).filter(|_| !self.options.upgrade);
         let fixed = fixed.map(|locked| locked.version.clone());
         if let Some(version) = fixed.as_ref().filter(|version| !wanted.allows(version)) {
-            let version = version.to_string();
-            let constraint = constraint.to_owned();
-            return Err(InstallError::from(FindError::Locked {
-                file: plugins.lock_file,
-                source: Box::new(source),
-                version,
-                constraint,
-                upgrade: plugins.commands.quote("init -upgrade"),
-            }));
+            return Err(self.conflict_with_lock(&source, version, constraint));
         }
         let nobody = &mut Vec::new();
         let local = on_machine(&source, &wanted, &self.config, plugins, nobody);
@@ -186,6 +181,23 @@ impl<'a> Installer<'a> {
         }
         self.done.insert(source, taken);
         Ok(taken)
+    }
+
+    /// Returns the error for a locked version that a constraint does not allow.
+    pub(crate) fn conflict_with_lock(
+        &self,
+        source: &Source,
+        version: &Version,
+        constraint: &str,
+    ) -> InstallError {
+        let plugins = &self.options.plugins;
+        InstallError::from(FindError::Locked {
+            file: plugins.lock_file,
+            source: Box::new(source.clone()),
+            version: version.to_string(),
+            constraint: constraint.to_owned(),
+            upgrade: plugins.commands.quote("init -upgrade"),
+        })
     }
 
     /// Links a package that lies in a mirror into the root, as OpenTofu does. Terragrunt names its
@@ -270,7 +282,7 @@ impl<'a> Installer<'a> {
         }
         let hashes = self.take(source, &version, found, &locked);
         let hashes = hashes
-            .map_err(|problem| InstallError::package(source, &version, &location, &problem))?;
+            .map_err(|problem| InstallError::package(source, &version, &location, problem))?;
         result(taken, hashes)
     }
 
@@ -343,7 +355,7 @@ impl<'a> Installer<'a> {
     }
 
     /// Writes the lock file whole, unless it says the same already.
-    fn write(&mut self, lock: Lock) -> Result<(), InstallError> {
+    pub(crate) fn write(&mut self, lock: Lock) -> Result<(), InstallError> {
         if lock == self.lock {
             return Ok(());
         }

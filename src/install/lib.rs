@@ -15,6 +15,7 @@ mod fetch;
 mod installer;
 mod mirror;
 pub mod modules;
+mod platforms;
 mod plugin_dir;
 mod registry;
 mod signature;
@@ -24,6 +25,7 @@ mod web;
 
 pub use error::InstallError;
 pub use installer::{Installer, Options, Taken};
+pub use pravo_provider::find::config::PluginSource;
 pub use web::Fault;
 
 use pravo_provider::{Source, Version};

@@ -4,7 +4,6 @@ use crate::Offer;
 use crate::registry::address_in;
 use crate::tokens::Login;
 use crate::web::{Fault, Web, is_safe, shown};
-use pravo_provider::package::platform;
 use pravo_provider::{Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,13 +64,14 @@ impl<'a> Mirror<'a> {
         &self,
         source: &Source,
         version: &Version,
+        platform: &str,
     ) -> Result<Option<Offer>, Fault> {
         let url = address_in(&self.base, &format!("{source}/{version}.json"))?;
         let (from, mut answer): (Url, Archives) = match self.web.json(&url, Login::Token) {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?,
         };
-        let Some(archive) = answer.archives.remove(&platform()) else {
+        let Some(archive) = answer.archives.remove(platform) else {
             return Ok(None);
         };
         let address = address_in(&from, &archive.url)?;

@@ -127,12 +127,11 @@ impl Modules {
         let request = Request::parse(wanted)?;
         match self.copy_for(&request) {
             Some(copy) => Ok(copy.dir.clone()),
-            None => Err(format!(
+            None => Err(InstallError::NotFound(format!(
                 "{} is not installed in the version that is asked for; run {}",
                 request.source,
                 commands.quote("init")
-            )
-            .into()),
+            ))),
         }
     }
 
@@ -169,7 +168,7 @@ impl Modules {
             }
             None => self
                 .download(installer, &request, &mut pin)
-                .map_err(|problem| format!("{}: {problem}", request.source))?,
+                .map_err(|problem| problem.in_package(&request.source))?,
         };
 
         self.used.insert(request.key.to_owned());
@@ -226,8 +225,9 @@ impl Modules {
         pin: &mut Pin,
     ) -> Result<String, InstallError> {
         let all = self.root.join(&self.directory);
-        let failed =
-            |error: std::io::Error| format!("cannot write into {}: {error}", all.display());
+        let failed = |error: std::io::Error| {
+            InstallError::io(format!("cannot write into {}", all.display()), error)
+        };
         fs::create_dir_all(&all).map_err(failed)?;
         let temporary = tempfile::tempdir_in(&all).map_err(failed)?;
         let new = temporary.path().join("new");
@@ -257,14 +257,14 @@ impl Modules {
 
         let hash = Some(tree::checked_hash(&new)?);
         if !agree(&pin.hash, &hash) {
-            return Err(not_as_locked(
+            return Err(InstallError::ChecksumMismatch(not_as_locked(
                 "its files differ from those",
                 &installer.options.plugins.commands,
-            )
-            .into());
+            )));
         }
         pin.hash = hash;
-        let inner = tree::subdirectory(&new, &source.subdirectory)?;
+        let inner =
+            tree::subdirectory(&new, &source.subdirectory).map_err(InstallError::NotFound)?;
         let dir = format!("{}/{}{inner}", self.directory, request.key);
 
         // The manifest never describes another copy than the one that is there.
@@ -293,18 +293,19 @@ impl Modules {
 
 impl<'a> Request<'a> {
     fn parse(wanted: Wanted<'a>) -> Result<Self, InstallError> {
-        let source = Source::parse(wanted.source)?;
+        let source = Source::parse(wanted.source).map_err(InstallError::Invalid)?;
         if wanted.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
-            return Err(
+            return Err(InstallError::Invalid(
                 "only a module from a registry has a version; for git, add ?ref=TAG to the source"
                     .into(),
-            );
+            ));
         }
 
         Ok(Self {
             key: wanted.key,
             source,
-            constraint: Constraint::parse(wanted.version.unwrap_or_default())?,
+            constraint: Constraint::parse(wanted.version.unwrap_or_default())
+                .map_err(InstallError::Invalid)?,
         })
     }
 
@@ -345,17 +346,22 @@ fn not_as_locked(what: &str, commands: &Commands) -> String {
 
 fn read_json<T: DeserializeOwned + Default>(path: &Path) -> Result<T, InstallError> {
     match fs::read_to_string(path) {
-        Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}'))
-            .map_err(|error| format!("{} is damaged: {error}", path.display()).into()),
+        Ok(text) => serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
+            InstallError::Invalid(format!("{} is damaged: {error}", path.display()))
+        }),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(T::default()),
-        Err(error) => Err(format!("cannot read {}: {error}", path.display()).into()),
+        Err(error) => Err(InstallError::io(
+            format!("cannot read {}", path.display()),
+            error,
+        )),
     }
 }
 
 fn write_json(path: &Path, value: &impl Serialize) -> Result<(), InstallError> {
-    let text = serde_json::to_string_pretty(value).map_err(InstallError::failed)?;
+    let text =
+        serde_json::to_string_pretty(value).map_err(|error| InstallError::file(path, error))?;
     let new = path.with_extension(format!("{}.new", std::process::id()));
     fs::write(&new, text + "\n")
         .and_then(|()| fs::rename(new, path))
-        .map_err(|error| format!("cannot write {}: {error}", path.display()).into())
+        .map_err(|error| InstallError::io(format!("cannot write {}", path.display()), error))
 }

@@ -5,7 +5,6 @@ use crate::signature;
 use crate::tokens::Login;
 use crate::web::{Fault, Web, is_safe, shown};
 use crate::{Event, Offer};
-use pravo_provider::package::platform;
 use pravo_provider::{Constraint, Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -141,11 +140,18 @@ pub(crate) struct Registry<'a> {
     /// The base URL of the service, which ends in a slash.
     base: Url,
     enforced: Enforced,
+    platform: &'a str,
 }
 
 impl<'a> Registry<'a> {
     /// The registry whose service is at this address.
-    pub(crate) fn new(web: &'a Web<'a>, host: &str, mut base: Url, enforced: Enforced) -> Self {
+    pub(crate) fn new(
+        web: &'a Web<'a>,
+        host: &str,
+        mut base: Url,
+        enforced: Enforced,
+        platform: &'a str,
+    ) -> Self {
         base.set_fragment(None);
         if !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
@@ -155,6 +161,7 @@ impl<'a> Registry<'a> {
             host: host.to_owned(),
             base,
             enforced,
+            platform,
         }
     }
 
@@ -182,9 +189,8 @@ impl<'a> Registry<'a> {
             self.web
                 .emit(Event::Warning(&format!("{}: {warning}", source)));
         }
-        let this = platform();
         let entries = answer.versions.into_iter().flatten();
-        let entries = entries.filter(|entry| entry.runs_on(&this));
+        let entries = entries.filter(|entry| entry.runs_on(self.platform));
         Ok(Some(
             entries.filter_map(|e| Version::parse(&e.version)).collect(),
         ))
@@ -197,7 +203,7 @@ impl<'a> Registry<'a> {
         source: &Source,
         version: &Version,
     ) -> Result<Option<Offer>, Fault> {
-        let platform = platform().replace('_', "/");
+        let platform = self.platform.replace('_', "/");
         let url = self.address(source, &format!("{version}/download/{platform}"))?;
         let (from, release): (Url, Release) = match self.web.json(&url, self.login()) {
             Err(fault) if fault.is_absent() => return Ok(None),
@@ -227,7 +233,8 @@ impl<'a> Registry<'a> {
             known: sums.into_values().collect(),
         };
         if let Some(packages) = release.packages.filter(|packages| !packages.is_empty()) {
-            add_packages(&mut offer, packages).map_err(|problem| Fault::new(&from, problem))?;
+            add_packages(&mut offer, self.platform, packages)
+                .map_err(|problem| Fault::new(&from, problem))?;
         }
         Ok(Some(offer))
     }
@@ -287,11 +294,12 @@ impl<'a> Registry<'a> {
         let listed = self.address(source, "versions");
         let listed = listed.and_then(|url| self.web.json::<Versions>(&url, self.login()));
         let entries = listed.ok().and_then(|(_, listed)| listed.versions);
-        let this = platform();
         let newest = entries
             .iter()
             .flatten()
-            .filter(|entry| entry.runs_on(&this) && is_supported(entry.protocols.as_deref()))
+            .filter(|entry| {
+                entry.runs_on(self.platform) && is_supported(entry.protocols.as_deref())
+            })
             .filter_map(|entry| Version::parse(&entry.version))
             .filter(|version| Constraint::default().allows(version))
             .max();
@@ -315,12 +323,15 @@ fn is_supported(protocols: Option<&[String]>) -> bool {
 
 /// Adds the size of this platform's package to an offer, and the checksums of the other platforms.
 /// With those, the lock file also fits a machine that installs from a mirror or a cache.
-fn add_packages(offer: &mut Offer, mut packages: BTreeMap<String, Package>) -> Result<(), String> {
-    let this = platform();
-    let own = packages.remove(&this);
-    let own = own.ok_or_else(|| format!("lists packages, but none for {this}"))?;
+fn add_packages(
+    offer: &mut Offer,
+    platform: &str,
+    mut packages: BTreeMap<String, Package>,
+) -> Result<(), String> {
+    let own = packages.remove(platform);
+    let own = own.ok_or_else(|| format!("lists packages, but none for {platform}"))?;
     if own.hashes.unwrap_or_default().is_disjoint(&offer.wanted) {
-        return Err(format!("lists two different checksums for {this}"));
+        return Err(format!("lists two different checksums for {platform}"));
     }
     offer.size = own.package_size;
     for hashes in packages.into_values().filter_map(|package| package.hashes) {

@@ -313,7 +313,7 @@ fn chosen(
 ) -> Option<Located> {
     let version = &locked.version;
     let installed = options.root.join(INSTALLED);
-    let mut seen = package::unpacked(&installed, source).into_iter();
+    let mut seen = package::unpacked(&installed, source, &platform()).into_iter();
     let mut located = match seen.find(|(seen, _)| seen == version) {
         Some((_, directory)) => unpacked(source, Origin::Installed, version, &directory),
         None => {
@@ -353,7 +353,7 @@ fn mirrored(
             });
             continue;
         };
-        let seen = package::unpacked(mirror, source);
+        let seen = package::unpacked(mirror, source, &platform());
         let versions: Vec<String> = seen.iter().map(|(v, _)| v.to_string()).collect();
         looked.push(if versions.is_empty() {
             format!("{location}: no unpacked plugin for {}", platform())

@@ -160,12 +160,12 @@ pub fn directories(mirror: &Path, source: &Source) -> Vec<PathBuf> {
     source.hosts().into_iter().map(of).collect()
 }
 
-/// Returns the versions of a provider that a mirror holds unpacked for this machine, each with the
+/// Returns the versions of a provider that a mirror holds unpacked for a platform, each with the
 /// directory of its package.
-pub fn unpacked(mirror: &Path, source: &Source) -> Vec<(Version, PathBuf)> {
+pub fn unpacked(mirror: &Path, source: &Source, platform: &str) -> Vec<(Version, PathBuf)> {
     let version = |entry: fs::DirEntry| {
         let version = Version::parse(entry.file_name().to_str()?)?;
-        let package = entry.path().join(platform());
+        let package = entry.path().join(platform);
         executable(&package, &source.kind)?;
         Some((version, package))
     };

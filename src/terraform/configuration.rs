@@ -57,6 +57,8 @@ pub struct Configuration {
     called_as: Option<String>,
     /// True if each block is checked once, for any values of the variables.
     pub(crate) is_validating: bool,
+    /// True if a module requires a release whose language pravo lacks.
+    needs_later_release: bool,
     /// The run of a test that it is made for.
     pub(crate) scenario: Option<Arc<crate::suite::Scenario>>,
 }
@@ -91,6 +93,10 @@ impl Called {
                 .extend(version.clone());
         }
 
+        for (import, target) in text.undeclared_imports() {
+            let source = text.source_of(&import.provider_for(target).name.provider);
+            all.entry(source).or_default();
+        }
         for resource in &text.resources {
             let source = text.source_of(&resource.provider.name.provider);
             let requirement = all.entry(source).or_default();
@@ -108,7 +114,10 @@ impl Configuration {
     pub fn read_root(host: Arc<dyn Host>, inputs: Inputs) -> Result<Self, Vec<Diagnostic>> {
         let mut errors = Errors::default();
         let files = files::configuration(&*host, ".", Rules::of(inputs.dialect))?;
-        let root = Module::read(&*host, ".", &files, &mut errors);
+        let mut root = Module::read(&*host, ".", &files, &mut errors);
+        if inputs.declares_import_targets {
+            errors.keep(root.declare_import_targets());
+        }
         errors.check()?;
 
         let mut configuration = Self::of(host, inputs, root);
@@ -167,6 +176,7 @@ impl Configuration {
             warnings: Vec::new(),
             called_as: None,
             is_validating: false,
+            needs_later_release: false,
             scenario: None,
         }
     }
@@ -244,6 +254,11 @@ impl Configuration {
             parent += 1;
         }
 
+        let needs_later_release = self
+            .required_versions()
+            .into_keys()
+            .any(later::is_required_by);
+        self.needs_later_release = needs_later_release;
         self.warn_of_bare_removed_blocks();
         Ok(self)
     }
@@ -283,7 +298,20 @@ impl Configuration {
 
     /// Returns the rules of its dialect.
     pub(crate) fn rules(&self) -> Rules {
-        Rules::of(self.inputs.dialect)
+        Rules {
+            needs_later_release: self.needs_later_release,
+            ..Rules::of(self.inputs.dialect)
+        }
+    }
+
+    /// Returns true if one of its files has a call of a function, or a text that looks like one.
+    pub fn may_call(&self, function: &str) -> bool {
+        let call = format!("{function}(");
+        let mut files = self.modules.iter().flat_map(|it| &it.text.files);
+        files.any(|path| {
+            let bytes = self.host.read(path, crate::MAX_BYTES).unwrap_or_default();
+            String::from_utf8_lossy(&bytes).contains(&call)
+        })
     }
 
     fn check_limits(&self, path: &[String]) -> Result<()> {

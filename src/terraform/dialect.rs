@@ -17,6 +17,8 @@ pub struct Rules {
     pub(crate) templates_keep_types: bool,
     /// The functions that its tool lacks. They work, except where `try` or `can` asks if they do.
     pub(crate) lacking_functions: &'static [&'static str],
+    /// True if a module requires a release whose language pravo lacks.
+    pub(crate) needs_later_release: bool,
 }
 
 impl Rules {
@@ -29,6 +31,7 @@ impl Rules {
                 negates_with_bang: true,
                 templates_keep_types: true,
                 lacking_functions: &["convert"],
+                needs_later_release: false,
             },
             Dialect::Terraform => Self {
                 removed_destroys: true,
@@ -36,6 +39,7 @@ impl Rules {
                 negates_with_bang: false,
                 templates_keep_types: false,
                 lacking_functions: &["base64gunzip", "cidrcontains", "urldecode"],
+                needs_later_release: false,
             },
         }
     }

@@ -228,7 +228,14 @@ impl Evaluation {
             Category::Managed | Category::Data | Category::RemoteState => Ephemerals::WriteOnly,
         };
 
-        let config = decode(evaluator, &linked.content, &linked.schema.block, ephemerals);
+        let mut schema = std::borrow::Cow::Borrowed(&linked.schema.block);
+        if resource.is_placeholder {
+            for nested in &mut schema.to_mut().blocks {
+                nested.min_items = 0;
+            }
+        }
+
+        let config = decode(evaluator, &linked.content, &schema, ephemerals);
         config.map_err(|error| {
             error
                 .inside(|| self.name_of(node).to_string())

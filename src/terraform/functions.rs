@@ -64,8 +64,10 @@ pub(crate) fn find(name: &str) -> Result<&'static Function> {
         "list" | "map" => Error::invalid(format!("the function {name} was removed"))
             .with_help(format!("use to{name}")),
 
-        _ => Error::new(codes::UNKNOWN_NAME, format!("there is no function {name}"))
-            .suggesting(name, TABLE.0.keys().map(String::as_str)),
+        _ => crate::later::function(name).unwrap_or_else(|| {
+            Error::new(codes::UNKNOWN_NAME, format!("there is no function {name}"))
+                .suggesting(name, TABLE.0.keys().map(String::as_str))
+        }),
     })
 }
 

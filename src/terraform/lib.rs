@@ -29,6 +29,7 @@ mod error;
 pub mod evaluation;
 mod expression;
 mod functions;
+mod generate;
 mod host;
 mod later;
 mod limits;
@@ -54,6 +55,7 @@ pub use console::data_text;
 pub use dialect::Rules;
 pub use evaluation::Evaluation;
 pub use functions::{pure, signatures};
+pub use generate::ImportTarget;
 pub use host::{
     CallError, FileKind, Host, Installation, RemoteBlock, RemoteModule, RemoteOutput, RemoteState,
     Requirement,

@@ -23,7 +23,7 @@ use constraint::Constraint;
 use names::{Item, Names};
 use provider::{Provider, RequiredProvider};
 use resource::Resource;
-use statement::{Import, Moved, Removed};
+use statement::{Import, Moved, Removed, Segment};
 use std::collections::BTreeMap;
 use variable::Variable;
 
@@ -32,6 +32,8 @@ use variable::Variable;
 pub(crate) struct Module {
     /// The path of the directory, from the root.
     pub(crate) directory: String,
+    /// The paths of its files.
+    pub(crate) files: Vec<String>,
     pub(crate) names: Names,
     pub(crate) variables: Vec<Variable>,
     pub(crate) locals: Vec<Expression>,
@@ -75,6 +77,7 @@ impl Module {
     ) -> Self {
         let mut module = Self {
             directory: directory.to_owned(),
+            files: files.to_vec(),
             ..Self::default()
         };
         for block in files::blocks(host, files, errors) {
@@ -135,6 +138,53 @@ impl Module {
         )?;
         self.resources.push(resource);
         Ok(())
+    }
+
+    /// Returns the imports into this module that have no resource block, each with its target.
+    pub(crate) fn undeclared_imports(
+        &self,
+    ) -> impl Iterator<Item = (&Import, &Segment<Expression>)> {
+        self.imports
+            .iter()
+            .filter_map(|import| match &import.to[..] {
+                [target]
+                    if is_identifier(&target.kind)
+                        && !target.is_module()
+                        && self.names.get(&target.block()).is_none() =>
+                {
+                    Some((import, target))
+                }
+                _ => None,
+            })
+    }
+
+    /// Adds an empty resource block for each import that has none.
+    pub(crate) fn declare_import_targets(&mut self) -> Result<()> {
+        let mut placeholders = Vec::new();
+        for (import, target) in self.undeclared_imports() {
+            if target.key.is_some() || import.for_each.is_some() {
+                let error = import
+                    .span
+                    .invalid("no configuration is generated for count or for_each");
+                return Err(error
+                    .with_help("write the resource block, or import to an address without a key"));
+            }
+
+            let block = Block {
+                name: "resource".to_owned(),
+                labels: vec![target.kind.clone(), target.name.clone()],
+                body: Body::default(),
+                span: import.span.clone(),
+            };
+            placeholders.push(Resource {
+                provider: import.provider_for(target),
+                is_placeholder: true,
+                ..Resource::read(block)?
+            });
+        }
+        placeholders
+            .into_iter()
+            .try_for_each(|it| self.add_resource(it))
     }
 
     fn add_provider(&mut self, provider: Provider) -> Result<()> {

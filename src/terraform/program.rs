@@ -190,7 +190,11 @@ impl Program {
             ignored.extend(ignored_part(&schema.block, path).map_err(wrong)?);
         }
 
-        let content = Content::read_complete(resource.body.clone(), &schema.block);
+        let content = if resource.is_placeholder {
+            Ok(Content::default())
+        } else {
+            Content::read_complete(resource.body.clone(), &schema.block)
+        };
         let content = content
             .map_err(|error| error.about(&resource.to_string()).at(resource.span.clone()))?;
         Ok(Linked {
@@ -243,7 +247,8 @@ impl Program {
             else {
                 return Err(import
                     .span
-                    .invalid("the target of this import is not a declared resource"));
+                    .invalid("the target of this import is not a declared resource")
+.with_help("write its block; in the root module, \"plan -generate-config-out=FILE\" can do that"));
             };
 
             let resource = &self.configuration.text(module).resources[target];

@@ -36,6 +36,7 @@ impl Memory {
             dialect: pravo_model::meta::Dialect::default(),
             assignments: Vec::new(),
             planned_values: None,
+            declares_import_targets: false,
             workspace: "default".to_owned(),
             plan_time: self.now(),
         };

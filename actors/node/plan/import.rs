@@ -88,11 +88,20 @@ pub(super) async fn import(
     };
     record.extras.imported = Some(shown.clone());
     let kept = Arc::new(keep(context, work, record).await?);
-    refreshed.written = if task.write {
-        Some(generate::configuration(&asked, &object).await)
-    } else {
-        None
-    };
+    let generator = context
+        .generator
+        .as_ref()
+        .filter(|it| it.targets.contains(&work.address));
+    if task.write || generator.is_some() {
+        let config = generate::configuration(&asked, &object).await;
+        if let Some(generator) = generator {
+            let schema = Arc::clone(&work.typed.block);
+            let _ = generator
+                .results
+                .send((work.address.clone(), schema, config.clone()));
+        }
+        refreshed.written = Some(config);
+    }
     if let Aim::Declared(task) = &mut work.aim {
         task.causes = vec![Reason::Imported(shown)];
         task.config = refreshed

@@ -1,5 +1,5 @@
-//! Adds the commands of provisioners to a plan, and refuses them unless they are allowed. It also
-//! refuses a plan that would trigger an action.
+//! Adds the commands of provisioners to a plan. Only an apply needs the permission to run them.
+//! A plan that would trigger an action is refused.
 
 use super::Entries;
 use crate::evaluator::EvaluateCommands;
@@ -11,12 +11,14 @@ use pravo_model::{Diagnostic, Spelling};
 use pravo_plan::{Action, Change, Order};
 use std::sync::Arc;
 
-/// Returns a warning that names the objects whose commands are no longer there to run.
+const HOW_TO_ALLOW: &str = "-allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1";
+
+/// Returns warnings about commands that are not allowed, or are no longer there to run.
 pub(super) async fn add(
     context: &RunContext,
     records: &Known,
     entries: &mut Entries,
-) -> Result<Option<String>, RunError> {
+) -> Result<Vec<String>, RunError> {
     let graph = &context.graph;
     let mut without_commands = Vec::new();
     for (change, index) in entries.changes.iter_mut().zip(&entries.indexes) {
@@ -69,14 +71,21 @@ pub(super) async fn add(
         }
     }
 
-    check_allowed(context, &entries.changes)?;
-    Ok((!without_commands.is_empty()).then(|| {
-        format!(
+    let mut warnings = Vec::new();
+    if context.nodes.local_exec.is_none()
+        && !context.nodes.apply_follows
+        && let Some(sentence) = describe_commands(&entries.changes, &graph.spelling)
+    {
+        warnings.push(format!("{sentence}; the apply needs {HOW_TO_ALLOW}"));
+    }
+    if !without_commands.is_empty() {
+        warnings.push(format!(
             "{} had a provisioner with when = destroy, which can't run without its block; to run \
              it, put the block or the module back with no instances",
             graph.list(&without_commands)
-        )
-    }))
+        ));
+    }
+    Ok(warnings)
 }
 
 fn refuse_actions(
@@ -102,19 +111,28 @@ fn refuse_actions(
     Err(RunError::of(ErrorKind::Failed, error))
 }
 
-/// Fails if a change would run a command, and the user has not allowed that.
-pub(in crate::planner) fn check_allowed(
-    context: &RunContext,
-    changes: &[Change],
-) -> Result<(), RunError> {
+/// Checks a plan for an apply that has no permission to run commands.
+///
+/// # Errors
+/// Fails if a change would run one.
+pub fn refuse_commands(changes: &[Change], spelling: &Spelling) -> Result<(), RunError> {
+    match describe_commands(changes, spelling) {
+        Some(sentence) => Err(RunError::failed(sentence).with_advice(&format!(
+            "allow that with {HOW_TO_ALLOW}; a plan shows the commands, and runs none"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// Returns a sentence about the changes that would run a command.
+fn describe_commands(changes: &[Change], spelling: &Spelling) -> Option<String> {
     let with_commands = changes.iter().filter(|it| !it.extras.commands.is_empty());
     let addresses = Vec::from_iter(with_commands.map(|it| &it.address));
-    if addresses.is_empty() || context.nodes.local_exec.is_some() {
-        return Ok(());
+    if addresses.is_empty() {
+        return None;
     }
-    let error = RunError::failed(format!(
+    Some(format!(
         "{} would run a local-exec provisioner on this machine",
-        context.graph.list(addresses)
-    ));
-    Err(error.with_advice("allow that with -allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1; a plan then shows the commands, and runs none"))
+        pravo_plan::some_of(&spelling.all(addresses))
+    ))
 }

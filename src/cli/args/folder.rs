@@ -67,6 +67,27 @@ pub(crate) enum Providers {
     /// Print the schemas of the providers as JSON
     #[command(after_help = "Example:\n  pravo providers schema -json")]
     Schema,
+    /// Add the checksums of other platforms to the lock file
+    #[command(
+        after_help = "Example:\n  pravo providers lock -platform=linux_amd64 -platform=darwin_arm64"
+    )]
+    Lock(ProvidersLock),
+}
+
+/// The arguments of `providers lock`.
+#[derive(Debug, Args)]
+pub(crate) struct ProvidersLock {
+    /// The providers to lock, such as hashicorp/aws [default: all]
+    pub(crate) providers: Vec<String>,
+    /// A platform to lock for; may be repeated [default: this machine's]
+    #[arg(long, value_name = "OS_ARCH")]
+    pub(crate) platform: Vec<String>,
+    /// Take the packages from this directory, and not from their registries
+    #[arg(long, value_name = "DIRECTORY")]
+    pub(crate) fs_mirror: Option<std::path::PathBuf>,
+    /// Take the packages from this network mirror
+    #[arg(long, value_name = "URL", conflicts_with = "fs_mirror")]
+    pub(crate) net_mirror: Option<String>,
 }
 
 /// Commands below `metadata`.

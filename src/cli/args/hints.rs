@@ -98,7 +98,7 @@ const PEER_COMMANDS: [(&str, &str); 11] = [
 ];
 
 /// The commands and flags that need other advice in a Terraform folder.
-const IN_FOLDER: [(&[&str], &str); 7] = [
+const IN_FOLDER: [(&[&str], &str); 6] = [
     (
         &["-auto-approve"],
         "leave it out: only apply, destroy and state rm ask for a confirmation",
@@ -106,10 +106,6 @@ const IN_FOLDER: [(&[&str], &str); 7] = [
     (
         &["modules"],
         "\"pravo init\" installs the modules, and lists them in pravo.modules.lock",
-    ),
-    (
-        &["providers lock"],
-        "\"pravo init\" locks the checksums of all platforms that a registry has signed",
     ),
     (
         &["providers mirror"],

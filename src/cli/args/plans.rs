@@ -149,6 +149,10 @@ pub(crate) struct Plan {
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     #[arg(conflicts_with_all = ["out", "store", "reserve", "all", "format", "policy", "detailed_exitcode"])]
     pub(crate) compare: Option<PathBuf>,
+    /// Write the missing resource blocks of import blocks to this new file
+    #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
+    #[arg(conflicts_with_all = ["all", "compare", "destroy"])]
+    pub(crate) generate_config_out: Option<PathBuf>,
     /// Exit with 2 when there are changes
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) detailed_exitcode: bool,

@@ -76,3 +76,26 @@ fn text(report: &InitReport) -> String {
     });
     out
 }
+
+/// Runs `providers lock`.
+pub(super) fn lock(
+    context: &Context,
+    arguments: crate::args::ProvidersLock,
+) -> Result<Code, Failure> {
+    let mut options = pravo_engine::ProviderLockOptions::default();
+    options.providers = arguments.providers;
+    options.platforms = arguments.platform;
+    options.fs_mirror = arguments.fs_mirror;
+    options.net_mirror = arguments.net_mirror;
+
+    let locked = context.project.lock_providers(&options)?;
+    for (source, version) in &locked {
+        context.ui.say(&format!("Locked {source} {version}\n"));
+    }
+    if locked.is_empty() {
+        context
+            .ui
+            .say("This folder needs no provider that can be locked.\n");
+    }
+    Ok(Code::Done)
+}

@@ -14,6 +14,7 @@ use crate::context::Context;
 use crate::exit::{Code, Failure};
 
 use pravo_engine::{Error, PlanOptions, Purpose, SaveOptions};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// The time from which a plan counts as slow.
@@ -31,6 +32,24 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     let ui = context.ui;
     if let Some(file) = &arguments.out {
         context.project.check_plan_file(file)?;
+    }
+
+    if let Some(file) = &arguments.generate_config_out
+        && context
+            .project
+            .generate_config(file, &plan_options(context, arguments))?
+            > 0
+    {
+        ui.say(&format!(
+            "Wrote {}. Review it before you apply.\n",
+            file.display()
+        ));
+
+        let needs_plan = arguments.out.is_some() || arguments.store || arguments.detailed_exitcode;
+        if !needs_plan && !is_in_configuration(context.project.root(), file) {
+            ui.say("To plan the imports, move its blocks to a .tf file of this folder.\n");
+            return Ok(Code::Done);
+        }
     }
 
     let started = Instant::now();
@@ -76,6 +95,17 @@ pub(super) fn run(context: &Context, arguments: &args::Plan) -> Result<Code, Fai
     };
     context.reporter.plan(&context.project, plan);
     Ok(code)
+}
+
+fn is_in_configuration(root: &Path, file: &Path) -> bool {
+    let directory = root
+        .join(file)
+        .parent()
+        .and_then(|it| it.canonicalize().ok());
+    directory == root.canonicalize().ok()
+        && file
+            .extension()
+            .is_some_and(|it| it == "tf" || it == "tofu")
 }
 
 /// Returns the line that ends a slow plan which has read far more than its changes reach.

@@ -21,9 +21,9 @@ pub(super) struct ModuleBuckets(pub(super) Storage);
 impl Buckets for ModuleBuckets {
     fn read(&self, bucket: &BucketLocation, key: &str) -> Result<Option<Vec<u8>>, InstallError> {
         let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND);
-        let bucket = bucket.map_err(InstallError::failed)?;
+        let bucket = bucket.map_err(InstallError::unavailable)?;
         let found = self.0.wait(bucket.get(key));
-        Ok(found.map_err(InstallError::failed)?.map(|it| it.bytes))
+        Ok(found.map_err(InstallError::unavailable)?.map(|it| it.bytes))
     }
 
     fn read_all(
@@ -32,11 +32,11 @@ impl Buckets for ModuleBuckets {
         receive: &mut Receiver<'_>,
     ) -> Result<(), InstallError> {
         let bucket = self.0.new_bucket_without(bucket, None, OF_BACKEND);
-        let bucket = bucket.map_err(InstallError::failed)?;
+        let bucket = bucket.map_err(InstallError::unavailable)?;
         let keys = self.0.wait(bucket.all_keys());
-        for key in keys.map_err(InstallError::failed)? {
+        for key in keys.map_err(InstallError::unavailable)? {
             let found = self.0.wait(bucket.get(&key));
-            if let Some(object) = found.map_err(InstallError::failed)? {
+            if let Some(object) = found.map_err(InstallError::unavailable)? {
                 receive(&key, &object.bytes)?;
             }
         }

@@ -104,6 +104,7 @@ impl Invocation {
         Inputs {
             assignments: Vec::new(),
             planned_values: None,
+            declares_import_targets: false,
             workspace: "default".to_owned(),
             dialect: Dialect::default(),
             plan_time: self.planned.as_ref().map_or(self.began, |it| it.time),

@@ -11,6 +11,7 @@ mod encryption;
 pub(crate) mod init;
 mod initialised;
 pub(crate) mod installation;
+mod lock;
 mod plugins;
 mod pointer;
 pub(crate) mod recorded;
@@ -25,6 +26,7 @@ pub(crate) mod workspace;
 
 pub use describe::{RequiredProviders, terraform_functions, terraform_value_text};
 pub(crate) use dialect::dialect_for_export;
+pub use lock::ProviderLockOptions;
 
 use super::{RootKind, Variables};
 use crate::backend::hold::Hold;

@@ -26,6 +26,8 @@ pub(crate) struct Whole {
     pub(crate) providers: BTreeSet<String>,
     /// The tool that has written it, once the importer has decided that.
     pub(crate) dialect: Option<Dialect>,
+    /// The release of that tool.
+    pub(crate) release: String,
     /// True if OpenTofu had encrypted it.
     pub(crate) is_encrypted: bool,
     /// True if no file was seen in the backend for which it is imported.
@@ -61,6 +63,11 @@ impl Whole {
         let mut whole = Self {
             stamp,
             outputs: std::mem::take(&mut state.outputs),
+            release: file
+                .terraform_version
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
             ..Self::default()
         };
         let mut records = state.into_records()?;

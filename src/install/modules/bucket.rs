@@ -40,9 +40,9 @@ pub(super) fn read_object(
     cloud: Cloud,
     url: &Url,
 ) -> Result<Vec<u8>, InstallError> {
-    let (bucket, key) = locate(cloud, url)?;
+    let (bucket, key) = locate(cloud, url).map_err(InstallError::Invalid)?;
     let found = buckets.read(&bucket, &key)?;
-    Ok(found.ok_or_else(|| format!("{bucket} has no object {key}"))?)
+    found.ok_or_else(|| InstallError::NotFound(format!("{bucket} has no object {key}")))
 }
 
 /// Copies all objects below a key into a new directory.
@@ -52,7 +52,7 @@ pub(super) fn copy_directory(
     url: &Url,
     directory: &Path,
 ) -> Result<(), InstallError> {
-    let (mut bucket, key) = locate(cloud, url)?;
+    let (mut bucket, key) = locate(cloud, url).map_err(InstallError::Invalid)?;
     bucket.prefix = format!("{}/", key.trim_end_matches('/'));
 
     let mut files = 0;
@@ -60,15 +60,21 @@ pub(super) fn copy_directory(
     buckets.read_all(&bucket, &mut |name, mut bytes| {
         files += 1;
         if files > LIMITS.0 {
-            return Err(format!("it holds more than {} files", LIMITS.0).into());
+            return Err(InstallError::BadPackage(format!(
+                "it holds more than {} files",
+                LIMITS.0
+            )));
         }
         let path = directory.join(plain_name(name)?);
-        store(&mut bytes, &path, 0o644, &mut space).map_err(|error| format!("{name}: {error}"))?;
+        store(&mut bytes, &path, 0o644, &mut space)
+            .map_err(|error| InstallError::io(name, error))?;
         Ok(())
     })?;
 
     if files == 0 {
-        return Err(format!("there is no object below {bucket}").into());
+        return Err(InstallError::NotFound(format!(
+            "there is no object below {bucket}"
+        )));
     }
     Ok(())
 }

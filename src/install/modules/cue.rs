@@ -103,14 +103,16 @@ impl Wanted<'_> {
         }
 
         let directory = self.directory.display();
-        let hash =
-            tree::checked_hash(self.directory).map_err(|error| format!("{directory}: {error}"))?;
+        let hash = tree::checked_hash(self.directory)
+            .map_err(|error| InstallError::io(&directory, error))?;
         if pinned.is_some_and(|it| it != hash) {
             let problem = not_as_locked(
                 &format!("the files in {directory} differ from those"),
                 &installer.options.plugins.commands,
             );
-            return Err(format!("{problem}, and otherwise remove that directory").into());
+            return Err(InstallError::ChecksumMismatch(format!(
+                "{problem}, and otherwise remove that directory"
+            )));
         }
         Ok(hash)
     }
@@ -126,7 +128,11 @@ impl Wanted<'_> {
         if self.path.split('/').all(is_plain) && is_plain(self.version) {
             return Ok(());
         }
-        Err("cue.mod/module.cue has to name it with a path like example.com/lib@v1 and a version like v1.2.0".into())
+        Err(InstallError::Invalid(
+            "cue.mod/module.cue has to name it with a path \
+             like example.com/lib@v1 and a version like v1.2.0"
+                .into(),
+        ))
     }
 
     /// Unpacks the module beside its directory, checks it, and only then moves it there.
@@ -137,39 +143,46 @@ impl Wanted<'_> {
         pinned: Option<&str>,
     ) -> Result<(), InstallError> {
         if installer.options.offline {
-            return Err("it is not in the module cache, and PRAVO_OFFLINE is set".into());
+            return Err(InstallError::unavailable(
+                "it is not in the module cache, and PRAVO_OFFLINE is set",
+            ));
         }
-        let routes =
-            Routes::read(settings).map_err(|problem| format!("CUE_REGISTRY: {problem}"))?;
-        let location = routes.locate(self.path, self.version)?;
+        let routes = Routes::read(settings)
+            .map_err(|problem| InstallError::Invalid(format!("CUE_REGISTRY: {problem}")))?;
+        let location = routes
+            .locate(self.path, self.version)
+            .map_err(InstallError::Invalid)?;
 
         let parent = self.directory.parent().unwrap_or(self.directory);
-        let cannot_write =
-            |error: io::Error| format!("cannot write into {}: {error}", parent.display());
+        let cannot_write = |error: io::Error| {
+            InstallError::io(format!("cannot write into {}", parent.display()), error)
+        };
         fs::create_dir_all(parent).map_err(cannot_write)?;
         let temporary = tempfile::tempdir_in(parent).map_err(cannot_write)?;
         let mut zip = tempfile::tempfile_in(parent).map_err(cannot_write)?;
 
-        let credentials = logins::find(settings, &location.host, installer.listener)?;
+        let credentials = logins::find(settings, &location.host, installer.listener)
+            .map_err(InstallError::Invalid)?;
         oci::pull(installer, self, &location, &credentials, &mut zip)?;
 
         let unpacked = temporary.path().join("module");
         let hash = archive::unzip(&mut zip, &unpacked)?.unpacked;
         if !unpacked.join("cue.mod/module.cue").is_file() {
-            return Err("its archive has no cue.mod/module.cue".into());
+            return Err(InstallError::BadPackage(
+                "its archive has no cue.mod/module.cue".into(),
+            ));
         }
         if pinned.is_some_and(|it| it != hash) {
-            return Err(not_as_locked(
+            return Err(InstallError::ChecksumMismatch(not_as_locked(
                 "the files in the registry differ from those",
                 &installer.options.plugins.commands,
-            )
-            .into());
+            )));
         }
 
         match fs::rename(&unpacked, self.directory) {
             // Another command was quicker. The caller checks its copy.
             Err(_) if self.directory.is_dir() => Ok(()),
-            moved => Ok(moved.map_err(cannot_write)?),
+            moved => moved.map_err(cannot_write),
         }
     }
 }

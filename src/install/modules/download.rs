@@ -62,7 +62,8 @@ pub(super) fn fetch(
             require_network(installer)?;
             progress(0, None);
             let buckets = installer.options.buckets.as_deref();
-            let buckets = buckets.ok_or("no bucket can be read here")?;
+            let buckets =
+                buckets.ok_or_else(|| InstallError::unavailable("no bucket can be read here"))?;
             if is_archive(url) {
                 unpack_archive(url, directory, |url, file| {
                     let bytes = bucket::read_object(buckets, *cloud, url)?;
@@ -73,12 +74,14 @@ pub(super) fn fetch(
             }
         }
         Package::File(url) => {
-            let path = url.to_file_path().map_err(|()| "want file:///PATH")?;
-            let unreadable = |error| format!("cannot read it: {error}");
+            let path = url
+                .to_file_path()
+                .map_err(|()| InstallError::Invalid("want file:///PATH".to_owned()))?;
+            let unreadable = |error| InstallError::io("cannot read it", error);
             if is_archive(url) {
                 unpack_archive(url, directory, |_, file| {
                     let copied = File::open(&path).and_then(|mut it| io::copy(&mut it, file));
-                    Ok(copied.map(drop).map_err(unreadable)?)
+                    copied.map(drop).map_err(unreadable)
                 })?;
             } else {
                 tree::copy(&path, directory).map_err(unreadable)?;
@@ -86,11 +89,10 @@ pub(super) fn fetch(
         }
         Package::Registry { .. } => unreachable!("a registry has named another source"),
         Package::Other(kind, _) => {
-            return Err(format!(
+            return Err(InstallError::Unavailable(format!(
                 "pravo can't download from {kind} yet; it uses a copy that \"tofu get\" \
                  has installed"
-            )
-            .into());
+            )));
         }
     }
 
@@ -119,11 +121,11 @@ fn unpack_archive(
         checksum::verify(&mut file, &wanted)?;
     }
     file.rewind().map_err(cannot_store)?;
-    Ok(unpack(file, &format, directory)?)
+    unpack(file, &format, directory).map_err(InstallError::BadPackage)
 }
 
 fn cannot_store(error: io::Error) -> InstallError {
-    format!("cannot store the archive: {error}").into()
+    InstallError::io("cannot store the archive", error)
 }
 
 fn is_archive(url: &Url) -> bool {
@@ -158,5 +160,5 @@ fn require_network(installer: &Installer<'_>) -> Result<(), InstallError> {
 }
 
 pub(super) fn web<'a, 'b>(installer: &'a Installer<'b>) -> Result<&'a Web<'b>, InstallError> {
-    installer.web().map_err(InstallError::failed)
+    installer.web().map_err(InstallError::unavailable)
 }

@@ -63,20 +63,22 @@ pub(super) fn check_out(
     let name = written.unwrap_or_else(|| "HEAD".to_owned());
     let commit = match (git.commit_of(&format!("refs/tags/{name}")), locked) {
         (Some(tagged), Some(locked)) if tagged != locked => {
-            return Err(not_as_locked(
+            return Err(InstallError::ChecksumMismatch(not_as_locked(
                 &format!("the tag {name} has moved away from the commit"),
                 commands,
-            )
-            .into());
+            )));
         }
         (Some(tagged), _) => tagged,
-        (None, Some(locked)) => git
-            .commit_of(locked)
-            .ok_or_else(|| not_as_locked("the repository no longer has the commit", commands))?,
+        (None, Some(locked)) => git.commit_of(locked).ok_or_else(|| {
+            InstallError::NotFound(not_as_locked(
+                "the repository no longer has the commit",
+                commands,
+            ))
+        })?,
         (None, None) => git
             .commit_of(&format!("refs/remotes/origin/{name}"))
             .or_else(|| git.commit_of(&name))
-            .ok_or_else(|| format!("the repository has no ref {name:?}"))?,
+            .ok_or_else(|| InstallError::NotFound(format!("the repository has no ref {name:?}")))?,
     };
 
     git.run(&["checkout", "--quiet", "--detach", &commit])?;
@@ -91,10 +93,11 @@ pub(super) fn check_out(
 fn key_file(encoded: &str) -> Result<NamedTempFile, InstallError> {
     // A plus sign that was not escaped in the URL has become a space.
     let key = STANDARD.decode(encoded.replace(' ', "+"));
-    let key = key.map_err(|_| "sshkey: want a private key in Base64")?;
+    let key =
+        key.map_err(|_| InstallError::Invalid("sshkey: want a private key in Base64".to_owned()))?;
 
     let written = NamedTempFile::new().and_then(|mut file| file.write_all(&key).map(|()| file));
-    Ok(written.map_err(|error| format!("cannot store the sshkey: {error}"))?)
+    written.map_err(|error| InstallError::io("cannot store the sshkey", error))
 }
 
 impl Git<'_> {
@@ -150,7 +153,7 @@ impl Git<'_> {
             .envs(self.ssh_command())
             .stdin(Stdio::null())
             .output()
-            .map_err(|error| format!("cannot run git: {error}"))?;
+            .map_err(|error| InstallError::io("cannot run git", error))?;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned());
         }
@@ -167,6 +170,9 @@ impl Git<'_> {
         if let Some(query) = self.url.query().filter(|it| !it.is_empty()) {
             said = said.replace(query, "(sensitive)");
         }
-        Err(format!("git {} failed: {said}", arguments[0]).into())
+        Err(InstallError::Git {
+            command: arguments[0].to_owned(),
+            output: said,
+        })
     }
 }

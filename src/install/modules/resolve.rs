@@ -105,7 +105,9 @@ pub(super) fn resolve(
             web.with_either_login(&page, resolved.token(), |it| named_by(web, &page, it))?;
         resolved.follow(named_source(&page, named)?);
     }
-    Err(format!("its address leads through more than {MAX_PAGES} pages").into())
+    Err(InstallError::NotFound(format!(
+        "its address leads through more than {MAX_PAGES} pages"
+    )))
 }
 
 fn newest(
@@ -127,11 +129,10 @@ fn newest(
         .max_by(|(one, _), (other, _)| one.compare(other))
     {
         Some((_, text)) => Ok(text),
-        None => Err(format!(
+        None => Err(InstallError::NotFound(format!(
             "the registry has no version that meets \"{}\"",
             request.constraint
-        )
-        .into()),
+        ))),
     }
 }
 
@@ -153,7 +154,7 @@ fn named_by(web: &Web<'_>, page: &Url, login: Login<'_>) -> Result<String, Fault
 }
 
 fn named_source(page: &Url, text: String) -> Result<Source, InstallError> {
-    let source = Source::parse(&text)?;
+    let source = Source::parse(&text).map_err(InstallError::Invalid)?;
     match &source.package {
         Package::Registry { .. } => {
             Err(Fault::new(page, "names another module of a registry").into())

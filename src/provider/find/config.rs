@@ -160,7 +160,7 @@ impl fmt::Display for PluginSource {
 
 impl Method {
     /// Creates a method that is used for every provider.
-    fn everything(location: PluginSource) -> Self {
+    pub fn everything(location: PluginSource) -> Self {
         Self {
             location,
             include: Vec::new(),

@@ -56,6 +56,15 @@ impl<'a> Evaluator<'a> {
                 .and_then(|it| it.rsplit_once("::"))
             {
                 Some((provider, function)) => Callee::OfProvider(provider, function),
+                // A module may ask with `try` whether its tool has such a function.
+                None if self.site.is_tried
+                    && !scope.rules().needs_later_release
+                    && crate::later::function(name).is_some() =>
+                {
+                    return Err(Error::invalid(format!(
+                        "only OpenTofu 1.13 has the function {name}"
+                    )));
+                }
                 None => Callee::BuiltIn(functions::find(name)?),
             },
         };

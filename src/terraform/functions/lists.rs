@@ -48,9 +48,12 @@ pub(super) fn define(table: &mut Table) {
         .inferred(common_list_type);
     table.add(
         "contains",
-        &[PARTLY_KNOWN, PARTLY_KNOWN],
+        &[
+            PARTLY_KNOWN.unknowns(Unknowns::Any),
+            PARTLY_KNOWN.nullable(),
+        ],
         Type::Bool,
-        |call| Ok(has(call.items(0)?, &call[1])),
+        contains,
     );
     table
         .add("distinct", &[any_list()], Dynamic, distinct)
@@ -121,6 +124,22 @@ fn has(items: &[Value], wanted: &Value) -> Value {
         }
     }
     Value::maybe(answer)
+}
+
+fn contains(call: &Call<'_>) -> Result<Value> {
+    if call[1].is_null() {
+        let releases = "OpenTofu 1.13 and Terraform 1.16";
+        return Err(crate::later::argument(
+            call.scope.rules(),
+            1,
+            "a search for null",
+            releases,
+        ));
+    }
+    if call[0].has_unknown_shape() {
+        return Ok(Value::maybe(None).not_null());
+    }
+    Ok(has(call.items(0)?, &call[1]))
 }
 
 fn chunks(call: &Call<'_>) -> Result<Value> {

@@ -178,6 +178,15 @@ fn subnets(call: &Call<'_>) -> Result<Value> {
     let mut made: Vec<Network> = Vec::new();
     for at in 1..call.arguments.len() {
         let new_bits = call.count(at)?;
+        if (MAX_NEW_BITS + 1..=network.host_bits).contains(&new_bits) {
+            let what = format!("adding more than {MAX_NEW_BITS} bits");
+            return Err(crate::later::argument(
+                call.scope.rules(),
+                at,
+                &what,
+                "OpenTofu 1.13",
+            ));
+        }
         let most = MAX_NEW_BITS.min(network.host_bits);
         if !(1..=most).contains(&new_bits) {
             return Err(Error::argument(

@@ -123,7 +123,7 @@ impl ProviderRef {
     }
 
     /// Returns the default configuration of the provider that the first word of a type names.
-    pub(super) fn implied_by(kind: &str, span: &Span) -> Self {
+    pub(crate) fn implied_by(kind: &str, span: &Span) -> Self {
         let provider = kind.split('_').next().unwrap_or(kind).to_owned();
         Self {
             name: LocalName {

@@ -46,6 +46,8 @@ pub(crate) struct Resource {
     pub(crate) provisioners: Vec<Provisioner>,
     /// The index of the `check` block that it is in.
     pub(crate) check: Option<usize>,
+    /// True if it stands in for a block that is yet to be generated. It then needs no arguments.
+    pub(crate) is_placeholder: bool,
     /// The part that belongs to the provider.
     pub(crate) body: Body,
 }
@@ -123,6 +125,7 @@ impl Resource {
             preconditions: Condition::take(&mut lifecycle, "precondition")?,
             postconditions: Condition::take(&mut lifecycle, "postcondition")?,
             provisioners: Vec::new(),
+            is_placeholder: false,
             check: None,
             body,
         };

@@ -122,6 +122,11 @@ impl Removed {
 }
 
 impl Import {
+    /// Returns the provider that a resource gets from this import, if it has no block.
+    pub(crate) fn provider_for(&self, target: &Segment<Expression>) -> ProviderRef {
+        let implied = || ProviderRef::implied_by(&target.kind, &self.span);
+        self.provider.clone().unwrap_or_else(implied)
+    }
     pub(super) fn read(mut block: Block) -> Result<Self> {
         let (id, is_by_identity) = match (block.body.take("id"), block.body.take("identity")) {
             (Some(id), None) => (id, false),

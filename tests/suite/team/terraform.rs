@@ -85,6 +85,64 @@ fn a_state_that_is_sealed_first_takes_over_the_file() {
 }
 
 #[test]
+fn a_removed_record_is_restored_in_a_bucket_and_its_backup_is_sealed_like_the_state() {
+    for is_sealed in [false, true] {
+        let server = Server::start(&[]);
+        let (estate, _) = with_tfstate_in(&server);
+        let estate = if is_sealed { seal(estate) } else { estate };
+        estate.apply();
+
+        let printed = estate.ends(0, "state rm test_thing.base");
+        let in_the_clear = estate.world.holding(".pravo/backups", "hush-7731");
+        assert_eq!(in_the_clear.is_empty(), is_sealed);
+        estate.ends(2, "plan -detailed-exitcode");
+
+        let (_, command) = printed.split_once("undo this edit, run \"pravo ").unwrap();
+        estate.ends(0, command.split_once('"').unwrap().0);
+        estate.ends(0, "plan -detailed-exitcode");
+    }
+}
+
+#[test]
+fn a_comparison_only_reads_the_bucket() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    let plan = estate.ok(&["plan", "-var=size=3", "-format=terraform-json"]);
+    estate.world.write("theirs.json", plan);
+
+    // The second round has a state of pravo's own.
+    for _ in 0..2 {
+        let sent = super::requests(&estate, &server, "plan -var size=3 -compare theirs.json");
+        let is_read = |request: &String| {
+            ["GET", "HEAD", "LIST"]
+                .iter()
+                .any(|it| request.starts_with(it))
+        };
+        assert!(!sent.is_empty() && sent.iter().all(is_read), "{sent:?}");
+        estate.apply();
+    }
+}
+
+#[test]
+fn no_log_level_shows_a_secret_of_a_folder() {
+    let server = Server::start(&[]);
+    let (estate, _) = with_tfstate_in(&server);
+    estate.world.write("pravo.hcl", "publish_tfstate = true");
+
+    for line in [
+        "plan",
+        "apply -auto-approve -var token=hush-2",
+        "state rm test_thing.base",
+    ] {
+        let mut command = estate.command(&Vec::from_iter(line.split(' ')));
+        let logged = command.env("TF_LOG", "TRACE").output().unwrap().stderr;
+        let logged = crate::world::text(&logged);
+        has(&logged, "DEBUG");
+        assert!(!logged.contains("hush-"), "{logged}");
+    }
+}
+
+#[test]
 fn sixteen_applies_at_once_take_over_one_state_file() {
     let server = Server::start(&[]);
     let (estate, tfstate) = with_tfstate_in(&server);

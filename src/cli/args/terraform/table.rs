@@ -49,7 +49,7 @@ const EDITS: &[&str] = &[
 ];
 
 /// The commands that take no lock in pravo.
-const WITHOUT_LOCKS: &[&str] = &["init", "workspace new", "workspace delete"];
+const WITHOUT_LOCKS: &[&str] = &["console", "init", "workspace new", "workspace delete"];
 
 const READS: &[&str] = &["console", "output", "state list", "state show"];
 
@@ -101,17 +101,19 @@ const FLAGS: &[Flag] = &[
         Refused("copy the module yourself"),
         &["init"],
     ),
-    flag(
-        "generate-config-out",
-        Value,
-        Refused("write the resource block; \"pravo schema TYPE\" lists its arguments"),
-        &["plan"],
-    ),
+    flag("generate-config-out", Value, Kept, &["plan"]),
+    flag("fs-mirror", Value, Kept, &["providers lock"]),
     flag("get", Switch, Folder, &["init"]),
     flag("id", Value, Folder, &["state list"]),
     flag("ignore-remote-version", Switch, Ignored, ALL),
     flag("input", Switch, Ignored, ALL),
     flag("json", Switch, Kept, ALL),
+    flag(
+        "json-into",
+        Value,
+        Refused("it came with OpenTofu 1.12; use -json"),
+        ALL,
+    ),
     flag("list", Switch, Kept, &["fmt"]),
     flag("lock", Switch, Folder, &["plan"]),
     flag("lock", Switch, Ignored, ALL),
@@ -124,8 +126,15 @@ const FLAGS: &[Flag] = &[
     flag("minimal-refresh", Switch, Kept, PLANS),
     flag("module", Value, Refused(ONLY_PLANS_AND_STATES), &["show"]),
     flag("module-depth", Value, Ignored, &["graph"]),
+    flag("net-mirror", Value, Kept, &["providers lock"]),
     flag("no-color", Switch, Kept, ALL),
     flag("no-tests", Switch, Ignored, &["validate"]),
+    flag(
+        "oci-mirror",
+        Value,
+        Refused("it came with OpenTofu 1.13; use -net-mirror"),
+        &["providers lock"],
+    ),
     flag("or-create", Switch, Kept, &["workspace select"]),
     flag("out", Value, Kept, &["plan"]),
     flag("parallelism", Value, Kept, ALL),
@@ -136,6 +145,7 @@ const FLAGS: &[Flag] = &[
         Refused("\"pravo view FILE\" draws a plan"),
         &["graph"],
     ),
+    flag("platform", Value, Kept, &["providers lock"]),
     flag("plugin-dir", Value, Folder, &["init"]),
     flag("raw", Switch, Kept, &["output"]),
     flag("reconfigure", Switch, Folder, &["init"]),

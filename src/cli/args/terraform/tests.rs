@@ -7,7 +7,7 @@ use pravo_engine::Assignment;
 use std::process::Command;
 
 /// OpenTofu's commands that pravo has, each with the arguments that it needs.
-const COMMANDS: [(&str, &str); 32] = [
+const COMMANDS: [(&str, &str); 33] = [
     ("apply", ""),
     ("console", ""),
     ("destroy", ""),
@@ -21,6 +21,7 @@ const COMMANDS: [(&str, &str); 32] = [
     ("output", "a"),
     ("plan", ""),
     ("providers", ""),
+    ("providers lock", ""),
     ("providers schema", ""),
     ("refresh", ""),
     ("show", ""),

@@ -32,7 +32,7 @@ impl Folder<'_> {
     ///
     /// # Errors
     /// Fails if the state can't be read.
-    pub(super) fn find_dialect(&self) -> Result<(), Error> {
+    pub(crate) fn find_dialect(&self) -> Result<(), Error> {
         let known = &self.folder_facts.dialect;
         if known.get().is_none() && self.given_dialect().is_none() {
             let found = self.dialect_of_state(&self.settings()?)?;
@@ -195,5 +195,22 @@ impl Locked {
             return Some(Dialect::OpenTofu);
         }
         Dialect::of_sources(sources.map(String::as_str))
+    }
+}
+
+impl Folder<'_> {
+    /// Warns if the release that wrote a state file gets other bytes from `base64gzip`.
+    pub(super) fn warn_of_later_gzip(&self, file: &Whole) {
+        let parse = pravo_actors::plugins::Version::parse;
+        if file.dialect != Some(Dialect::Terraform)
+            && parse(&file.release) >= parse("1.13.0-alpha1")
+            && super::init::with_installed_modules(self).is_ok_and(|it| it.may_call("base64gzip"))
+        {
+            self.warn_once(format!(
+                "OpenTofu {} has written this state, and pravo's base64gzip gives the bytes of \
+                 releases before 1.13; resources that use it may be updated or replaced",
+                file.release
+            ));
+        }
     }
 }

@@ -56,7 +56,9 @@ impl Installed {
         snapshot
             .unshare(&data)
             .and_then(|()| snapshot.unshare(&data.join("modules")))
-            .map_err(|error| format!("cannot install it for {}: {error}", data.display()))?;
+            .map_err(|error| {
+                InstallError::io(format!("cannot install it for {}", data.display()), error)
+            })?;
 
         let options = crate::init::options(&context.storage, &InitOptions::default());
         let listener = |event: pravo_install::Event<'_>| crate::init::emit(&context.storage, event);

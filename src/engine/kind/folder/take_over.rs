@@ -81,6 +81,9 @@ impl Folder<'_> {
         }
         if let Some(file) = &mut file {
             tracing::debug!(file = %name_of(backend), serial = file.stamp.serial, "importing Terraform's state");
+            if declared.is_some() {
+                self.warn_of_later_gzip(file);
+            }
             let edges = edges(declared);
             file.link(&edges);
             if link(&stored.state).is_some() {

@@ -42,7 +42,7 @@ pub(super) fn pull(
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| format!("could not connect: {error}"))?;
+        .map_err(|error| InstallError::io("could not connect", error))?;
     let progress = |done, total| {
         (installer.listener)(Event::Module {
             source: module.path,
@@ -74,7 +74,7 @@ pub(super) fn pull(
                 retries += 1;
             }
             Err(Failure::Passing(problem) | Failure::Lasting(problem)) => {
-                return Err(format!("{location}: {problem}").into());
+                return Err(InstallError::Unavailable(format!("{location}: {problem}")));
             }
             Err(Failure::Unauthorized) => {
                 let host = &location.host;
@@ -82,10 +82,9 @@ pub(super) fn pull(
                     RegistryAuth::Anonymous => "the registry wants a login",
                     _ => "the registry refused your login, which may have expired",
                 };
-                return Err(format!(
+                return Err(InstallError::Unavailable(format!(
                     "{location}: {problem}; run \"cue login {host}\" or \"docker login {host}\""
-                )
-                .into());
+                )));
             }
         }
     }
