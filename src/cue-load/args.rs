@@ -73,12 +73,12 @@ pub(crate) fn classify(args: &[String], stdin: Encoding) -> Result<Vec<Argument>
             continue;
         }
         match arg.split_once(':') {
-            None if arg.is_empty() => return fail("empty file name"),
+            None if arg.is_empty() => return fail("an argument is empty"),
             None => {
                 pending = None;
                 files.push(file(arg, scope.unwrap_or_default(), stdin)?);
             }
-            Some(("", _)) => return fail(format!("empty filetype prefix in \"{arg}\"")),
+            Some(("", _)) => return fail(format!("\"{arg}\" has no file type before its colon")),
             Some((prefix, "")) => {
                 without_file(pending)?;
                 pending = Some(arg);
@@ -89,7 +89,7 @@ pub(crate) fn classify(args: &[String], stdin: Encoding) -> Result<Vec<Argument>
             }
             Some((prefix, name)) => {
                 return fail(format!(
-                    "cannot combine file type and file name; did you mean \"{prefix}: {name}\"?"
+                    "a file type needs a space behind it, as in \"{prefix}: {name}\""
                 ));
             }
         }
@@ -146,7 +146,7 @@ fn scope_of(text: &str) -> Result<Scope, Problems> {
             },
         };
         if !fits {
-            return fail("invalid tag combination");
+            return fail("these file types do not go together");
         }
     }
     Ok(scope)

@@ -152,7 +152,7 @@ impl Set {
                 {
                     let text = if path.contains('.') {
                         let importer = &instance.import_path;
-                        format!("package \"{path}\" imported but not defined in {importer}")
+                        format!("{importer} imports \"{path}\", which was not loaded")
                     } else {
                         format!("builtin package \"{path}\" undefined")
                     };
@@ -170,10 +170,7 @@ impl Set {
                             group: None,
                         },
                     );
-                    let text = format!(
-                        "{name} redeclared as imported package name\n\tprevious declaration at \
-                         {place}"
-                    );
+                    let text = format!("{name} names an import, and something else\n\tat {place}");
                     problems.push(Problem::at(pos, text));
                     continue;
                 }

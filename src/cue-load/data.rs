@@ -60,9 +60,11 @@ impl Encoding {
     pub fn of_name(name: &str) -> Result<Encoding, String> {
         let last = crate::path::base(name);
         match last.rfind('.').filter(|at| *at > 0) {
-            None => Err(format!("no encoding specified for file \"{name}\"")),
+            None => Err(format!(
+                "\"{name}\" has no extension; put its type before it, such as json:"
+            )),
             Some(at) => Encoding::of_extension(&last[at..])
-                .ok_or_else(|| format!("unknown file extension {}", &last[at..])),
+                .ok_or_else(|| format!("no file type has the extension {}", &last[at..])),
         }
     }
 
@@ -214,12 +216,12 @@ fn json(ev: &mut Evaluator, path: &str, text: String) -> Result<Arc<Tree>, Vec<P
     }) = checked
     {
         let pos = Pos::new(tree.0.base + offset.min(last) as u32, Rel::NoSpace);
-        let text = format!("invalid JSON for file \"{path}\": {cause}");
+        let text = format!("\"{path}\" is not valid JSON: {cause}");
         return Err(vec![Problem::at(pos, text)]);
     }
     match tree.1.first() {
         Some(e) => {
-            let text = format!("invalid JSON for file \"{path}\": {}", e.text);
+            let text = format!("\"{path}\" is not valid JSON: {}", e.text);
             Err(vec![Problem::at(e.pos, text)])
         }
         None => Ok(tree.0),
@@ -235,7 +237,7 @@ fn json_stream(
     let file = source(ev, path, text.clone())?;
     match pravo_cue::builtin::read_json_stream(text.as_bytes()) {
         Err(e) => {
-            let text = format!("invalid JSON for file \"{path}\": {}", e.text);
+            let text = format!("\"{path}\" is not valid JSON: {}", e.text);
             Err(vec![Problem::new(text)])
         }
         Ok(_) => {

@@ -187,18 +187,18 @@ impl Set {
         own: bool,
     ) -> Result<Option<String>, Problems> {
         if source.ignored {
-            return Ok(Some("@ignore() attribute found".to_owned()));
+            return Ok(Some("it has @ignore()".to_owned()));
         }
         if let [(first, _), (second, _), ..] = source.conditions.as_slice() {
             return Err(vec![
-                Problem::at(*first, "previous declaration here"),
-                Problem::at(*second, "multiple @if attributes"),
+                Problem::at(*first, "the first one is here"),
+                Problem::at(*second, "a file may have only one @if"),
             ]);
         }
         if let Some((pos, body)) = source.conditions.first()
             && !self.tags.holds(ev, *pos, body, own)?
         {
-            return Ok(Some(format!("@if({body}) did not match")));
+            return Ok(Some(format!("@if({body}) is false")));
         }
         Ok(None)
     }
@@ -244,9 +244,9 @@ impl Set {
 /// Returns the reason why a file's name excludes it from every package.
 pub(crate) fn excluded_by_name(name: &str) -> Option<&'static str> {
     if name.ends_with("_test.cue") {
-        Some("_test.cue files excluded in non-test mode")
+        Some("only tests read _test.cue files")
     } else if name.ends_with("_tool.cue") {
-        Some("_tool.cue files excluded in non-cmd mode")
+        Some("only commands read _tool.cue files")
     } else {
         None
     }

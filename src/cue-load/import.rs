@@ -1,6 +1,4 @@
 //! Resolves import paths to packages.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 pub(crate) mod members;
 mod places;
@@ -137,7 +135,7 @@ impl Set {
     pub(crate) fn import(&mut self, ev: &mut Evaluator, text: &str) -> Result<usize, Problems> {
         match self.known.get(text) {
             Some(State::Done(package)) => return Ok(*package),
-            Some(State::Open) => return fail("package import cycle not allowed"),
+            Some(State::Open) => return fail("these packages import each other"),
             None => {}
         }
         self.known.insert(text.to_owned(), State::Open);
@@ -151,25 +149,23 @@ impl Set {
 
     fn import_new(&mut self, ev: &mut Evaluator, text: &str) -> Result<usize, Problems> {
         if text.starts_with("./") || text.starts_with("../") {
-            return fail(format!("relative import paths not allowed (\"{text}\")"));
+            return fail(format!(
+                "\"{text}\" is relative; begin an import with the path of its module"
+            ));
         }
         if text.starts_with('/') {
-            return fail(format!("no location found for package \"{text}\""));
+            return fail(format!("no directory holds the package \"{text}\""));
         }
         let parts = Parts::of(text);
         let package = parts.name().filter(|n| n != "_");
         let Some(name) = package else {
             let mut problems = vec![Problem::new(match parts.name() {
-                None => format!(
-                    "cannot determine package name for \"{text}\"; set it explicitly with ':'"
-                ),
-                Some(_) => format!("_ is not a valid import path qualifier in \"{text}\""),
+                None => format!("\"{text}\" does not end in a package name; add one as :name"),
+                Some(_) => format!("\"{text}\" names the package _, which can't be imported"),
             })];
             // A directory is enough here, whatever its packages are called.
             if let Err(more) = self.find_package(ev, &parts, "_")
-                && !more
-                    .iter()
-                    .any(|p| p.text.contains("no files in package directory"))
+                && !more.iter().any(|p| p.text.contains("no file there says"))
             {
                 problems.extend(more);
             }
@@ -228,8 +224,8 @@ impl Set {
         let shown = parts.unqualified();
         let canonical = parts.canonical();
         let module = self.module.clone().filter(|m| m.described);
-        let wrong = malformed(parts)
-            .map(|reason| format!("malformed import path \"{canonical}\": {reason}"));
+        let wrong = crate::path_rules::import_problem(&parts.path, parts.version.as_deref())
+            .map(|reason| format!("\"{canonical}\" is no import path: {reason}"));
         let Some(module) = module else {
             return fail(wrong.unwrap_or_else(|| NO_MODULE.to_owned()));
         };
@@ -237,7 +233,7 @@ impl Set {
             return fail(format!("cannot find package \"{shown}\": {wrong}"));
         }
         if self.lies_in_missing(&module) {
-            return fail(format!("no dependency found for package \"{shown}\""));
+            return fail(format!("no dependency has the package \"{shown}\""));
         }
         let found = self.find_files(ev, &module, parts, name)?;
         if !found.files.is_empty() {
@@ -247,7 +243,7 @@ impl Set {
             return fail(no_files(&shown, name, found.excluded));
         }
         fail(format!(
-            "cannot find package \"{shown}\": cannot find module providing package {canonical}"
+            "cannot find package \"{shown}\": no module in cue.mod/module.cue has {canonical}"
         ))
     }
 
@@ -399,71 +395,11 @@ impl Set {
 
 pub(crate) fn no_files(path: &str, name: &str, excluded: usize) -> String {
     let more = if excluded > 0 {
-        format!(" ({excluded} files were excluded)")
+        format!(" ({excluded} skipped)")
     } else {
         String::new()
     };
-    format!(
-        "cannot find package \"{path}\": no files in package directory with package name \
-         \"{name}\"{more}"
-    )
-}
-
-/// Names that stand for devices somewhere, and so for no directory.
-const DEVICES: &[&str] = &[
-    "CON", "PRN", "AUX", "NUL", "COM1", "COM2", "COM3", "COM4", "COM5", "COM6", "COM7", "COM8",
-    "COM9", "LPT1", "LPT2", "LPT3", "LPT4", "LPT5", "LPT6", "LPT7", "LPT8", "LPT9",
-];
-
-/// Returns the reason why an import path is invalid, if it is.
-fn malformed(parts: &Parts) -> Option<String> {
-    let path = &parts.path;
-    let known = |why: &str| Some(why.to_owned());
-    if parts.qualifier.as_ref().is_some_and(|q| q.contains('@')) {
-        return known(
-            "package qualifier must not contain a version; use path@version:qualifier syntax",
-        );
-    }
-    if parts.version.as_ref().is_some_and(|v| v.contains('.')) {
-        return known("import paths can only contain a major version specifier");
-    }
-    if path.is_empty() {
-        return known("empty string");
-    }
-    if path.starts_with('-') {
-        return known("leading dash");
-    }
-    if path.contains("//") {
-        return known("double slash");
-    }
-    if path.ends_with('/') {
-        return known("trailing slash");
-    }
-    path.split('/').find_map(malformed_element)
-}
-
-fn malformed_element(element: &str) -> Option<String> {
-    if element.chars().all(|c| c == '.') {
-        return Some(format!("invalid path element \"{element}\""));
-    }
-    if element.ends_with('.') {
-        return Some("trailing dot in path element".to_owned());
-    }
-    let fits = |c: &char| c.is_ascii_alphanumeric() || "-._~+".contains(*c);
-    if let Some(bad) = element.chars().find(|c| !fits(c)) {
-        return Some(format!("invalid char '{bad}'"));
-    }
-    let short = element.split('.').next().unwrap_or("");
-    if DEVICES.iter().any(|d| d.eq_ignore_ascii_case(short)) {
-        return Some(format!(
-            "\"{short}\" disallowed as path element component on Windows"
-        ));
-    }
-    let digits = short.rsplit_once('~').map(|(_, digits)| digits);
-    let abbreviated = |d: &str| !d.is_empty() && d.bytes().all(|b| b.is_ascii_digit());
-    digits
-        .is_some_and(abbreviated)
-        .then(|| "trailing tilde and digits in path element".to_owned())
+    format!("cannot find package \"{path}\": no file there says \"package {name}\"{more}")
 }
 
 /// Returns true if an import is of a standard package that exists.

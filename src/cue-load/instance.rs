@@ -197,7 +197,7 @@ impl Set {
                 let experiments = e.text.starts_with("parsing experiments");
                 let named = self.named.iter().any(|n| n == name);
                 if named && (experiments || e.text.starts_with("invalid import")) {
-                    e.text = format!("cannot get syntax for \"{name}\": {}", e.text);
+                    e.text = format!("\"{name}\" can't be parsed: {}", e.text);
                 }
             }
         }
@@ -231,7 +231,7 @@ impl Set {
         if self.instances.len() > 1 {
             let n = self.instances.len();
             return fail(format!(
-                "too many packages defined ({n}) in combination with files"
+                "files can be combined with one package, and not with {n}"
             ));
         }
         let (mut sources, mut excluded) = (Vec::new(), Vec::new());
@@ -430,7 +430,7 @@ impl Set {
 }
 
 /// Data alone cannot be checked.
-const NO_SCHEMA: &str = "data files specified without a schema";
+const NO_SCHEMA: &str = "there is no CUE file or package to check the data against";
 
 /// Formats an I/O error as Go does.
 pub(crate) fn system_text(e: &std::io::Error) -> String {

@@ -18,6 +18,7 @@ mod heads;
 mod import;
 mod instance;
 mod module;
+mod path_rules;
 mod pattern;
 mod problem;
 mod rewrite;

@@ -1,6 +1,4 @@
 //! The module of a directory: `cue.mod/module.cue`.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod contradiction;
 
@@ -110,7 +108,7 @@ pub(crate) fn find(
 fn read(ev: &mut Evaluator, disk: &Disk, root: &str, strict: bool) -> Result<Module, Problems> {
     let marker = path::join(root, "cue.mod");
     if disk.kind(&marker) == Some(Kind::File) {
-        return fail("cue.mod files are no longer supported; use cue.mod/module.cue");
+        return fail("cue.mod must be a directory that holds module.cue");
     }
     let name = path::join(&marker, "module.cue");
     let mut module = Module {
@@ -162,8 +160,7 @@ fn read(ev: &mut Evaluator, disk: &Disk, root: &str, strict: bool) -> Result<Mod
     if let Some(dep) = module.deps.iter().find(|d| d.replaced.is_some()) {
         may_replace(&module)?;
         return fail(format!(
-            "module replace for \"{}\" is not allowed in module.cue; move it to \
-             cue.mod/local-module.cue",
+            "the replacement of \"{}\" belongs in cue.mod/local-module.cue",
             dep.path
         ));
     }
@@ -270,32 +267,30 @@ fn check_language(name: &str, version: &str) -> Result<(), Problems> {
     let digits = |t: &str| !t.is_empty() && t.bytes().all(|b| b.is_ascii_digit());
     let Some(numbers) = version.strip_prefix('v') else {
         return fail(format!(
-            "language version \"{version}\" in module.cue is not valid semantic version"
+            "module.cue: want a language version such as v0.15.0, found \"{version}\""
         ));
     };
     let main = numbers.split(['-', '+']).next().unwrap_or("");
     let parts: Vec<&str> = main.split('.').collect();
     if !parts.iter().all(|p| digits(p)) || parts.len() > 3 {
         return fail(format!(
-            "language version \"{version}\" in module.cue is not valid semantic version"
+            "module.cue: want a language version such as v0.15.0, found \"{version}\""
         ));
     }
     if parts.len() < 3 {
         return fail(format!(
-            "invalid module file {name}: language version {version} is not canonical"
+            "{name}: the language version {version} needs three numbers"
         ));
     }
     let number = |i: usize| parts[i].parse::<u64>().unwrap_or(u64::MAX);
     if (number(0), number(1)) < (0, 8) {
         return fail(format!(
-            "cannot find schema suitable for reading module file with language version \
-             \"{version}\""
+            "module.cue: want the language version v0.8.0 or later, found \"{version}\""
         ));
     }
     if (number(0), number(1), number(2)) > (0, 17, 1) {
         return fail(format!(
-            "language version \"{version}\" declared in module.cue is too new for current language \
-             version \"{NEWEST}\""
+            "module.cue asks for the language \"{version}\", and the newest that pravo has is \"{NEWEST}\""
         ));
     }
     Ok(())
@@ -303,26 +298,19 @@ fn check_language(name: &str, version: &str) -> Result<(), Problems> {
 
 fn check_path(name: &str, module: &mut Module) -> Result<(), Problems> {
     if module.path.is_empty() {
-        return fail(format!("invalid module file {name}: empty module path"));
+        return fail(format!("{name}: the field module is empty"));
     }
     let (base, version) = match module.path.split_once('@') {
         Some((base, version)) => (base.to_owned(), version.to_owned()),
         None => (module.path.clone(), "v0".to_owned()),
     };
-    if let Some(fault) = path_fault(&base) {
+    if let Some(fault) = crate::path_rules::module_problem(&base) {
         let path = &module.path;
-        return fail(if path.contains('@') {
-            format!("invalid module file {name}: malformed module path {path:?}: {fault}")
-        } else {
-            format!("invalid module file {name}: module path {path:?} is not valid: {fault}")
-        });
+        return fail(format!("{name}: {path:?} is no module path: {fault}"));
     }
-    let major = version.strip_prefix('v').is_some_and(|n| {
-        !n.is_empty() && n.bytes().all(|b| b.is_ascii_digit()) && (n == "0" || !n.starts_with('0'))
-    });
-    if !major {
+    if !is_major_version(&version) {
         return fail(format!(
-            "invalid module file {name}: module path {} should contain the major version only",
+            "{name}: {} may end only in a major version, such as @v1",
             module.path
         ));
     }
@@ -330,53 +318,10 @@ fn check_path(name: &str, module: &mut Module) -> Result<(), Problems> {
     Ok(())
 }
 
-/// Returns the problem with a module path, if there is one.
-fn path_fault(path: &str) -> Option<String> {
-    let whole = [
-        (path.starts_with('-'), "leading dash"),
-        (path.contains("//"), "double slash"),
-        (path.ends_with('/'), "trailing slash"),
-    ];
-    if let Some((_, fault)) = whole.iter().find(|(found, _)| *found) {
-        return Some((*fault).to_owned());
-    }
-    if let Some(fault) = path.split('/').find_map(element_fault) {
-        return Some(fault);
-    }
-    let host = path.split('/').next().unwrap_or("");
-    if !host.contains('.') {
-        return Some("missing dot in first path element".to_owned());
-    }
-    // Letters and digits in groups, between which stand few signs.
-    let fits = path.split('/').all(|element| {
-        let mut signs = element.split(|c: char| c.is_ascii_alphanumeric());
-        signs.all(|s| matches!(s, "" | "." | "_" | "__") || s.bytes().all(|b| b == b'-'))
-    });
-    (!fits).then(|| {
-        "path does not conform to OCI repository name restrictions; see https://github.com/\
-         opencontainers/distribution-spec/blob/HEAD/spec.md#pulling-manifests"
-            .to_owned()
+fn is_major_version(version: &str) -> bool {
+    version.strip_prefix('v').is_some_and(|n| {
+        !n.is_empty() && n.bytes().all(|b| b.is_ascii_digit()) && (n == "0" || !n.starts_with('0'))
     })
-}
-
-fn element_fault(element: &str) -> Option<String> {
-    if element.is_empty() {
-        return Some("empty path element".to_owned());
-    }
-    if element.bytes().all(|b| b == b'.') {
-        return Some(format!("invalid path element {element:?}"));
-    }
-    for sign in ['.', '-', '_'] {
-        if element.starts_with(sign) {
-            return Some(format!("leading '{sign}' in path element"));
-        }
-        if element.ends_with(sign) {
-            return Some(format!("trailing '{sign}' in path element"));
-        }
-    }
-    let known = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-._".contains(c);
-    let wrong = element.chars().find(|c| !known(*c))?;
-    Some(format!("invalid char '{wrong}'"))
 }
 
 /// Returns the modules under `deps`.

@@ -76,8 +76,7 @@ impl Set {
         if parts.qualifier.as_ref().is_some_and(|q| q.contains('@')) {
             let path = &parts.path;
             return fail(format!(
-                "cannot find package \"{path}\": malformed import path \"{arg}\": package qualifier \
-                 must not contain a version; use path@version:qualifier syntax"
+                "cannot find package \"{path}\": in \"{arg}\", put the @version before the :name"
             ));
         }
         let rest =
@@ -89,14 +88,14 @@ impl Set {
         let dir = path::join(&module.root, rest);
         let Some(name) = parts.name() else {
             return fail(format!(
-                "cannot determine package name for \"{arg}\"; set it explicitly with ':'"
+                "\"{arg}\" does not end in a package name; add one as :name"
             ));
         };
         let listing = self.listing(ev, &dir, true)?;
         let path = &parts.path;
         if listing.files.is_empty() {
             return fail(format!(
-                "cannot find package \"{path}\": cannot find module providing package {path}"
+                "cannot find package \"{path}\": no module in cue.mod/module.cue has {path}"
             ));
         }
         let files = self.package_files(ev, &dir, &name, Some(&module), true)?;
@@ -129,7 +128,9 @@ impl Set {
         let given = shown_arg(arg);
         if !listing.exists {
             if self.disk.kind(dir).is_some() {
-                return fail(format!("{given} is a file and not a package directory"));
+                return fail(format!(
+                    "{given} is a file; want the directory of a package"
+                ));
             }
             return fail(format!("cannot find package \"{given}\""));
         }
@@ -156,7 +157,7 @@ impl Set {
                     return fail(if listing.any_file {
                         format!("no CUE files in {given}")
                     } else {
-                        format!("cue: \"{given}\" matched no packages")
+                        format!("there is no package in \"{given}\"")
                     });
                 }
                 [] => return Err(vec![self.all_excluded(&listing, None, given)]),
@@ -187,7 +188,7 @@ impl Set {
                 .is_some()
             {
                 return fail(format!(
-                    "cannot determine import path for \"{arg}\" (directory is in a nested module)"
+                    "\"{arg}\" lies in another module; run the command there"
                 ));
             }
             let Some(up) = path::parent(at) else { break };
@@ -216,7 +217,7 @@ impl Set {
         let aside = listing.aside.iter().map(|(f, why)| (f, Some(*why)));
         for (f, by_name) in files.chain(aside) {
             let why = match (&f.package, name) {
-                (None, _) => "no package name".to_owned(),
+                (None, _) => "it has no package clause".to_owned(),
                 (Some(is), Some(want)) if is != want => format!("package is {is}, want {want}"),
                 _ => match by_name {
                     Some(why) => why.to_owned(),
@@ -231,7 +232,7 @@ impl Set {
     /// Files that do not take part, one a line.
     pub(crate) fn excluded_text(&self, mut lines: Vec<(String, String)>, given: &str) -> Problem {
         lines.sort();
-        let mut text = format!("build constraints exclude all CUE files in {given}:");
+        let mut text = format!("every CUE file in {given} is skipped:");
         for (file, why) in lines {
             text.push_str(&format!("\n    {}: {why}", path::shown(&self.dir, &file)));
         }
@@ -342,15 +343,15 @@ impl Set {
         };
         if !local && self.module.as_ref().is_some_and(external) {
             return fail(format!(
-                "pattern not allowed in external package path \"{arg}\""
+                "\"{arg}\" is in another module, so it can't have ..."
             ));
         }
         if !local {
-            return fail(format!("cue: \"{arg}\" matched no packages"));
+            return fail(format!("there is no package in \"{arg}\""));
         }
         let top = path::join(&self.dir, prefix);
         if self.disk.kind(&top).is_none() {
-            return fail(format!("cue: \"{arg}\" matched no packages"));
+            return fail(format!("there is no package in \"{arg}\""));
         }
         let dirs = self.walk(&top)?;
         if parts.qualifier.is_none() {
@@ -392,7 +393,7 @@ impl Set {
             return Err(problems);
         }
         if out.is_empty() {
-            return fail(format!("cue: \"{arg}\" matched no packages"));
+            return fail(format!("there is no package in \"{arg}\""));
         }
         Ok(out)
     }
@@ -413,13 +414,12 @@ fn shown_arg(arg: &str) -> &str {
 }
 
 /// The message for an import outside a module.
-pub(crate) const NO_MODULE: &str =
-    "imports are unavailable because there is no cue.mod/module.cue file";
+pub(crate) const NO_MODULE: &str = "an import needs a module, and cue.mod/module.cue is missing";
 
 /// Refuses the path of a standard package as an argument.
 pub(crate) fn standard_library<T>(path: &str) -> Result<T, Problems> {
     fail(format!(
-        "standard library import path \"{path}\" cannot be imported as a CUE package"
+        "\"{path}\" is a standard package, which has no files"
     ))
 }
 
@@ -427,10 +427,7 @@ pub(crate) fn standard_library<T>(path: &str) -> Result<T, Problems> {
 pub(crate) fn refuse_uncanonical(parts: &Parts) -> Result<(), Problems> {
     match canonical(parts) {
         None => Ok(()),
-        Some(canonical) => fail(format!(
-            "non-canonical import path: {:?} should be {canonical:?}",
-            parts.path
-        )),
+        Some(canonical) => fail(format!("write {:?} as {canonical:?}", parts.path)),
     }
 }
 

@@ -95,7 +95,7 @@ impl Set {
         let local = rel.is_empty() || rel.starts_with(['.', '/']);
         let all = parts.path.ends_with("...");
         if !local && all {
-            return fail(format!("cue: \"{arg}\" matched no packages"));
+            return fail(format!("there is no package in \"{arg}\""));
         }
         if !local {
             return if parts.path.split('/').next().unwrap_or("").contains('.') {
@@ -126,7 +126,7 @@ impl Set {
             }
         }
         if out.is_empty() {
-            return fail(format!("cue: \"{shown}\" matched no packages"));
+            return fail(format!("there is no package in \"{shown}\""));
         }
         Ok(out)
     }

@@ -107,7 +107,7 @@ impl Tags {
             }
             Expr::Binary(op, ..) => Err(bad_operator(tree, x, op)),
             other => {
-                let text = format!("invalid type {} in build attribute", go_type(&other));
+                let text = format!("@if takes names, and no {}", go_type(&other));
                 Err(vec![Problem::at(tree.pos(x), text)])
             }
         }
@@ -213,14 +213,14 @@ impl Tags {
             problems.push(Problem::new(if strict && self.declared.contains(name) {
                 format!("-t {name} has no value; write -t {name}=VALUE")
             } else {
-                format!("tag \"{name}\" not used in any file")
+                format!("no @if or @tag has the name \"{name}\"")
             }));
         }
     }
 }
 
 fn bad_operator(tree: &Tree, x: ExprId, op: Op) -> Problems {
-    let text = format!("invalid operator {} in build attribute", op.as_str());
+    let text = format!("@if takes &&, || and !, and no {}", op.as_str());
     vec![Problem::at(tree.pos(x), text)]
 }
 
@@ -295,7 +295,7 @@ impl Finder<'_> {
                 continue;
             };
             if let Some(place) = within {
-                let text = format!("@tag not allowed within {place}");
+                let text = format!("@tag can't be used inside {place}");
                 self.problems.push(Problem::at(attr.pos, text));
                 continue;
             }
@@ -402,15 +402,13 @@ fn value(ev: &mut Evaluator, tag: &Tag, kind: Kind, text: &str) -> Result<Val, P
             "1" | "t" | "T" | "TRUE" | "true" | "True" => Ok(Val::bare(Data::Bool(true))),
             "0" | "f" | "F" | "FALSE" | "false" | "False" => Ok(Val::bare(Data::Bool(false))),
             _ => Err(bad(format!(
-                "invalid boolean \"{text}\" for injection tag \"{name}\""
+                "the tag \"{name}\" needs true or false, found \"{text}\""
             ))),
         },
         Kind::Int | Kind::Number => match parse_literal(text) {
-            Err(cause) => Err(bad(format!(
-                "invalid number for injection tag \"{name}\": {cause}"
-            ))),
+            Err(cause) => Err(bad(format!("the tag \"{name}\" needs a number: {cause}"))),
             Ok(number) if kind == Kind::Int && !number.is_int() => Err(bad(format!(
-                "invalid int \"{text}\" for injection tag \"{name}\""
+                "the tag \"{name}\" needs an integer, found \"{text}\""
             ))),
             Ok(number) => Ok(ev.new_number(number, Pos::NONE)),
         },

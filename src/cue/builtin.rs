@@ -1,4 +1,4 @@
-//! CUE's standard packages, with the same signatures and error messages as the reference
+//! CUE's standard packages, with the same signatures and results as the reference
 //! implementation.
 //!
 //! Pass [`StandardLibrary`] to the evaluator. Each package is a module of `packages`.
@@ -33,6 +33,7 @@ pub use packages::ALL as ALL_PACKAGES;
 pub fn path_matches(pattern: &str, name: &str) -> Result<bool, &'static str> {
     packages::unix_matches(pattern, name)
 }
+pub use crate::text::duration::parse_duration;
 pub use crate::text::quote::{Keep, quote_bytes_go, quote_go, quote_with, rune_with_number};
 pub use crate::text::{base64_text, unicode};
 pub use registry::{Constraint, Function, Member, Package, Parameter, by_short_name, package};

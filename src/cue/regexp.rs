@@ -1,33 +1,35 @@
-//! Regular expressions in the syntax of RE2 as Go reads it, with Go's error texts.
+//! Regular expressions in the syntax of RE2 as Go reads it.
 
-mod class;
-mod escape;
 mod parse;
+mod tokens;
 
 use regex_automata::meta::{Config, Regex};
 use regex_automata::util::captures::Captures;
-use regex_automata::util::syntax;
 use std::fmt;
+use std::sync::LazyLock;
 
 /// Memory a compiled expression may take, in bytes.
 const SIZE_LIMIT: usize = 256 << 20;
 
-/// The reason why a regular expression is invalid, in the words of Go.
+/// The reason why a regular expression is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegexpError {
     /// The description of the problem.
     pub what: &'static str,
-    /// The part of the expression that has the problem.
+    /// The expression that has the problem.
     pub fragment: String,
+}
+
+impl RegexpError {
+    /// Returns true for a group or a class that another dialect may accept.
+    pub(crate) fn may_be_other_dialect(&self) -> bool {
+        [tokens::BAD_CLASS, tokens::BAD_FLAGS, tokens::BAD_RANGE].contains(&self.what)
+    }
 }
 
 impl fmt::Display for RegexpError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "error parsing regexp: {}: `{}`",
-            self.what, self.fragment
-        )
+        write!(f, "in the pattern `{}`: {}", self.fragment, self.what)
     }
 }
 
@@ -47,24 +49,22 @@ pub struct Regexp {
 impl Regexp {
     /// Compiles an expression. Fails if it is invalid or too large.
     pub fn new(source: &str) -> Result<Self, RegexpError> {
-        let parsed = parse::translate(source)?;
+        let error = |what| RegexpError {
+            what,
+            fragment: source.to_owned(),
+        };
+        let (hir, names) = parse::parse(source).map_err(error)?;
+
         let regex = Regex::builder()
-            .syntax(syntax::Config::new().utf8(false).nest_limit(4000))
             .configure(
                 Config::new()
                     .utf8_empty(true)
                     .nfa_size_limit(Some(SIZE_LIMIT))
                     .onepass_size_limit(Some(1 << 20)),
             )
-            .build(&parsed.pattern)
-            .map_err(|_| RegexpError {
-                what: TOO_LARGE,
-                fragment: source.to_owned(),
-            })?;
-        Ok(Self {
-            regex,
-            names: parsed.names,
-        })
+            .build_from_hir(&hir)
+            .map_err(|_| error(TOO_LARGE))?;
+        Ok(Self { regex, names })
     }
 
     /// Returns true if it matches somewhere.
@@ -85,6 +85,46 @@ impl Regexp {
             .take(limit)
             .map(|captures| groups(&captures))
             .collect()
+    }
+
+    /// Returns the pieces of the replacement for one match. In the template, `$1` and `${name}`
+    /// stand for groups, and `$$` for a dollar sign.
+    pub fn expand<'a>(
+        &self,
+        template: &'a str,
+        text: &'a str,
+        groups: &[Option<(usize, usize)>],
+    ) -> Vec<&'a str> {
+        static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\$(?:\$|[\pL\d_]+|\{[\pL\d_]+\})").expect("the pattern is valid")
+        });
+        if !template.contains('$') {
+            return vec![template];
+        }
+
+        let mut pieces = Vec::new();
+        let mut copied = 0;
+        for found in PLACEHOLDER.find_iter(template) {
+            pieces.push(&template[copied..found.start()]);
+            copied = found.end();
+
+            let name = template[found.start() + 1..copied].trim_matches(['{', '}']);
+            let span = match name.parse::<usize>() {
+                Ok(number @ ..1_000_000_000) if number.to_string() == name => {
+                    groups.get(number).copied().flatten()
+                }
+                _ => self
+                    .names
+                    .iter()
+                    .zip(groups)
+                    .filter(|(it, _)| *it == name)
+                    .find_map(|(_, span)| *span),
+            };
+            pieces.extend(span.map(|(start, end)| &text[start..end]));
+            pieces.extend((name == "$").then_some(name));
+        }
+        pieces.push(&template[copied..]);
+        pieces
     }
 
     /// Replaces each match with what `f` appends.

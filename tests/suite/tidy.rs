@@ -556,7 +556,7 @@ fn the_manual_lists_exactly_the_codes_of_diagnostics() {
 }
 
 #[test]
-fn the_notice_names_every_ported_file_and_no_missing_one() {
+fn the_notice_names_every_borrowed_file_and_no_missing_one() {
     let notice = text(&root().join("NOTICE"));
     let is_path = |word: &&str| word.starts_with("src/") || word.starts_with("proto/");
     let words = notice.split_whitespace().filter(is_path);
@@ -567,8 +567,8 @@ fn the_notice_names_every_ported_file_and_no_missing_one() {
         faults.push(format!("NOTICE: {} does not exist", path.display()));
     }
     for path in files("rs") {
-        let is_ported = !is_test(&path) && text(&path).contains("See `NOTICE`");
-        if is_ported && !credited.iter().any(|it| path.starts_with(it)) {
+        let is_borrowed = !is_test(&path) && text(&path).contains("See `NOTICE`");
+        if is_borrowed && !credited.iter().any(|it| path.starts_with(it)) {
             faults.push(format!("NOTICE lacks {}", path.display()));
         }
     }

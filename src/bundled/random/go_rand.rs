@@ -1,142 +1,87 @@
-//! The generator behind seeded values: the additive lagged Fibonacci source of Go's `math/rand`,
-//! seeded with the CRC-64 of a text. The same seed gives the same values as the released plugin.
+//! Draws seeded values, with the same bits as the released plugin.
 //!
-//! Ported to Rust from Go (BSD-3-Clause), with changes. See `NOTICE`.
+//! The numbers follow `x[n] = x[n-607] + x[n-273]` modulo 2⁶⁴. The first 607 are a fixed table,
+//! mixed with the sequence `y[n] = 48271 y[n-1]` modulo 2³¹ - 1 that starts from the seed.
 
-/// The words that the register is mixed with, one signed 64-bit integer a line. They are the
-/// register of the same generator after 7.8e12 steps from the seed 1; a test derives them.
+use std::collections::VecDeque;
+use std::iter::{repeat_with, successors};
+
+/// The table, one signed integer a line. It is the state of the same recurrence after 7.8e12 steps;
+/// a test derives it.
 const WORDS: &str = include_str!("go_rand_words.txt");
 
-/// The length of the register.
-const LENGTH: usize = 607;
-
-/// The distance of the two words that are added.
-const TAP: usize = 273;
-
-/// The modulus of the generator that fills the register.
+const LONG_LAG: usize = 607;
+const SHORT_LAG: usize = 273;
 const MODULUS: i64 = (1 << 31) - 1;
 
-/// A seeded generator.
-pub(super) struct Source {
-    register: Vec<u64>,
-    tap: usize,
-    feed: usize,
-}
+/// The last [`LONG_LAG`] numbers, oldest first.
+pub(super) struct Source(VecDeque<u64>);
 
 impl Source {
-    /// A generator for a seed in words.
     pub(super) fn from_text(seed: &str) -> Self {
         Self::new(crc64(seed.as_bytes()).cast_signed())
     }
 
-    /// A generator for a seed.
     pub(super) fn new(seed: i64) -> Self {
-        let mut filler = Filler::new(seed);
-        let words = WORDS.lines().filter_map(|line| line.parse::<i64>().ok());
-        let register = words
-            .map(|word| filler.word(40, 20) ^ word.cast_unsigned())
-            .collect();
-        Self {
-            register,
-            tap: 0,
-            feed: LENGTH - TAP,
-        }
-    }
+        let table = WORDS
+            .lines()
+            .filter_map(|line| line.parse().ok())
+            .map(i64::cast_unsigned);
+        let mut numbers = Vec::from_iter(table.zip(seed_words(seed, 20)).map(|(a, b)| a ^ b));
 
-    fn next(&mut self) -> u64 {
-        self.tap = before(self.tap);
-        self.feed = before(self.feed);
-        let word = self.register[self.feed].wrapping_add(self.register[self.tap]);
-        self.register[self.feed] = word;
-        word
+        // The table runs backwards in time, and starts in the middle.
+        numbers.reverse();
+        numbers.rotate_left(SHORT_LAG);
+        Self(numbers.into())
     }
 
     fn int63(&mut self) -> i64 {
-        (self.next() & (u64::MAX >> 1)).cast_signed()
+        let next = self.0[0].wrapping_add(self.0[LONG_LAG - SHORT_LAG]);
+        self.0.pop_front();
+        self.0.push_back(next);
+        next.cast_signed() & i64::MAX
     }
 
-    /// A number from 0 to below `limit`; `None` if `limit` is not positive.
+    /// Returns a number from 0 to below `limit`, or `None` if `limit` is not positive.
     pub(super) fn below(&mut self, limit: i64) -> Option<i64> {
-        if limit <= 0 {
-            return None;
-        }
-        Some(if limit <= MODULUS {
-            self.bounded(limit, 31, |source| source.int63() >> 32)
-        } else {
-            self.bounded(limit, 63, Self::int63)
-        })
+        let bits = if limit <= MODULUS { 31 } else { 63 };
+
+        // Numbers beyond the last multiple of the limit would favour small results.
+        let rounds = (1_u64 << bits).checked_div(limit.try_into().ok()?)?;
+        repeat_with(|| self.int63() >> (63 - bits))
+            .find(|number| (number / limit).cast_unsigned() < rounds)
+            .map(|number| number % limit)
     }
 
-    fn bounded(&mut self, limit: i64, bits: u32, draw: fn(&mut Self) -> i64) -> i64 {
-        if limit.count_ones() == 1 {
-            return draw(self) & (limit - 1);
-        }
-        let all = 1u64 << bits;
-        let fair = (all - 1 - all % limit.cast_unsigned()).cast_signed();
-        loop {
-            let drawn = draw(self);
-            if drawn <= fair {
-                return drawn % limit;
-            }
-        }
-    }
-
-    /// The numbers from 0 to below `count` in a random order.
+    /// Returns the numbers from 0 to below `count` in a random order.
     pub(super) fn permutation(&mut self, count: usize) -> Vec<usize> {
-        let mut order = vec![0; count];
-        for index in 0..count {
-            let other = self.below(index as i64 + 1).unwrap_or(0) as usize;
-            order[index] = order[other];
-            order[other] = index;
+        let mut order = Vec::from_iter(0..count);
+        for last in 0..count {
+            order.swap(last, self.below(last as i64 + 1).unwrap_or(0) as usize);
         }
         order
     }
 }
 
-fn before(position: usize) -> usize {
-    position.checked_sub(1).unwrap_or(LENGTH - 1)
+/// Returns words that each overlay three terms of the seed's sequence, `shift` bits apart.
+fn seed_words(seed: i64, shift: u32) -> impl Iterator<Item = u64> {
+    let start = Some(seed.rem_euclid(MODULUS)).filter(|it| *it != 0);
+    let mut terms = successors(start.or(Some(89_482_311)), |y| Some(y * 48_271 % MODULUS)).skip(21);
+    repeat_with(move || {
+        terms
+            .by_ref()
+            .take(3)
+            .fold(0, |word, y| word << shift ^ y.cast_unsigned())
+    })
 }
 
-/// The linear congruential generator that fills the register.
-struct Filler(i64);
-
-impl Filler {
-    fn new(seed: i64) -> Self {
-        let mut filler = Self(match seed.rem_euclid(MODULUS) {
-            0 => 89_482_311,
-            seed => seed,
-        });
-        for _ in 0..20 {
-            filler.step();
-        }
-        filler
-    }
-
-    fn step(&mut self) -> u64 {
-        self.0 = self.0 * 48_271 % MODULUS;
-        self.0.cast_unsigned()
-    }
-
-    fn word(&mut self, high: u32, low: u32) -> u64 {
-        let (a, b, c) = (self.step(), self.step(), self.step());
-        a << high ^ b << low ^ c
-    }
-}
-
-/// CRC-64 with the ISO polynomial, reflected.
+/// Computes CRC-64 with the reflected ISO polynomial.
 fn crc64(bytes: &[u8]) -> u64 {
-    let mut sum = u64::MAX;
-    for byte in bytes {
-        sum ^= u64::from(*byte);
-        for _ in 0..8 {
-            let odd = sum & 1 == 1;
-            sum >>= 1;
-            if odd {
-                sum ^= 0xD800_0000_0000_0000;
-            }
-        }
-    }
-    !sum
+    const POLYNOMIAL: u64 = 0xd8 << 56;
+    let divide = |rest: u64, _| (rest >> 1) ^ (POLYNOMIAL * (rest & 1));
+    !bytes.iter().fold(u64::MAX, |rest, byte| {
+        (0..8).fold(rest ^ u64::from(*byte), divide)
+    })
 }
 
 #[cfg(test)]

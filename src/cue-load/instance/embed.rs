@@ -1,6 +1,4 @@
 //! `@embed`: files of the module whose contents become values of fields.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::args::Schema;
 use crate::data::{self, Encoding};
@@ -59,7 +57,7 @@ impl Set {
     fn embeds_of(&mut self, ev: &mut Evaluator, source: &Source) -> Embeds {
         let mut out = Embeds::default();
         if source.externs.is_empty() {
-            let text = "extern attribute must appear before package clause";
+            let text = "move @extern above the package clause";
             out.problems = (source.late_externs.iter())
                 .map(|pos| Problem::at(*pos, text))
                 .collect();
@@ -67,16 +65,16 @@ impl Set {
         }
         for (i, (pos, kind)) in source.externs.iter().enumerate() {
             let text = if !source.has_clause {
-                "extern attribute without package clause".to_owned()
+                "a file with @extern needs a package clause".to_owned()
             } else if kind.is_empty() {
-                "injection name must be non-empty".to_owned()
+                "@extern needs a name, as in @extern(embed)".to_owned()
             } else if source.externs[..i].iter().any(|(_, k)| k == kind) {
-                format!("duplicate @extern attribute for kind \"{kind}\"")
+                format!("@extern({kind}) is given twice")
             } else if kind != "embed" {
-                format!("no injection defined for \"{kind}\"")
+                format!("want @extern(embed), found \"{kind}\"")
             } else if self.module.is_none() || self.named.contains(&source.path) {
                 out.problems
-                    .push(Problem::new("cannot embed files when not in a module"));
+                    .push(Problem::new("only a package in a module can embed files"));
                 continue;
             } else {
                 continue;
@@ -111,6 +109,7 @@ impl Set {
         out
     }
 
+    /// Reads the files of one attribute. `file` is treated as a pattern that matches just itself.
     fn embedded(
         &mut self,
         ev: &mut Evaluator,
@@ -119,34 +118,33 @@ impl Set {
         body: &str,
     ) -> Result<Embedded, Problem> {
         let options = read_options(body).map_err(|text| Problem::at(pos, text))?;
-        if !options.file.is_empty() {
-            self.same_module(dir, &options.file, pos)?;
-            return Ok(Embedded::File(self.document(
-                ev,
-                dir,
-                &options.file,
-                &options.kind,
-                pos,
-            )?));
+        let mut names = vec![options.file.clone()];
+        if options.file.is_empty() {
+            names = self.matching(dir, &options.glob)?;
         }
-        let names = self.matching(dir, &options.glob);
-        let names = names.map_err(|problem| Problem { pos, ..problem })?;
         if names.is_empty() && !options.allow_empty {
-            let text = format!("no matches for glob pattern \"{}\"", options.glob);
-            return Err(Problem::at(pos, text));
+            return Err(Problem::at(
+                pos,
+                format!(
+                    "nothing matches {:?}; allowEmptyGlob permits that",
+                    options.glob
+                ),
+            ));
         }
+        names.retain(|name| {
+            *name == options.file || self.disk.kind(path::join(dir, name)) != Some(Kind::Directory)
+        });
+
         let mut files = Vec::new();
         for name in names {
-            if self.disk.kind(path::join(dir, &name)) == Some(Kind::Directory) {
-                continue;
-            }
-            let tree = self.document(ev, dir, &name, &options.kind, pos)?;
-            files.push((name, tree));
+            self.same_module(dir, &name, pos)?;
+            let document = self.document(ev, dir, &name, &options.kind, pos)?;
+            files.push((name, document));
         }
-        for (name, _) in &files {
-            self.same_module(dir, name, pos)?;
-        }
-        Ok(Embedded::Files(files))
+        Ok(match files.pop_if(|_| options.glob.is_empty()) {
+            Some((_, only)) => Embedded::File(only),
+            None => Embedded::Files(files),
+        })
     }
 
     /// A file in a directory that is a module of its own belongs to that one.
@@ -155,7 +153,7 @@ impl Set {
         while let Some(directory) = at.filter(|f| !f.is_empty() && *f != "." && *f != "/") {
             let marker = path::join(dir, &format!("{directory}/cue.mod"));
             if self.disk.kind(&marker).is_some() {
-                let text = format!("cannot embed file \"{name}\": in different module");
+                let text = format!("\"{name}\" belongs to another module");
                 return Err(Problem::at(pos, text));
             }
             at = path::parent(directory);
@@ -214,7 +212,9 @@ impl Set {
         let full = path::join(dir, name);
         match self.disk.kind(&full) {
             None => return fail(format!("open {name}: no such file or directory")),
-            Some(Kind::Directory) => return fail("cannot embed directories".to_owned()),
+            Some(Kind::Directory) => {
+                return fail("this is a directory; use glob= for its files".to_owned());
+            }
             Some(Kind::File) => {}
         }
         let first = |problems: Problems| problems.into_iter().next();
@@ -223,8 +223,8 @@ impl Set {
         })?;
         let missing = match encoding {
             Encoding::Cue => Some(""),
-            Encoding::JsonLines => Some(": requires support for streaming"),
-            Encoding::Other => Some(": requires support for schema-guided decoding"),
+            Encoding::JsonLines => Some(", since it holds several values"),
+            Encoding::Other => Some(", since it needs a schema"),
             _ => None,
         };
         let read = match encoding {
@@ -236,7 +236,7 @@ impl Set {
                     Ok(file)
                 });
                 Some(read.map_err(|p| {
-                    let decode = "failed to decode file";
+                    let decode = "the file is not valid";
                     let mut p = first(p).unwrap_or_else(|| Problem::at(pos, decode));
                     if encoding == Encoding::Yaml {
                         p.text = format!("{decode}: {}", p.text);
@@ -247,7 +247,7 @@ impl Set {
         };
         let documents = read.map_or(Vec::new(), |r| r.documents);
         if documents.len() > 1 {
-            return fail("streaming not implemented: found more than one value in file".to_owned());
+            return fail("the file has several documents; want one".to_owned());
         }
         if let Some(missing) = missing {
             let name = if encoding == Encoding::Other {
@@ -255,7 +255,9 @@ impl Set {
             } else {
                 encoding.name()
             };
-            return fail(format!("encoding \"{name}\" not (yet) supported{missing}"));
+            return fail(format!(
+                "a file of the type \"{name}\" can't be embedded{missing}"
+            ));
         }
         (documents.into_iter().next()).map_or_else(|| fail("no value in file".to_owned()), Ok)
     }
@@ -315,38 +317,49 @@ fn read_options(body: &str) -> Result<EmbedOptions, String> {
             _ => {}
         }
     }
-    check(&options)?;
-    Ok(options)
+    broken_rule(&options).map_or(Ok(options), |rule| Err(rule.to_owned()))
 }
 
-fn check(options: &EmbedOptions) -> Result<(), String> {
-    let name = match (options.file.as_str(), options.glob.as_str()) {
-        ("", "") => return Err("attribute must have file or glob field".to_owned()),
-        (_, "") if options.allow_empty => {
-            return Err("allowEmptyGlob must be specified with a glob field".to_owned());
-        }
-        (file, "") => file,
-        ("", glob) => glob,
-        _ => return Err("attribute cannot have both file and glob field".to_owned()),
-    };
-    let clean = path::clean(name);
-    if clean != name {
-        return Err(format!("path not normalized, use \"{clean}\" instead"));
-    }
-    if name.starts_with('/') {
-        return Err("only relative files are allowed".to_owned());
-    }
-    if name == ".." || name.starts_with("../") {
-        return Err("cannot refer to parent directory".to_owned());
-    }
-    if !options.glob.is_empty() {
-        path_matches(name, "").map_err(|e| format!("invalid glob pattern \"{name}\": {e}"))?;
-        let extension = path::extension(path::base(name));
-        if options.kind.is_empty()
-            && (extension.is_empty() || extension.contains(['*', '?', '[', '\\']))
-        {
-            return Err("extension not fully specified; type argument required".to_owned());
-        }
-    }
-    Ok(())
+fn broken_rule(options: &EmbedOptions) -> Option<&'static str> {
+    let EmbedOptions {
+        file,
+        glob,
+        kind,
+        allow_empty,
+    } = options;
+    let extension = path::extension(glob);
+    let has_type =
+        !kind.is_empty() || !extension.is_empty() && !extension.contains(['*', '?', '[', '\\']);
+    let is_plain = glob == "."
+        || file
+            .max(glob)
+            .split('/')
+            .all(|part| !matches!(part, "" | "." | ".."));
+
+    let rules = [
+        (
+            file.is_empty() != glob.is_empty(),
+            "want either file= or glob=",
+        ),
+        (
+            is_plain,
+            "want a relative path, without ., .. or a spare slash",
+        ),
+        (
+            path_matches(glob, "").is_ok(),
+            "want a pattern with *, ? and […] only",
+        ),
+        (
+            glob.is_empty() || has_type,
+            "a pattern needs a fixed extension, or type=",
+        ),
+        (
+            file.is_empty() || !allow_empty,
+            "allowEmptyGlob is only for glob=",
+        ),
+    ];
+    rules
+        .into_iter()
+        .find(|(holds, _)| !holds)
+        .map(|(_, rule)| rule)
 }

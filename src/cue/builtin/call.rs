@@ -178,9 +178,9 @@ impl Call<'_> {
         let value = number.value.to_f64();
         if value.is_infinite() && number.value.is_finite() {
             let way = if value > 0.0 {
-                "value was rounded up"
+                "the number is above the range of its parameter"
             } else {
-                "value was rounded down"
+                "the number is below the range of its parameter"
             };
             return Err(self.wrong_type(i, "float64", Some(way.to_owned())));
         }
@@ -300,9 +300,7 @@ impl Call<'_> {
             let text = if incomplete {
                 format!("non-concrete value {text} for element {j} of {name} list argument {i}")
             } else {
-                format!(
-                    "invalid list element {j} in argument {i} to call: cannot use value {text} ({kind}) as {name}"
-                )
+                format!("element {j} of argument {i}: want {name}, found {text} ({kind})")
             };
             let error = self.host.placed_fault(text, Some(item), incomplete);
             return Err(Failure::Error(error));

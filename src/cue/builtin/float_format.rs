@@ -1,6 +1,4 @@
 //! Formats and parses floats in Go's formats: `e`, `f`, `g`, `x` and `b`.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// Digits of a float: `0.d1d2d3… · 10^point`, without trailing zeros where shortest.
 struct Digits {
@@ -56,7 +54,7 @@ pub(crate) fn format_float(value: f64, format: u8, precision: i64, bits: i64) ->
     let limit = usize::try_from(precision).ok();
     let body = match format {
         b'b' => binary(positive, single),
-        b'x' | b'X' => hexadecimal(positive, limit, format, single),
+        b'x' | b'X' => hexadecimal(positive, limit, format),
         b'e' | b'E' => {
             let d = scientific(positive, limit, single);
             exponent(
@@ -157,52 +155,30 @@ fn binary(value: f64, single: bool) -> String {
     format!("{mantissa}p{exponent:+}")
 }
 
-fn hexadecimal(value: f64, precision: Option<usize>, letter: u8, single: bool) -> String {
-    let (mut mantissa, exponent) = parts(value, single);
-    let mut exponent = exponent + 52;
-    if single {
-        mantissa <<= 29;
-        exponent -= 29;
-    }
-    if mantissa == 0 {
-        exponent = 0;
+/// Formats a float as `0x1.8p+01`. Scaling by powers of two is exact, so it can round as a float.
+fn hexadecimal(value: f64, precision: Option<usize>, letter: u8) -> String {
+    const ALL_PLACES: usize = 13;
+    let places = precision.map_or(ALL_PLACES, |it| it.min(ALL_PLACES));
+    let bits = 4 * places as i32 + 1;
+
+    let (fraction, power) = libm::frexp(value);
+    let (fraction, carry) = libm::frexp(libm::ldexp(fraction, bits).round_ties_even());
+    let power = if value == 0.0 {
+        0
     } else {
-        // Move the leading one to bit 60, so that fifteen hexadecimal digits follow it.
-        mantissa <<= 8;
-        while mantissa & 1 << 60 == 0 {
-            mantissa <<= 1;
-            exponent -= 1;
-        }
+        power - 1 + carry - bits
+    };
+
+    let digits = format!("{:x}", libm::ldexp(fraction, bits) as u64);
+    let (first, rest) = digits.split_at(1);
+    let rest = rest.trim_end_matches('0');
+    let zeros = "0".repeat(precision.unwrap_or(0).saturating_sub(rest.len()));
+    let text = format!("0x{first}.{rest}{zeros}p{power:+03}").replace(".p", "p");
+    if letter == b'X' {
+        text.to_uppercase()
+    } else {
+        text
     }
-    if let Some(precision) = precision.filter(|p| *p < 15) {
-        let shift = 60 - precision as u32 * 4;
-        let lost = mantissa & ((1u64 << shift) - 1);
-        mantissa >>= shift;
-        let half = 1u64 << shift.saturating_sub(1);
-        if lost > half || (lost == half && mantissa & 1 == 1) {
-            mantissa += 1;
-        }
-        mantissa <<= shift;
-        if mantissa & 1 << 61 != 0 {
-            mantissa >>= 1;
-            exponent += 1;
-        }
-    }
-    let upper = letter == b'X';
-    let lead = mantissa >> 60 & 1;
-    let mut digits = format!("{:015x}", mantissa & ((1 << 60) - 1));
-    match precision {
-        None => digits.truncate(digits.trim_end_matches('0').len()),
-        Some(p) if p <= digits.len() => digits.truncate(p),
-        Some(p) => digits.extend(std::iter::repeat_n('0', p - 15)),
-    }
-    let point = if digits.is_empty() { "" } else { "." };
-    let sign = if exponent < 0 { '-' } else { '+' };
-    let text = format!(
-        "0x{lead}{point}{digits}p{sign}{:02}",
-        exponent.unsigned_abs()
-    );
-    if upper { text.to_uppercase() } else { text }
 }
 
 /// Returns true if the text is a spelling of infinity.

@@ -29,7 +29,7 @@ pub fn read_json(bytes: &[u8]) -> Read<Data> {
     reader.blanks();
     match reader.peek() {
         None => Ok(value),
-        Some(_) => reader.unexpected("after top-level value"),
+        Some(_) => reader.unexpected("behind the document"),
     }
 }
 
@@ -92,7 +92,7 @@ impl JsonReader<'_> {
             let text = if self.streaming {
                 "unexpected EOF"
             } else {
-                "unexpected end of JSON input"
+                "the JSON is cut off"
             };
             return Err(JsonError {
                 text: text.into(),
@@ -158,7 +158,7 @@ impl JsonReader<'_> {
                                 self.at += 1;
                                 done = Data::List(items);
                             }
-                            _ => return self.unexpected("after array element"),
+                            _ => return self.unexpected("where , or ] belongs"),
                         }
                     }
                     Open::Struct(mut fields, key) => {
@@ -175,7 +175,10 @@ impl JsonReader<'_> {
                                 self.at += 1;
                                 done = Data::Struct(fields);
                             }
-                            _ => return self.unexpected("after object key:value pair"),
+                            _ => {
+                                return self
+                                    .unexpected("where a comma or the end of the object belongs");
+                            }
                         }
                     }
                 }
@@ -186,7 +189,7 @@ impl JsonReader<'_> {
     fn push(&self, stack: &mut Vec<Open>, open: Open) -> Read<()> {
         if stack.len() >= MAX_DEPTH {
             return Err(JsonError {
-                text: "exceeded max depth".into(),
+                text: "nested too deeply".into(),
                 offset: self.at,
             });
         }
@@ -208,12 +211,12 @@ impl JsonReader<'_> {
 
     fn key(&mut self) -> Read<String> {
         if self.peek() != Some(b'"') {
-            return self.unexpected("looking for beginning of object key string");
+            return self.unexpected("where a quoted key belongs");
         }
         let key = self.string()?;
         self.blanks();
         if self.peek() != Some(b':') {
-            return self.unexpected("after object key");
+            return self.unexpected("where : belongs");
         }
         self.at += 1;
         Ok(key)
@@ -226,7 +229,7 @@ impl JsonReader<'_> {
             Some(b'f') => self.word("false", Data::Bool(false)),
             Some(b'n') => self.word("null", Data::Null),
             Some(b'-' | b'0'..=b'9') => self.number(),
-            _ => self.unexpected("looking for beginning of value"),
+            _ => self.unexpected("where a value belongs"),
         }
     }
 
@@ -258,18 +261,18 @@ impl JsonReader<'_> {
         if self.peek() == Some(b'0') {
             self.at += 1;
         } else {
-            self.digits("in numeric literal")?;
+            self.digits("in a number")?;
         }
         if self.peek() == Some(b'.') {
             self.at += 1;
-            self.digits("after decimal point in numeric literal")?;
+            self.digits("where the fraction of a number belongs")?;
         }
         if matches!(self.peek(), Some(b'e' | b'E')) {
             self.at += 1;
             if matches!(self.peek(), Some(b'+' | b'-')) {
                 self.at += 1;
             }
-            self.digits("in exponent of numeric literal")?;
+            self.digits("where an exponent belongs")?;
         }
         let text = String::from_utf8_lossy(&self.bytes[start + usize::from(negative)..self.at]);
         match parse_literal(&text) {
@@ -302,7 +305,7 @@ impl JsonReader<'_> {
                     out.push(byte);
                     self.at += 1;
                 }
-                _ => return self.unexpected("in string literal"),
+                _ => return self.unexpected("in a string"),
             }
         }
     }
@@ -319,7 +322,7 @@ impl JsonReader<'_> {
                 self.at += 1;
                 return self.unicode();
             }
-            _ => return self.unexpected("in string escape code"),
+            _ => return self.unexpected("behind a backslash"),
         };
         self.at += 1;
         Ok(c)

@@ -6,7 +6,9 @@
 
 mod keywords;
 mod made;
+mod object;
 mod schema;
+mod validation;
 mod value;
 
 use crate::syntax::error::SyntaxError;
@@ -16,7 +18,6 @@ use crate::syntax::source::Pos;
 use crate::syntax::tree::{Constraint, Op, Tree};
 use keywords::Version;
 use made::{Label, Made, MadeField, Member, What, Writer};
-use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use value::{ANY, Data, Value, below};
 
@@ -154,14 +155,11 @@ impl<'a> Decoder<'a> {
 
     fn schema_file(&mut self) -> (Vec<Member>, String) {
         let (root, version) = (self.root, self.own_version());
-        let (made, info) = self.settle(|this| this.schema(root, "", version, ANY));
-        if info.allowed == 0 {
-            self.error(root.pos, "constraints are not possible to satisfy");
+        let schema = self.settle(|this| this.schema(root, "", version, ANY));
+        if schema.kinds == 0 {
+            self.error(root.pos, "no value can match this schema");
         }
-        let mut members = match made.what {
-            What::Struct(members) => members,
-            _ => vec![Member::Embed(made)],
-        };
+        let mut members = schema.expr.into_members();
         members.extend(self.sorted());
         if self.refers_to_root {
             let all = Made::new(root.pos, What::Struct(members));
@@ -171,14 +169,14 @@ impl<'a> Decoder<'a> {
                 self.definition(&name, all, String::new()),
             ];
         }
-        if info.deprecated {
+        if schema.is_deprecated {
             members.insert(0, Member::Attribute("@deprecated()".to_owned()));
         }
-        if let Some(version) = info.named {
-            let text = format!("@jsonschema(schema={:?})", version.name());
+        if let Some(url) = root.get("$schema").and_then(Value::text) {
+            let text = format!("@jsonschema(schema={url:?})");
             members.insert(0, Member::Attribute(text));
         }
-        (members, info.doc())
+        (members, schema.doc)
     }
 
     fn openapi_file(&mut self) -> Vec<Member> {
@@ -270,62 +268,54 @@ impl<'a> Decoder<'a> {
     }
 
     /// Handles `$id`, the address that the references inside are relative to.
-    fn id(&mut self, s: &mut Schema<'a>, value: &Value) {
-        let Some(text) = value.text() else {
-            return self.error(value.pos, "invalid string");
-        };
-        let base = self.bases.last().map_or(NOWHERE, |(base, _)| base);
-        let (url, fragment) = resolve(base, text);
+    fn id(&mut self, pointer: &str, value: &Value) -> Option<String> {
+        let (url, fragment) = self.resolve(value);
         if !fragment.is_empty() {
-            return;
+            return None;
         }
-        self.addresses.insert(url.clone(), s.pointer.clone());
-        if !s.pointer.is_empty() {
-            self.wanted.insert(s.pointer.clone());
+        self.addresses.insert(url.clone(), pointer.to_owned());
+        if !pointer.is_empty() {
+            self.wanted.insert(pointer.to_owned());
         }
-        self.bases.push((url.clone(), s.pointer.clone()));
-        s.url = Some(url);
+        self.bases.push((url.clone(), pointer.to_owned()));
+        Some(url)
     }
 
-    fn reference(&mut self, s: &mut Schema<'a>, value: &'a Value) {
-        let Some(text) = value.text() else {
-            return self.error(value.pos, "invalid string");
-        };
+    fn resolve(&self, address: &Value) -> (String, String) {
         let base = self.bases.last().map_or(NOWHERE, |(base, _)| base);
-        let (url, fragment) = resolve(base, text);
+        resolve(base, address.text().unwrap_or_default())
+    }
+
+    fn reference(&mut self, value: &Value) -> Result<Made, String> {
+        let (url, fragment) = self.resolve(value);
         let known = self.bases.iter().rev().find(|(base, _)| *base == url);
         let start = known
             .map(|(_, pointer)| pointer)
             .or_else(|| self.addresses.get(&url));
         let Some(start) = start else {
-            let made = self.elsewhere(&url, &fragment);
-            return s.add(
-                value.pos,
-                Made {
-                    pos: value.pos,
-                    ..made
-                },
-            );
+            return Ok(self.elsewhere(&url, &fragment));
         };
         if !fragment.is_empty() && !fragment.starts_with('/') {
-            return self.error(value.pos, format!("anchors ({fragment}) not supported"));
+            return Err(format!(
+                "#{fragment} is an anchor; only pointers such as #/$defs/a are supported"
+            ));
         }
+
         let pointer = format!("{start}{fragment}");
         if pointer.is_empty() {
             self.refers_to_root = true;
-            let root = What::Definition(vec!["_schema".to_owned()]);
-            return s.add(value.pos, Made::new(value.pos, root));
+            return Ok(Made::new(
+                value.pos,
+                What::Definition(vec!["_schema".to_owned()]),
+            ));
         }
         if self.root.at(&pointer).is_none() {
-            return self.error(value.pos, "reference to non-existent schema");
+            return Err(format!("the document has nothing at #{pointer}"));
         }
-        match self.place(&pointer) {
-            Ok(path) => {
-                self.wanted.insert(pointer);
-                s.add(value.pos, Made::new(value.pos, What::Definition(path)));
-            }
-            Err(text) => self.error(value.pos, text),
-        }
+
+        let path = self.place(&pointer)?;
+        self.wanted.insert(pointer);
+        Ok(Made::new(value.pos, What::Definition(path)))
     }
 
     /// Refers to a schema of another document, as a definition in a package named after its
@@ -354,13 +344,8 @@ impl<'a> Decoder<'a> {
 /// Returns a regular field.
 fn plain(label: Label, value: Made, doc: String) -> Member {
     Member::Field(MadeField {
-        pos: Pos::NONE,
-        label,
-        constraint: Constraint::None,
-        value,
         doc,
-        apart: false,
-        deprecated: false,
+        ..MadeField::new(label, Constraint::None, value)
     })
 }
 
@@ -377,7 +362,7 @@ fn data(value: &Value) -> Made {
                 fields.map(|(name, v)| plain(Label::Text(name.clone()), data(v), String::new()));
             Made::new(value.pos, What::Struct(fields.collect()))
         }
-        _ => keywords::constant(value),
+        _ => Made::exactly(value),
     }
 }
 

@@ -5,6 +5,7 @@
 mod build;
 mod comments;
 mod cursor;
+mod merge;
 mod node;
 mod reader;
 mod scalar;
@@ -12,10 +13,10 @@ mod tags;
 mod text;
 
 use super::DecodeError;
+use crate::syntax::data::DataBuilder;
 use crate::syntax::names::Names;
 use crate::syntax::source::{FileId, Pos, Sources};
 use crate::syntax::tree::Tree;
-use build::Build;
 pub(crate) use build::EXPANDS_TOO_FAR;
 use node::Bad;
 #[doc(hidden)]
@@ -33,30 +34,21 @@ pub fn read(
     let (name, text) = (source.name().to_owned(), source.text().clone());
     let mut reader = DocumentReader::new(&text);
     let mut trees = Vec::new();
-    let (mut failed, mut last) = (None, 0);
-    loop {
-        match reader.document() {
-            Ok(Some(root)) => {
-                let build = Build::new(&reader.nodes, &text, sources, names, file);
-                match build.document(root, last) {
-                    Ok((tree, line)) => {
-                        trees.push(tree);
-                        last = line;
-                    }
-                    Err(e) => failed = Some(e),
-                }
-            }
-            Ok(None) => break,
-            Err(e) => failed = Some(e),
-        }
-        if failed.is_some() {
-            break;
+    while let Some(root) = reader.document().transpose() {
+        match root
+            .and_then(|root| build::document(&reader.nodes, root, DataBuilder::new(sources, file)))
+        {
+            Ok(tree) => trees.push(tree),
+            Err(problem) => return (trees, Some(error(&name, problem))),
         }
     }
-    if trees.is_empty() && failed.is_none() {
-        trees.push(Build::new(&reader.nodes, &text, sources, names, file).empty());
+
+    if trees.is_empty() {
+        let mut empty = DataBuilder::new(sources, file);
+        let root = empty.nothing(names, 0);
+        trees.push(empty.finish(root));
     }
-    (trees, failed.map(|e| error(&name, e)))
+    (trees, None)
 }
 
 /// Reads a text for another language of pravo, without giving its scalars a meaning. Returns all
@@ -87,7 +79,7 @@ pub(crate) fn reads_as_string(text: &str) -> bool {
 /// Reads the only document of a text.
 pub fn read_one(sources: &Sources, names: &mut Names, file: FileId) -> Result<Tree, DecodeError> {
     let (mut trees, failed) = read(sources, names, file);
-    let single = "expected a single YAML document";
+    let single = "want only one YAML document";
     match (trees.len(), failed) {
         (0, Some(e)) => Err(e),
         (0 | 1, None) => Ok(trees.remove(0)),

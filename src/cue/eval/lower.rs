@@ -1,28 +1,34 @@
-//! Lowers syntax trees to a `Program`, and resolves every name to a frame and a label.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! Lowers syntax trees to a `Program`. `syntax/binding.rs` says what each name refers to.
 
 mod clause;
 mod expr;
 mod member;
 mod names;
 pub mod package;
-mod scope;
 
 use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
-use smallvec::SmallVec;
 
 use crate::eval::Evaluator;
 use crate::eval::model::error::{Arg, Message, MsgId};
 use crate::eval::model::label::{self, Label};
-use crate::eval::model::program::{Expr, Run, SId, Source, StructLit, XId};
+use crate::eval::model::program::{Expr, Import, Source, XId};
 use crate::eval::model::value::{Data, Val};
 use crate::eval::model::vertex::VId;
+use crate::syntax::binding::{Resolution, resolve};
 use crate::syntax::source::Pos;
 use crate::syntax::tree::{self, DeclId, ExprId, Tree};
-use scope::{Frame, Step};
+
+/// A step in the path of an error.
+#[derive(Clone, Copy, PartialEq)]
+enum Step {
+    Label(ExprId),
+    Words(&'static str),
+}
+
+const LOOP: Step = Step::Words("for[]");
+const LET: Step = Step::Words("let[]");
 
 /// The context in which the files of a package are lowered.
 #[derive(Debug, Default)]
@@ -43,9 +49,14 @@ pub(super) struct Lowerer<'a> {
     index: u32,
     around: &'a Surroundings,
     inject: &'a FxHashMap<DeclId, Vec<Val>>,
-    stack: Vec<Frame>,
-    hidden: Vec<(usize, crate::syntax::names::Name)>,
-    uses_loop: bool,
+    resolution: Resolution,
+    cyclic_lets: FxHashSet<DeclId>,
+    let_labels: FxHashMap<DeclId, Label>,
+    /// The index of the file's first import in the program.
+    first_import: u32,
+    /// The expression of each computed label. It is 0 while the label is being lowered.
+    computed_labels: FxHashMap<ExprId, XId>,
+    steps: Vec<Step>,
     in_try: u32,
     errors: Vec<MsgId>,
 }
@@ -90,13 +101,10 @@ impl Loader<'_> {
         around: &Surroundings,
         inject: &FxHashMap<DeclId, Vec<Val>>,
     ) -> (XId, Vec<MsgId>) {
-        let mut l = Lowerer::new(self.ev, tree.clone(), around, inject);
-        l.stack.push(Frame::new(0));
-        l.declare_imports();
+        let mut l = Lowerer::new(self.ev, tree.clone(), None, around, inject);
         let decls = tree.decl_list(tree.decls).to_vec();
         let pos = decls.first().map_or(Pos::NONE, |d| tree.decl_pos(*d));
-        let (s, _) = l.members(&decls, pos, true);
-        l.pop();
+        let s = l.members(&decls, pos, true);
         let x = l.e.program.add_made(Expr::Struct(s), pos);
         l.e.program.files.push((s, l.index));
         (x, l.errors)
@@ -113,11 +121,7 @@ impl Loader<'_> {
             return (XId::NONE, Vec::new());
         };
         let inject = FxHashMap::default();
-        let mut l = Lowerer::new(self.ev, tree.clone(), around, &inject);
-        if tree.imports().next().is_some() {
-            l.stack.push(Frame::new(0));
-            l.declare_imports();
-        }
+        let mut l = Lowerer::new(self.ev, tree.clone(), Some(root), around, &inject);
         let x = l.expr(root);
         (x, l.errors)
     }
@@ -127,6 +131,7 @@ impl<'a> Lowerer<'a> {
     fn new(
         e: &'a mut Evaluator,
         tree: Arc<Tree>,
+        root: Option<ExprId>,
         around: &'a Surroundings,
         inject: &'a FxHashMap<DeclId, Vec<Val>>,
     ) -> Lowerer<'a> {
@@ -143,15 +148,27 @@ impl<'a> Lowerer<'a> {
             tree: tree.clone(),
             package: around.id.clone(),
         });
+        let first_import = e.program.imports.len() as u32;
+        for spec in &tree.specs {
+            let path =
+                crate::syntax::literal::unquote_string(tree.text(spec.path)).unwrap_or_default();
+            let package = around.imports.get(&path).copied();
+            e.program.imports.push(Import { path, package });
+        }
+
+        let resolution = resolve(&tree, &e.names, root);
         Lowerer {
             e,
             tree,
             index,
             around,
             inject,
-            stack: Vec::new(),
-            hidden: Vec::new(),
-            uses_loop: false,
+            cyclic_lets: resolution.cyclic_lets(),
+            resolution,
+            let_labels: FxHashMap::default(),
+            first_import,
+            computed_labels: FxHashMap::default(),
+            steps: Vec::new(),
             in_try: 0,
             errors: Vec::new(),
         }
@@ -188,63 +205,34 @@ impl<'a> Lowerer<'a> {
         self.e.program.add_made(Expr::Val(val), pos)
     }
 
-    fn path(&mut self) -> Vec<Label> {
-        let steps: SmallVec<[Step; 8]> = self.stack.iter().filter_map(|f| f.label).collect();
-        let step = |step| {
-            let text = match step {
-                Step::Label(x) => self.label_text(x),
-                Step::Words(text) => text.to_owned(),
-            };
-            label::verbatim(self.e.names.intern(&text))
-        };
-        steps.into_iter().map(step).collect()
-    }
-
     fn quoted(&self, name: crate::syntax::names::Name) -> Arg {
         Arg::Text(format!("{:?}", self.e.names.get(name)).into())
     }
 
-    fn pop(&mut self) {
-        let Some(frame) = self.stack.pop() else {
-            return;
-        };
-        let mut unused: Vec<_> = frame.aliases.iter().filter(|(_, a)| !a.used).collect();
-        unused.sort_by_key(|(_, a)| a.pos);
-        for (name, a) in unused {
-            let name = Arg::Text(self.e.names.get(*name).into());
-            self.fail(a.pos, "unreferenced alias or let clause {}", vec![name]);
-        }
+    fn path(&mut self) -> Vec<Label> {
+        let texts = Vec::from_iter(self.steps.iter().map(|step| match *step {
+            Step::Words(text) => text.to_owned(),
+            Step::Label(x) => match self.tree.expr(x) {
+                tree::Expr::List { .. } => "[]".to_owned(),
+                tree::Expr::Interpolation(_) => "?".to_owned(),
+                tree::Expr::Ident(name) => self.e.names.get(name).to_owned(),
+                tree::Expr::Literal(..) => {
+                    crate::syntax::literal::quote_label(&self.literal_label(x).unwrap_or_default())
+                }
+                _ => "<unknown>".to_owned(),
+            },
+        }));
+        texts
+            .iter()
+            .map(|it| label::verbatim(self.e.names.intern(it)))
+            .collect()
     }
 
-    /// Lowers the members of a struct or file, whose scope is on top of the stack.
-    fn members(&mut self, decls: &[DeclId], pos: Pos, is_file: bool) -> (SId, bool) {
-        let mut names = false;
-        for d in decls {
-            names |= self.declare(*d);
-        }
-        if names {
-            for d in decls {
-                self.mark_alias(*d);
-            }
-            for d in decls {
-                self.dynamic_alias(*d);
-            }
-        }
-        let mut out = Vec::with_capacity(decls.len());
-        let mut embeds = false;
-        for d in decls {
-            if let Some((d, embed)) = self.member(*d) {
-                out.push(d);
-                embeds |= embed;
-            }
-        }
-        let lit = StructLit {
-            is_file,
-            embeds,
-            names,
-            ..StructLit::of_fields(Run::default(), pos)
-        };
-        let s = self.e.program.add_struct(&out, lit);
-        (s, embeds)
+    /// Lowers an expression whose errors have one more step in their path.
+    fn expr_below(&mut self, step: Step, x: ExprId) -> XId {
+        self.steps.push(step);
+        let lowered = self.expr(x);
+        self.steps.pop();
+        lowered
     }
 }

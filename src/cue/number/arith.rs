@@ -1,6 +1,4 @@
 //! Arithmetic at 34 digits, half up, with the exponent limits ±100,000 of the reference.
-//!
-//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::coefficient::Coefficient;
 use super::decimal::{Decimal, Form};
@@ -50,241 +48,170 @@ impl std::error::Error for ArithmeticError {}
 
 pub(super) type Result<T> = std::result::Result<T, ArithmeticError>;
 
-/// Both coefficients at the smaller of the two exponents, and that exponent.
-pub(super) fn align(
-    a: &Decimal,
-    b: &Decimal,
-    operation: &'static str,
-) -> Result<(Coefficient, Coefficient, i32)> {
-    let distance = i64::from(a.exponent) - i64::from(b.exponent);
-    if distance.abs() > EXPONENT_LIMIT {
-        return Err(ArithmeticError::TooFarApart(operation));
-    }
-    let shift = distance.unsigned_abs() as u32;
-    Ok(if distance > 0 {
-        (
-            a.coefficient.scaled(shift),
-            b.coefficient.clone(),
-            b.exponent,
-        )
-    } else {
-        (
-            a.coefficient.clone(),
-            b.coefficient.scaled(shift),
-            a.exponent,
-        )
-    })
-}
-
+/// Each operation finds the exact result, or enough of its digits, and rounds once.
 impl Decimal {
-    /// Sets the exponent to the sum of `parts`, checking each part and the place of the first
-    /// digit.
-    pub(super) fn set_exponent(&mut self, parts: &[i64]) -> Result<()> {
-        let mut sum = 0;
-        for &part in parts {
-            if part.abs() > EXPONENT_LIMIT {
-                return Err(ArithmeticError::ExponentOutOfRange);
-            }
-            sum += part;
-        }
-        if (sum + self.digits() - 1).abs() > EXPONENT_LIMIT {
-            return Err(ArithmeticError::ExponentOutOfRange);
-        }
-        self.exponent = i32::try_from(sum).map_err(|_| ArithmeticError::ExponentOutOfRange)?;
-        Ok(())
+    /// Returns the power of ten of the first digit.
+    pub(super) fn magnitude(&self) -> i64 {
+        i64::from(self.exponent) + self.digits() - 1
     }
 
-    /// Rounds half up to `precision` digits.
-    pub fn rounded(mut self, precision: u32) -> Result<Self> {
-        if self.form != Form::Finite {
-            return Ok(self);
-        }
-        let mut excess = self.digits() - i64::from(precision);
-        if excess <= 0 {
-            self.set_exponent(&[i64::from(self.exponent)])?;
-            return Ok(self);
-        }
-        if excess > EXPONENT_LIMIT {
-            return Err(ArithmeticError::ExponentOutOfRange);
-        }
-        let drop = excess as u32;
-        let (mut kept, lost) = self.coefficient.split(drop);
-        if is_half_or_more(&lost, drop) {
-            let before = kept.digits();
-            kept = kept.add(&Coefficient::Small(1));
-            if kept.digits() > before {
-                kept = kept.split(1).0;
-                excess += 1;
-            }
-        }
-        self.coefficient = kept;
-        self.set_exponent(&[i64::from(self.exponent), excess])?;
+    /// Multiplies by a power of ten. Fails if that power or the result is out of range.
+    pub(super) fn shifted(mut self, places: i64) -> Result<Self> {
+        check_range(places)?;
+        check_range(self.magnitude() + places)?;
+        self.exponent += places as i32;
         Ok(self)
     }
 
-    /// Returns the sum at 34 digits.
+    /// Rounds half up to a number of digits. Fails if the result is out of range.
+    pub fn rounded(self, precision: u32) -> Result<Self> {
+        // The second step only drops the zero that a carry has added.
+        self.shortened(precision)?.shortened(precision)?.shifted(0)
+    }
+
+    /// Rounds off the digits beyond a precision. A carry makes the result one digit longer.
+    fn shortened(mut self, precision: u32) -> Result<Self> {
+        let excess = self.digits() - i64::from(precision);
+        if excess <= 0 || precision == 0 {
+            return Ok(self);
+        }
+        check_range(self.exponent.into())?;
+
+        let half = Coefficient::Small(5).scaled(excess as u32 - 1);
+        self.coefficient = self.coefficient.add(&half).split(excess as u32).0;
+        self.shifted(excess)
+    }
+
+    /// Returns the rounded sum.
     pub fn add(&self, other: &Self) -> Result<Self> {
-        self.add_signed(other, other.negative, PRECISION)
+        self.sum(other)?.rounded(PRECISION)
     }
 
-    /// Returns the difference at 34 digits.
+    /// Returns the rounded difference.
     pub fn sub(&self, other: &Self) -> Result<Self> {
-        self.add_signed(other, !other.negative, PRECISION)
+        self.add(&other.with_sign(!other.negative))
     }
 
-    pub(super) fn add_signed(&self, other: &Self, negative: bool, precision: u32) -> Result<Self> {
-        if self.form == Form::NaN || other.form == Form::NaN {
-            return Ok(Self::NAN);
-        }
-        match (self.form == Form::Infinite, other.form == Form::Infinite) {
-            (true, true) if self.negative != negative => {
-                return Err(ArithmeticError::InvalidOperation);
-            }
-            (true, _) => return Ok(self.clone()),
-            (false, true) => return Ok(Self::INFINITY.with_sign(negative)),
-            (false, false) => {}
-        }
-        let (a, b, exponent) = align(self, other, "add")?;
-        let sum = if self.negative == negative {
-            Self::new(self.negative, a.add(&b), exponent)
-        } else {
-            let negative = match a.order(&b) {
-                Ordering::Greater => self.negative,
-                Ordering::Less => negative,
-                Ordering::Equal => false,
-            };
-            Self::new(negative, a.distance(&b), exponent)
-        };
-        sum.rounded(precision)
-    }
-
-    /// Returns the product at 34 digits.
+    /// Returns the rounded product.
     pub fn mul(&self, other: &Self) -> Result<Self> {
-        self.mul_at(other, PRECISION)
+        self.product(other)?.rounded(PRECISION)
     }
 
-    pub(super) fn mul_at(&self, other: &Self, precision: u32) -> Result<Self> {
-        if self.form == Form::NaN || other.form == Form::NaN {
-            return Ok(Self::NAN);
-        }
-        let negative = self.negative != other.negative;
-        if self.form == Form::Infinite || other.form == Form::Infinite {
-            if self.is_zero() || other.is_zero() {
-                return Err(ArithmeticError::InvalidOperation);
-            }
-            return Ok(Self::INFINITY.with_sign(negative));
-        }
-        let mut out = Self::new(negative, self.coefficient.mul(&other.coefficient), 0);
-        out.set_exponent(&[i64::from(self.exponent), i64::from(other.exponent)])?;
-        out.rounded(precision)
-    }
-
-    /// Returns the quotient at 34 digits with all of them written out (`2/1` has 33 zeros).
+    /// Returns the rounded quotient, which has all 34 digits unless it is zero.
     pub fn quo(&self, other: &Self) -> Result<Self> {
-        self.quo_at(other, PRECISION)
+        self.quotient(other, PRECISION)
     }
 
-    pub(super) fn quo_at(&self, other: &Self, precision: u32) -> Result<Self> {
-        let negative = self.negative != other.negative;
-        if let Some(special) = self.quo_special(other, negative, precision)? {
-            return Ok(special);
+    /// Returns the quotient without trailing zeros. If they were its whole fraction, one stays.
+    pub fn quo_reduced(&self, other: &Self) -> Result<Self> {
+        let full = self.quo(other)?;
+        let short = full.clone().reduced();
+        if full.exponent >= 0 || short.exponent < 0 {
+            return Ok(short);
         }
-        let shift = i64::from(self.exponent) - i64::from(other.exponent);
-        if self.is_zero() {
-            let mut out = Self::ZERO.with_sign(negative);
-            out.set_exponent(&[shift])?;
-            return Ok(out);
-        }
-        // Scale so that the dividend is between one and ten times the divisor.
-        let excess = self.digits() - other.digits();
-        let (mut dividend, mut divisor) = (self.coefficient.clone(), other.coefficient.clone());
-        if excess < 0 {
-            dividend = dividend.scaled(excess.unsigned_abs() as u32);
-        } else {
-            divisor = divisor.scaled(excess as u32);
-        }
-        let mut adjust = -excess;
-        if dividend.order(&divisor) == Ordering::Less {
-            dividend = dividend.scaled(1);
-            adjust += 1;
-        }
-        let (mut quotient, remainder) = dividend.scaled(precision - 1).div_rem(&divisor);
-        let twice = remainder.mul(&Coefficient::Small(2));
-        if !remainder.is_zero() && twice.order(&divisor) != Ordering::Less {
-            quotient = quotient.add(&Coefficient::Small(1));
-        }
-        let mut out = Self::new(negative, quotient, 0);
-        out.set_exponent(&[shift, -adjust, -(i64::from(precision) - 1)])?;
-        Ok(out)
+        Ok(Self::new(
+            short.negative,
+            short.coefficient.scaled(1),
+            short.exponent - 1,
+        ))
     }
 
-    fn quo_special(&self, other: &Self, negative: bool, precision: u32) -> Result<Option<Self>> {
-        if self.form == Form::NaN || other.form == Form::NaN {
-            return Ok(Some(Self::NAN));
+    /// Returns the same value without trailing zeros.
+    pub fn reduced(self) -> Self {
+        if self.is_zero() || !self.is_finite() {
+            return if self.is_zero() { Self::ZERO } else { self };
         }
-        match (self.form == Form::Infinite, other.form == Form::Infinite) {
-            (true, true) => return Err(ArithmeticError::InvalidOperation),
-            (true, false) => return Ok(Some(Self::INFINITY.with_sign(negative))),
-            (false, true) => {
-                let mut zero = Self::ZERO.with_sign(negative);
-                zero.exponent = -(EXPONENT_LIMIT as i32) - precision as i32 + 1;
-                return Ok(Some(zero));
-            }
-            (false, false) => {}
+        let zeros = self
+            .coefficient
+            .text()
+            .bytes()
+            .rev()
+            .take_while(|it| *it == b'0')
+            .count();
+        Self::new(
+            self.negative,
+            self.coefficient.split(zeros as u32).0,
+            self.exponent + zeros as i32,
+        )
+    }
+
+    /// Returns the exact sum.
+    pub(super) fn sum(&self, other: &Self) -> Result<Self> {
+        if let Some(result) = self.unless_finite(other, |a, b| a + b) {
+            return result;
         }
-        if !other.is_zero() {
-            return Ok(None);
+        if i64::from(self.exponent.abs_diff(other.exponent)) > EXPONENT_LIMIT {
+            return Err(ArithmeticError::TooFarApart("add"));
         }
-        Err(if self.is_zero() {
-            ArithmeticError::DivisionUndefined
+
+        let exponent = self.exponent.min(other.exponent);
+        let [a, b] = [self, other].map(|it| it.coefficient.scaled(it.exponent.abs_diff(exponent)));
+        let is_negative = match a.order(&b) {
+            Ordering::Greater => self.negative,
+            Ordering::Less => other.negative,
+            Ordering::Equal => self.negative && other.negative,
+        };
+        let coefficient = if self.negative == other.negative {
+            a.add(&b)
         } else {
-            ArithmeticError::DivisionByZero
+            a.distance(&b)
+        };
+        Ok(Self::new(is_negative, coefficient, exponent))
+    }
+
+    /// Returns the exact product.
+    pub(super) fn product(&self, other: &Self) -> Result<Self> {
+        self.unless_finite(other, |a, b| a * b).unwrap_or_else(|| {
+            let coefficient = self.coefficient.mul(&other.coefficient);
+            Self::new(self.negative != other.negative, coefficient, self.exponent)
+                .shifted(other.exponent.into())
         })
     }
 
-    /// Returns the quotient as `/` shows it: trailing zeros go into the exponent, and one zero
-    /// comes back where that leaves no fraction digit.
-    pub fn quo_reduced(&self, other: &Self) -> Result<Self> {
-        Ok(self.quo(other)?.reduced_keeping_point())
+    pub(super) fn quotient(&self, other: &Self, precision: u32) -> Result<Self> {
+        if let Some(result) = self.unless_finite(other, |a, b| a / b) {
+            return result;
+        }
+
+        // Rounding half up needs only one more digit, and no remainder.
+        let places = match (self.is_zero(), other.is_zero()) {
+            (true, true) => return Err(ArithmeticError::DivisionUndefined),
+            (false, true) => return Err(ArithmeticError::DivisionByZero),
+            (true, false) => 0,
+            (false, false) => (i64::from(precision) + 1 + other.digits() - self.digits()).max(0),
+        };
+        let (digits, _) = self
+            .coefficient
+            .scaled(places as u32)
+            .div_rem(&other.coefficient);
+        Self::new(self.negative != other.negative, digits, -places as i32)
+            .shortened(precision)?
+            .shifted(i64::from(self.exponent) - i64::from(other.exponent))
     }
 
-    /// Removes trailing zeros. Zero loses its exponent and sign.
-    pub fn reduced(mut self) -> Self {
-        if self.form != Form::Finite {
-            return self;
-        }
-        if self.coefficient.is_zero() {
-            return Self::ZERO;
-        }
-        for step in [16, 4, 1] {
-            loop {
-                let (quotient, rest) = self.coefficient.split(step);
-                if !rest.is_zero() {
-                    break;
-                }
-                self.coefficient = quotient;
-                self.exponent += step as i32;
-            }
-        }
-        self
-    }
+    /// Returns the result if an operand is infinite or NaN. The rules are those of binary floats.
+    fn unless_finite(&self, other: &Self, operation: fn(f64, f64) -> f64) -> Option<Result<Self>> {
+        let stand_in =
+            |it: &Self| f64::from(it.sign()) * if it.is_finite() { 1.0 } else { f64::INFINITY };
 
-    pub(super) fn reduced_keeping_point(self) -> Self {
-        let fraction = self.exponent < 0;
-        let mut out = self.reduced();
-        if out.form == Form::Finite && fraction && out.exponent >= 0 {
-            out.exponent -= 1;
-            out.coefficient = out.coefficient.scaled(1);
-        }
-        out
+        Some(match (self.form, other.form) {
+            (Form::Finite, Form::Finite) => return None,
+            (Form::NaN, _) | (_, Form::NaN) => Ok(Self::NAN),
+            _ => match operation(
+                stand_in(self),
+                stand_in(other).copysign(if other.negative { -1.0 } else { 1.0 }),
+            ) {
+                0.0 => Ok(Self::from_parts(0, -1)),
+                result if result.is_nan() => Err(ArithmeticError::InvalidOperation),
+                result => Ok(Self::INFINITY.with_sign(result < 0.0)),
+            },
+        })
     }
 }
 
-/// Returns true if `lost` is at least half of ten to the power of `digits`.
-fn is_half_or_more(lost: &Coefficient, digits: u32) -> bool {
-    if lost.is_zero() {
-        return false;
-    }
-    let half = Coefficient::Small(5).scaled(digits - 1);
-    lost.order(&half) != Ordering::Less
+pub(super) fn check_range(exponent: i64) -> Result<()> {
+    (-EXPONENT_LIMIT..=EXPONENT_LIMIT)
+        .contains(&exponent)
+        .then_some(())
+        .ok_or(ArithmeticError::ExponentOutOfRange)
 }

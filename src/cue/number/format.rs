@@ -1,6 +1,4 @@
 //! Formats decimals, as plain digits or as the to-scientific-string of General Decimal Arithmetic.
-//!
-//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::decimal::{Decimal, Form};
 use std::fmt;
@@ -21,25 +19,23 @@ impl Decimal {
         true
     }
 
-    /// `1.50`, `1E+3`, `0.000001`, `1E-7`: plain digits where the exponent is at most 0 and the
-    /// first
-    /// digit stands at or above 10⁻⁶.
+    /// Returns `1.50`, `1E+3`, `0.000001` or `1E-7`. The digits are plain if the exponent is at
+    /// most 0 and the first digit stands at or above 10⁻⁶.
     pub fn to_scientific(&self) -> String {
-        let mut out = String::new();
-        if self.push_sign_or_special(&mut out) {
-            return out;
-        }
-        let digits = self.coefficient.text();
-        let mut length = digits.len() as i64;
-        if self.coefficient.is_zero() && (-ZERO_DIGITS_LIMIT..0).contains(&self.exponent) {
-            length -= i64::from(self.exponent);
-        }
-        if self.exponent <= 0 && i64::from(self.exponent) + length > -6 {
-            self.push_plain(&digits, &mut out);
+        let smallest = if self.is_zero() {
+            -ZERO_DIGITS_LIMIT
         } else {
-            self.push_exponent(&digits, 'E', &mut out);
+            -6
+        };
+        if !self.is_finite() || self.exponent <= 0 && self.magnitude() >= smallest.into() {
+            return self.to_plain();
         }
-        out
+
+        let mantissa = Self {
+            exponent: 1 - self.digits() as i32,
+            ..self.clone()
+        };
+        format!("{}E{:+}", mantissa.to_plain(), self.magnitude())
     }
 
     /// Returns all digits without an exponent.
@@ -71,19 +67,6 @@ impl Decimal {
             out.push('.');
             out.push_str(fraction);
         }
-    }
-
-    fn push_exponent(&self, digits: &str, letter: char, out: &mut String) {
-        let (first, rest) = digits.split_at(1);
-        out.push_str(first);
-        if !rest.is_empty() {
-            out.push('.');
-            out.push_str(rest);
-        }
-        let adjusted = i64::from(self.exponent) + digits.len() as i64 - 1;
-        out.push(letter);
-        out.push(if adjusted < 0 { '-' } else { '+' });
-        out.push_str(&adjusted.unsigned_abs().to_string());
     }
 }
 

@@ -1,11 +1,9 @@
 //! Exponential, logarithms, powers and roots at 34 digits.
-//!
-//! Contains code ported from cockroachdb/apd (Apache-2.0), with changes. See `NOTICE`.
 
 use super::arith::{ArithmeticError, PRECISION, Result};
 use super::decimal::{Decimal, Form};
 use super::parse::parse_decimal;
-use num_bigint::{BigInt, BigUint, Sign};
+use num_bigint::Sign;
 
 /// Digits of intermediate results.
 const WORK: u32 = PRECISION + 26;
@@ -21,19 +19,19 @@ const EXP_LIMIT: i64 = 23_000;
 const TERMS: u32 = 2_000;
 
 fn add(a: &Decimal, b: &Decimal) -> Result<Decimal> {
-    a.add_signed(b, b.is_negative(), WORK)
+    a.sum(b)?.rounded(WORK)
 }
 
 fn sub(a: &Decimal, b: &Decimal) -> Result<Decimal> {
-    a.add_signed(b, !b.is_negative(), WORK)
+    add(a, &b.negated())
 }
 
 fn mul(a: &Decimal, b: &Decimal) -> Result<Decimal> {
-    a.mul_at(b, WORK)
+    a.product(b)?.rounded(WORK)
 }
 
 fn quo(a: &Decimal, b: &Decimal) -> Result<Decimal> {
-    a.quo_at(b, WORK)
+    a.quotient(b, WORK)
 }
 
 fn int(value: i64) -> Decimal {
@@ -82,9 +80,7 @@ impl Decimal {
                 break;
             }
         }
-        let exponent = i64::from(sum.exponent) + k;
-        sum.set_exponent(&[exponent])?;
-        Ok(sum)
+        sum.shifted(k)
     }
 
     /// Returns the natural logarithm. Negative numbers have none; that of zero is minus infinity.
@@ -121,8 +117,7 @@ impl Decimal {
         }
         // To [0.1, 1), then to the neighbourhood of one by square roots of ten.
         let shift = self.digits() + i64::from(self.exponent);
-        let mut reduced = self.clone();
-        reduced.set_exponent(&[i64::from(self.exponent), -shift])?;
+        let reduced = self.clone().shifted(-shift)?;
         let estimate = Self::from_f64(reduced.to_f64().ln());
         // e^estimate is equal to the number but for the last of 16 digits
         let rest = quo(&reduced, &estimate.exp_exact()?)?;
@@ -149,71 +144,44 @@ impl Decimal {
         if self.form == Form::NaN || y.form == Form::NaN {
             return Ok(Self::NAN);
         }
-        let whole = y.truncated();
-        let y_int = y.is_integral();
-        let odd = y_int
-            && whole
-                .as_ref()
-                .and_then(|w| w.to_bigint())
-                .is_some_and(|w| w.bit(0));
-        let negative = self.negative && odd;
-        if let Some(special) = self.pow_special(y, y_int)? {
-            return Ok(special.with_sign(negative));
-        }
-        let precision = PRECISION.max(self.digits().min(100_000) as u32) + 10;
-        let exponent = whole.and_then(|w| w.to_bigint()).unwrap_or_default();
-        let power = self.integer_power(&exponent, precision)?;
-        if y_int {
-            return power.rounded(PRECISION);
-        }
-        let fraction = sub(y, &Self::from_bigint(&exponent))?;
-        let root = mul(&self.abs().ln_exact()?, &fraction)?.exp_exact()?;
-        Ok(mul(&power, &root)?.rounded(PRECISION)?.with_sign(negative))
-    }
-
-    fn pow_special(&self, y: &Self, y_int: bool) -> Result<Option<Self>> {
-        if self.form == Form::Infinite {
-            return Ok(Some(match y.sign() {
-                0 => int(1),
-                _ if self.negative && !y_int => return Err(ArithmeticError::InvalidOperation),
-                -1 => Self::ZERO,
-                _ => Self::INFINITY,
-            }));
-        }
-        if self.is_zero() {
-            return match y.sign() {
-                0 => Err(ArithmeticError::InvalidOperation),
-                1 => Ok(Some(Self::ZERO)),
-                _ => Ok(Some(Self::INFINITY)),
-            };
-        }
-        if y.is_zero() {
-            return Ok(Some(int(1)));
-        }
-        if self.sign() < 0 && !y_int {
+        let is_whole = y.is_finite() && y.is_integral();
+        if self.is_zero() && y.is_zero() || self.sign() < 0 && !is_whole {
             return Err(ArithmeticError::InvalidOperation);
         }
-        Ok(None)
+
+        let size = match (self.is_zero(), self.form) {
+            _ if y.is_zero() => int(1),
+            (false, Form::Finite) => self.abs().positive_power(y)?,
+            (is_zero, _) if is_zero == y.negative => Self::INFINITY,
+            _ => Self::ZERO,
+        };
+        let is_odd = is_whole && y.to_bigint().is_some_and(|it| it.bit(0));
+        size.with_sign(self.negative && is_odd).rounded(PRECISION)
     }
 
-    /// Raises to an integer power by squaring. A negative power is a division with all its digits.
-    fn integer_power(&self, exponent: &BigInt, precision: u32) -> Result<Self> {
-        let mut left: BigUint = exponent.magnitude().clone();
-        let (mut out, mut square) = (int(1), self.clone());
-        while left.bits() > 0 {
-            if left.bit(0) {
-                out = out.mul_at(&square, precision)?;
-            }
-            left >>= 1;
-            if left.bits() > 0 {
-                square = square.mul_at(&square, precision)?;
+    /// Multiplies out the whole part of the power, so that `1.5²` is exactly `2.25`.
+    fn positive_power(&self, y: &Self) -> Result<Self> {
+        let whole = y.truncated().ok_or(ArithmeticError::InvalidOperation)?;
+        let (sign, count) = whole.to_bigint().unwrap_or_default().into_parts();
+
+        let mut power = int(1);
+        for bit in (0..count.bits()).rev() {
+            power = mul(&power, &power)?;
+            if count.bit(bit) {
+                power = mul(&power, self)?;
             }
         }
-        if exponent.sign() == Sign::Minus {
-            int(1).quo_at(&out, precision)
-        } else {
-            Ok(out)
+        if sign == Sign::Minus {
+            power = quo(&int(1), &power)?;
         }
+
+        if y.is_integral() {
+            return Ok(power);
+        }
+        mul(
+            &power,
+            &mul(&sub(y, &whole)?, &self.ln_exact()?)?.exp_exact()?,
+        )
     }
 
     /// Returns the cube root.
@@ -229,16 +197,16 @@ impl Decimal {
         let x = self.abs();
         // To [1, 1000) by powers of a thousand.
         let shift = (x.digits() + i64::from(x.exponent) - 1).div_euclid(3);
-        let mut reduced = x;
-        reduced.set_exponent(&[i64::from(reduced.exponent), -3 * shift])?;
+        let reduced = x.shifted(-3 * shift)?;
         let mut z = Self::from_f64(reduced.to_f64().cbrt());
         for _ in 0..6 {
             // Z = (2z + x/z²) / 3.
             let step = quo(&reduced, &mul(&z, &z)?)?;
             z = quo(&add(&add(&z, &z)?, &step)?, &int(3))?;
         }
-        z.set_exponent(&[i64::from(z.exponent), shift])?;
-        Ok(z.rounded(PRECISION)?.with_sign(self.negative))
+        Ok(z.shifted(shift)?
+            .rounded(PRECISION)?
+            .with_sign(self.negative))
     }
 }
 

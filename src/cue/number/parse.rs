@@ -186,9 +186,11 @@ impl<'a> Parts<'a> {
             return None;
         }
 
-        let mut value = Decimal::new(is_negative, coefficient(&[self.whole, fraction], 10), 0);
-        value.set_exponent(&[exponent, -places]).ok()?;
-        Some(value)
+        super::arith::check_range(places).ok()?;
+        let digits = coefficient(&[self.whole, fraction], 10);
+        Decimal::new(is_negative, digits, -places as i32)
+            .shifted(exponent)
+            .ok()
     }
 }
 

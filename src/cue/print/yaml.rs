@@ -1,12 +1,10 @@
 //! Writes data as YAML in the layout of the reference implementation: block style, two spaces, and
 //! indented sequences.
-//!
-//! Contains code ported from go-yaml (MIT and Apache-2.0), with changes. See `NOTICE`.
 
 use std::fmt::Write;
 
 use super::deeper;
-use super::yaml_scalar::{Style, allowed, analyze, is_break, is_printable, number_text, style_of};
+use super::yaml_scalar::{Style, is_break, is_printable, number_text, style_of};
 use crate::data::Data;
 use crate::decode::yaml::implied_tag;
 use crate::text::base64_text;
@@ -20,7 +18,7 @@ pub fn write_yaml(data: &Data) -> String {
     match data {
         Data::List(items) if !items.is_empty() => writer.sequence(items, 0, true),
         Data::Struct(fields) if !fields.is_empty() => writer.mapping(fields, 0, true),
-        scalar => writer.scalar(scalar, 2, false),
+        scalar => writer.scalar(scalar, 2),
     }
     if !writer.out.ends_with('\n') {
         writer.out.push('\n');
@@ -71,12 +69,12 @@ impl Writer {
             if i > 0 || !inline {
                 self.line(indent);
             }
-            let simple = name.len() <= MAX_KEY && !analyze(name).multiline;
+            let simple = name.len() <= MAX_KEY && !name.contains(is_break);
             if simple {
-                self.string(name, indent + 2, true);
+                self.string(name, indent + 2);
             } else {
                 self.out.push_str("? ");
-                self.string(name, indent + 2, false);
+                self.string(name, indent + 2);
                 self.line(indent);
             }
             self.out.push(':');
@@ -125,12 +123,10 @@ impl Writer {
             Data::List(_) => "!!seq",
             Data::Struct(_) => "!!map",
             Data::Bytes(_) => "!!binary",
-            Data::String(text) if style_of(text, false) != Style::Plain && short == "!!str" => {
-                "!!str"
-            }
+            Data::String(text) if style_of(text) != Style::Plain && short == "!!str" => "!!str",
             Data::String(text) => implied_tag(text),
             scalar => {
-                plain.scalar(scalar, 0, false);
+                plain.scalar(scalar, 0);
                 implied_tag(&plain.out)
             }
         };
@@ -152,13 +148,13 @@ impl Writer {
     /// Writes a space and a scalar, or an empty collection.
     fn value(&mut self, data: &Data, indent: usize) {
         self.out.push(' ');
-        self.scalar(data, indent, false);
+        self.scalar(data, indent);
         if self.out.ends_with(' ') && matches!(data, Data::Bytes(b) if b.is_empty()) {
             self.out.pop();
         }
     }
 
-    fn scalar(&mut self, data: &Data, indent: usize, key: bool) {
+    fn scalar(&mut self, data: &Data, indent: usize) {
         match data {
             Data::Null | Data::Value(_) => self.out.push_str("null"),
             Data::Bool(value) => self.out.push_str(if *value { "true" } else { "false" }),
@@ -169,7 +165,7 @@ impl Writer {
             Data::Literal(number, token) => {
                 self.out.push_str(&number_text(token, number.is_int()));
             }
-            Data::String(text) => self.string(text, indent, key),
+            Data::String(text) => self.string(text, indent),
             Data::Bytes(bytes) => {
                 self.out.push_str("!!binary");
                 let text = base64_text::encode(bytes);
@@ -181,14 +177,14 @@ impl Writer {
                     self.out.push_str(&text);
                 }
             }
-            Data::Tagged(_, inner) => self.scalar(inner, indent, key),
+            Data::Tagged(_, inner) => self.scalar(inner, indent),
             Data::List(_) => self.out.push_str("[]"),
             Data::Struct(_) => self.out.push_str("{}"),
         }
     }
 
-    fn string(&mut self, text: &str, indent: usize, key: bool) {
-        match style_of(text, key) {
+    fn string(&mut self, text: &str, indent: usize) {
+        match style_of(text) {
             Style::Plain => self.out.push_str(text),
             Style::Single => self.single(text, indent),
             Style::Double => self.double(text),
@@ -198,25 +194,18 @@ impl Writer {
 
     fn single(&mut self, text: &str, indent: usize) {
         self.out.push('\'');
-        let mut after_break = false;
-        for c in text.chars() {
-            if is_break(c) {
-                if !after_break && c == '\n' {
-                    self.out.push('\n');
-                }
-                self.out.push(c);
-                after_break = true;
-                continue;
-            }
-            if std::mem::take(&mut after_break) {
+        self.indented(&text.replace('\'', "''"), indent);
+        self.out.push('\'');
+    }
+
+    /// Writes a text, and indents each new line that is not empty.
+    fn indented(&mut self, text: &str, indent: usize) {
+        for line in text.split_inclusive(is_break) {
+            if self.out.ends_with(is_break) && !line.starts_with(is_break) {
                 self.pad(indent);
             }
-            if c == '\'' {
-                self.out.push('\'');
-            }
-            self.out.push(c);
+            self.out.push_str(line);
         }
-        self.out.push('\'');
     }
 
     fn double(&mut self, text: &str) {
@@ -262,10 +251,6 @@ impl Writer {
     }
 
     fn literal(&mut self, text: &str, indent: usize) {
-        if allowed(Style::Literal, analyze(text), false, text.is_empty()) != Style::Literal {
-            self.double(text);
-            return;
-        }
         self.out.push('|');
         if text.starts_with(|c| c == ' ' || is_break(c)) {
             self.out.push('2');
@@ -278,17 +263,6 @@ impl Writer {
             (true, Some(_)) => {}
         }
         self.out.push('\n');
-        let mut after_break = true;
-        for c in text.chars() {
-            if is_break(c) {
-                self.out.push(c);
-                after_break = true;
-            } else {
-                if std::mem::take(&mut after_break) {
-                    self.pad(indent);
-                }
-                self.out.push(c);
-            }
-        }
+        self.indented(text, indent);
     }
 }

@@ -1,6 +1,4 @@
 //! Decides how a string is written in YAML: plain, quoted or as a block.
-//!
-//! Contains code ported from go-yaml (MIT and Apache-2.0), with changes. See `NOTICE`.
 
 use crate::decode::yaml::reads_as_string;
 use crate::number::parse_literal;
@@ -14,15 +12,6 @@ pub(super) enum Style {
     Literal,
 }
 
-/// The styles that the characters of a string allow.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Analysis {
-    pub(super) multiline: bool,
-    plain: bool,
-    single: bool,
-    block: bool,
-}
-
 /// Returns true for a line break of YAML.
 pub(super) fn is_break(c: char) -> bool {
     matches!(c, '\n' | '\r' | '\u{85}' | '\u{2028}' | '\u{2029}')
@@ -34,87 +23,39 @@ pub(super) fn is_printable(c: char) -> bool {
         || matches!(c, '\u{e000}'..='\u{fefe}' | '\u{ff00}'..='\u{fffd}')
 }
 
-/// Analyses a string as the emitter of libyaml does.
-pub(super) fn analyze(text: &str) -> Analysis {
-    if text.is_empty() {
-        return Analysis {
-            multiline: false,
-            plain: true,
-            single: true,
-            block: false,
-        };
-    }
-    let mut indicators = text.starts_with("---") || text.starts_with("...");
-    let (mut breaks, mut special, mut tabs) = (false, false, false);
-    let (mut break_space, mut space_break) = (false, false);
-    let (mut after_space, mut after_break, mut after_blank) = (false, false, true);
-    let mut chars = text.chars().peekable();
-    let mut first = true;
-    while let Some(c) = chars.next() {
-        let before_blank = chars.peek().is_none_or(|c| matches!(c, ' ' | '\t'));
-        indicators |= match c {
-            '#' | ',' | '[' | ']' | '{' | '}' | '&' | '*' | '!' | '|' | '>' | '\'' | '"' | '%'
-            | '@' | '`'
-                if first =>
-            {
-                true
-            }
-            '?' | '-' if first => before_blank,
-            ':' => before_blank,
-            '#' => after_blank,
-            _ => false,
-        };
-        tabs |= c == '\t';
-        special |= c != '\t' && !is_printable(c);
-        breaks |= is_break(c);
-        break_space |= c == ' ' && after_break;
-        space_break |= is_break(c) && after_space;
-        after_space = c == ' ';
-        after_break = is_break(c);
-        after_blank = matches!(c, ' ' | '\t') || is_break(c);
-        first = false;
-    }
-    let edge = |c: Option<char>| c.is_some_and(|c| c == ' ' || is_break(c));
-    let edges = edge(text.chars().next()) || edge(text.chars().next_back());
-    let broken = break_space || space_break || tabs || special;
-    Analysis {
-        multiline: breaks,
-        plain: !edges && !broken && !breaks && !indicators,
-        single: !broken,
-        block: !text.ends_with(' ') && !space_break && !special,
+/// Returns the simplest style that reads back as the same string.
+pub(super) fn style_of(text: &str) -> Style {
+    match text {
+        _ if text.contains('\n') && fits_block(text) => Style::Literal,
+        _ if text.contains('\n') || is_legacy(text) || !reads_as_string(text) => Style::Double,
+        _ if !fits_single_quotes(text) => Style::Double,
+        _ if fits_plain(text) => Style::Plain,
+        _ => Style::Single,
     }
 }
 
-/// Returns the style of a string. `key` says whether it is written before a colon.
-pub(super) fn style_of(text: &str, key: bool) -> Style {
-    let analysis = analyze(text);
-    let wanted = if text.contains('\n') {
-        Style::Literal
-    } else if is_legacy(text) || !reads_as_string(text) {
-        Style::Double
-    } else {
-        Style::Plain
-    };
-    allowed(wanted, analysis, key, text.is_empty())
+/// A block keeps everything but white space at the end of a line, which editors remove.
+fn fits_block(text: &str) -> bool {
+    text.chars().all(|c| is_printable(c) || c == '\t')
+        && !text.split(is_break).any(|line| line.ends_with(' '))
 }
 
-/// Returns the nearest style to the wanted one that the text allows.
-pub(super) fn allowed(wanted: Style, analysis: Analysis, key: bool, empty: bool) -> Style {
-    let mut style = if key && analysis.multiline {
-        Style::Double
-    } else {
-        wanted
-    };
-    if style == Style::Plain && (!analysis.plain || (empty && key)) {
-        style = Style::Single;
-    }
-    if style == Style::Single && !analysis.single {
-        style = Style::Double;
-    }
-    if style == Style::Literal && (!analysis.block || key) {
-        style = Style::Double;
-    }
-    style
+/// Single quotes have no escapes, and lose the spaces around a line break.
+fn fits_single_quotes(text: &str) -> bool {
+    let mut pairs = text.chars().zip(text.chars().skip(1));
+    text.chars().all(is_printable)
+        && !pairs.any(|(a, b)| a == ' ' && is_break(b) || is_break(a) && b == ' ')
+}
+
+/// A plain scalar must not look like any other part of the syntax.
+fn fits_plain(text: &str) -> bool {
+    let spaced = format!("{text} ");
+    let looks_like_syntax = text.starts_with(|c| " !\"#%&'*,>@[]`{|}".contains(c))
+        || ["- ", "? ", "---", "..."]
+            .iter()
+            .any(|it| spaced.starts_with(it))
+        || [": ", " #"].iter().any(|it| spaced.contains(it));
+    !looks_like_syntax && !text.ends_with(' ') && !text.contains(is_break)
 }
 
 /// Returns true for a word or pattern that has a meaning in YAML 1.1.

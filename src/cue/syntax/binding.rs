@@ -1,10 +1,17 @@
-//! Checks the names of one file. It finds clashes of aliases and fields, patterns that refer to
-//! their own struct, and unused imports.
+//! Resolves the names of one file.
+//!
+//! The parser takes the mistakes from [`bind`]: clashes of aliases and fields, patterns that refer
+//! to their own struct, and unused imports. The evaluator takes the targets from the same walk.
+
+mod resolution;
+
+pub(crate) use resolution::{Declared, Reference, Resolution};
 
 use super::error::SyntaxError;
 use super::names::{Name, Names};
 use super::source::Pos;
 use super::tree::{Clause, Decl, DeclId, Decls, Expr, ExprId, Field, SpecId, Tree};
+use rustc_hash::FxHashMap;
 
 /// The result of checking the names of a file.
 #[derive(Debug, Default)]
@@ -17,26 +24,19 @@ pub struct Binding {
 
 /// Binds the names of a file.
 pub fn bind(tree: &Tree, names: &Names) -> Binding {
-    let mut binder = Binder {
-        tree,
-        names,
-        heads: vec![0; names.len()],
-        entries: vec![Entry::NONE],
-        scopes: Vec::new(),
-        used: vec![false; tree.specs.len()],
-        twins: Vec::new(),
-        errors: Vec::new(),
-        in_label: None,
-    };
-    binder.scope(|b| {
-        b.imports();
-        b.members(tree.decls);
-    });
+    let binder = Binder::run(tree, names, None, None);
     let unused = (0..binder.used.len()).filter(|i| !binder.used[*i]);
     Binding {
         unused: unused.map(|i| SpecId(i as u32)).collect(),
         errors: binder.errors,
     }
+}
+
+/// Resolves the names of a file, or of one expression in it.
+pub(crate) fn resolve(tree: &Tree, names: &Names, root: Option<ExprId>) -> Resolution {
+    Binder::run(tree, names, root, Some(Resolution::default()))
+        .resolution
+        .unwrap_or_default()
 }
 
 /// Returns the name an import is referred to by: the given one, the qualifier, or the last element
@@ -55,21 +55,15 @@ pub fn import_name(tree: &Tree, names: &Names, spec: SpecId) -> Option<String> {
     Some(name.to_owned())
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Declared {
-    /// A let, or an alias in one of its forms.
-    Alias,
-    /// A field or a variable.
-    Field,
-    /// An import.
-    Import(SpecId),
-}
-
 /// A name that a scope declares. `outer` is the entry that it shadows.
 struct Entry {
     kind: Declared,
     scope: u32,
     outer: u32,
+    /// The number of frames around it.
+    frames: u32,
+    /// The struct or value that declares it, unless the file does.
+    owner: Option<ExprId>,
     name: Name,
 }
 
@@ -78,6 +72,8 @@ impl Entry {
         kind: Declared::Field,
         scope: 0,
         outer: 0,
+        frames: 0,
+        owner: None,
         name: Name(0),
     };
 }
@@ -91,8 +87,8 @@ struct Scope {
 struct Binder<'a> {
     tree: &'a Tree,
     names: &'a Names,
-    /// The innermost entry of each name, or 0.
-    heads: Vec<u32>,
+    /// The innermost entry of each name.
+    heads: FxHashMap<Name, u32>,
     entries: Vec<Entry>,
     scopes: Vec<Scope>,
     used: Vec<bool>,
@@ -101,9 +97,66 @@ struct Binder<'a> {
     errors: Vec<SyntaxError>,
     /// The scope of the pattern that is being looked at.
     in_label: Option<u32>,
+    /// The number of structs, lists and clauses around the expression that is being visited.
+    frames: u32,
+    /// The innermost `let` or computed label around it.
+    in_let: Option<DeclId>,
+    /// The innermost struct around it.
+    in_struct: Option<ExprId>,
+    /// The targets so far, if they are wanted.
+    resolution: Option<Resolution>,
 }
 
-impl Binder<'_> {
+impl<'a> Binder<'a> {
+    fn run(
+        tree: &'a Tree,
+        names: &'a Names,
+        root: Option<ExprId>,
+        resolution: Option<Resolution>,
+    ) -> Self {
+        let mut binder = Binder {
+            tree,
+            names,
+            heads: FxHashMap::default(),
+            entries: vec![Entry::NONE],
+            scopes: Vec::new(),
+            used: vec![false; tree.specs.len()],
+            twins: Vec::new(),
+            errors: Vec::new(),
+            in_label: None,
+            frames: 0,
+            in_let: None,
+            in_struct: None,
+            resolution,
+        };
+        binder.scope(|binder| {
+            binder.imports();
+            match root {
+                Some(root) => binder.walk(root),
+                None => binder.members(tree.decls),
+            }
+        });
+        binder
+    }
+
+    /// Returns the innermost entry of a name, or 0.
+    fn head(&self, name: Name) -> u32 {
+        self.heads.get(&name).copied().unwrap_or(0)
+    }
+
+    /// Visits the value of a `let`, or a computed label.
+    fn defining(&mut self, id: DeclId, visit: impl FnOnce(&mut Self)) {
+        self.note_let_use(id);
+        let outer = self.in_let.replace(id);
+        visit(self);
+        self.in_let = outer;
+    }
+
+    fn note_let_use(&mut self, used: DeclId) {
+        if let Some((resolution, user)) = self.resolution.as_mut().zip(self.in_let) {
+            resolution.let_uses.entry(user).or_default().push(used);
+        }
+    }
     fn scope(&mut self, inside: impl FnOnce(&mut Self)) {
         let depth = self.scopes.len();
         self.push_scope();
@@ -125,7 +178,7 @@ impl Binder<'_> {
             };
             while self.entries.len() > scope.first_entry {
                 let Some(e) = self.entries.pop() else { return };
-                self.heads[e.name.0 as usize] = e.outer;
+                self.heads.insert(e.name, e.outer);
             }
         }
     }
@@ -136,10 +189,10 @@ impl Binder<'_> {
 
     fn insert(&mut self, name: Name, kind: Declared, pos: Pos) {
         let scope = self.scopes.len() as u32;
-        let head = self.heads[name.0 as usize];
-        if head != 0 {
+        let head = self.head(name);
+        if head != 0 && self.resolution.is_none() {
             let existing = &self.entries[head as usize];
-            let (was, is) = (existing.kind == Declared::Alias, kind == Declared::Alias);
+            let (was, is) = (existing.kind.alias().is_some(), kind.alias().is_some());
             let same_scope = existing.scope == scope;
             let text = self.names.get(name);
             if was != is {
@@ -153,13 +206,29 @@ impl Binder<'_> {
                 return;
             }
         }
-        self.heads[name.0 as usize] = self.entries.len() as u32;
+        let owner = match (kind, kind.alias().map(|id| self.tree.decl(id))) {
+            (Declared::ValueAlias(_), Some(Decl::Field(field))) => Some(field.value),
+            _ => self.in_struct,
+        };
+        self.heads.insert(name, self.entries.len() as u32);
         self.entries.push(Entry {
             kind,
             scope,
             outer: head,
+            frames: self.frames,
+            owner,
             name,
         });
+
+        if let Some((resolution, id)) = self.resolution.as_mut().zip(kind.alias())
+            && !matches!(kind, Declared::LabelAlias(_))
+        {
+            resolution
+                .aliases
+                .entry(id)
+                .or_default()
+                .push(((owner, name), pos));
+        }
     }
 
     fn imports(&mut self) {
@@ -170,22 +239,37 @@ impl Binder<'_> {
             let Some(name) = self.names.lookup(&name) else {
                 continue;
             };
-            if self.heads[name.0 as usize] != 0 {
+            if self.head(name) != 0 {
                 // A second import of one name is an error of its own; references count for both.
-                self.twins.push((self.heads[name.0 as usize], id));
+                self.twins.push((self.head(name), id));
                 continue;
             }
             self.insert(name, Declared::Import(id), spec.path_pos);
         }
     }
 
-    fn refer(&mut self, name: Name, pos: Pos) {
-        let head = self.heads[name.0 as usize];
-        if head == 0 {
-            return;
-        }
+    fn refer(&mut self, name: Name, id: ExprId) {
+        let pos = self.tree.pos(id);
+        let head = self.head(name);
         let entry = &self.entries[head as usize];
         let kind = entry.kind;
+
+        if let Some(resolution) = &mut self.resolution {
+            if kind.alias().is_some() && !self.names.is_blank(name) {
+                resolution.used_aliases.insert((entry.owner, name));
+            }
+            let target = (head != 0).then_some(kind);
+            resolution.references.insert(
+                id,
+                Reference {
+                    target,
+                    frames: self.frames - entry.frames,
+                },
+            );
+        }
+        if let Declared::Let(used) | Declared::FieldAlias(used) = kind {
+            self.note_let_use(used);
+        }
         if let Declared::Import(spec) = kind {
             self.used[spec.0 as usize] = true;
             for (entry, twin) in &self.twins {
@@ -223,23 +307,48 @@ impl Binder<'_> {
         let tree = self.tree;
         for id in tree.decl_list(decls) {
             match tree.decl(*id) {
-                Decl::Field(f) => self.declare_field(&f),
-                Decl::Let { name, let_pos, .. } => self.insert(name.name, Declared::Alias, let_pos),
+                Decl::Field(f) => self.declare_field(*id, &f),
+                Decl::Let { name, let_pos, .. } => {
+                    self.insert(name.name, Declared::Let(*id), let_pos)
+                }
                 _ => {}
             }
         }
         for id in tree.decl_list(decls) {
             self.member(*id);
         }
+
+        // A computed label with an alias may name only the aliases of earlier ones.
+        let is_computed =
+            |label| matches!(tree.expr(label), Expr::Paren(..) | Expr::Interpolation(_));
+        let aliased = tree
+            .decl_list(decls)
+            .iter()
+            .filter(|id| match tree.decl(**id) {
+                Decl::Field(field) => match tree.expr(field.label) {
+                    Expr::Alias(alias) => is_computed(alias.expr),
+                    _ => is_computed(field.label) && tree.extra(&field).alias.is_some(),
+                },
+                _ => false,
+            });
+        if let Some(resolution) = &mut self.resolution {
+            for pair in Vec::from_iter(aliased.copied()).windows(2) {
+                resolution
+                    .let_uses
+                    .entry(pair[1])
+                    .or_default()
+                    .push(pair[0]);
+            }
+        }
     }
 
-    fn declare_field(&mut self, f: &Field) {
+    fn declare_field(&mut self, id: DeclId, f: &Field) {
         let tree = self.tree;
         let pos = tree.pos(f.label);
         let mut label = tree.expr(f.label);
         if let Expr::Alias(a) = label {
             if !matches!(tree.expr(a.expr), Expr::List { .. }) {
-                self.insert(a.name, Declared::Alias, pos);
+                self.insert(a.name, Declared::FieldAlias(id), pos);
             }
             label = tree.expr(a.expr);
         }
@@ -247,16 +356,27 @@ impl Binder<'_> {
         if let Some(alias) = tree.extra(f).alias {
             self.check_postfix(f, &alias);
             if !pattern {
-                for ident in alias.label.into_iter().chain([alias.field]) {
-                    if !self.names.is_blank(ident.name) {
-                        self.insert(ident.name, Declared::Alias, pos);
-                    }
-                }
+                self.declare_postfix(id, f);
             }
         }
         if let Expr::Ident(name) = label {
             let at = tree.pos(f.value);
             self.insert(name, Declared::Field, at);
+        }
+    }
+
+    fn declare_postfix(&mut self, id: DeclId, f: &Field) {
+        let Some(alias) = self.tree.extra(f).alias else {
+            return;
+        };
+        let label = alias.label.map(|it| (it, Declared::LabelAlias(id)));
+        for (ident, kind) in label
+            .into_iter()
+            .chain([(alias.field, Declared::FieldAlias(id))])
+        {
+            if !self.names.is_blank(ident.name) {
+                self.insert(ident.name, kind, self.tree.pos(f.label));
+            }
         }
     }
 
@@ -284,8 +404,8 @@ impl Binder<'_> {
 
     fn member(&mut self, id: DeclId) {
         match self.tree.decl(id) {
-            Decl::Field(f) => self.field(&f),
-            Decl::Let { name, value, .. } => self.let_value(name.name, value),
+            Decl::Field(f) => self.field(id, &f),
+            Decl::Let { name, value, .. } => self.defining(id, |it| it.let_value(name.name, value)),
             Decl::Embed(value) => self.walk(value),
             Decl::Comprehension(e) => self.walk(e),
             _ => {}
@@ -294,21 +414,21 @@ impl Binder<'_> {
 
     /// Visits the value of a `let`, in which its own name is not in scope.
     fn let_value(&mut self, name: Name, value: ExprId) {
-        let head = self.heads[name.0 as usize];
+        let head = self.head(name);
         let own = head != 0 && self.entries[head as usize].scope as usize == self.scopes.len();
         if own {
-            self.heads[name.0 as usize] = self.entries[head as usize].outer;
+            self.heads.insert(name, self.entries[head as usize].outer);
         }
         let at = self.scopes.len() - 1;
         self.scopes[at].in_field = true;
         self.walk(value);
         self.scopes[at].in_field = false;
         if own {
-            self.heads[name.0 as usize] = head;
+            self.heads.insert(name, head);
         }
     }
 
-    fn field(&mut self, f: &Field) {
+    fn field(&mut self, id: DeclId, f: &Field) {
         let tree = self.tree;
         let depth = self.scopes.len();
         let (label, outer_alias) = match tree.expr(f.label) {
@@ -316,15 +436,15 @@ impl Binder<'_> {
             _ => (f.label, None),
         };
         match tree.expr(label) {
-            Expr::Paren(..) | Expr::Interpolation(_) => self.walk(label),
-            Expr::List { items, .. } => self.pattern(f, outer_alias, tree.list(items)),
+            Expr::Paren(..) | Expr::Interpolation(_) => self.defining(id, |it| it.walk(label)),
+            Expr::List { items, .. } => self.pattern(id, f, outer_alias, tree.list(items)),
             _ => {}
         }
         let mut value = f.value;
         if let Expr::Alias(a) = tree.expr(value) {
             self.push_scope();
             let pos = tree.pos(value);
-            self.insert(a.name, Declared::Alias, pos);
+            self.insert(a.name, Declared::ValueAlias(id), pos);
             value = a.expr;
         }
         if let Some(scope) = self.scopes.last_mut() {
@@ -336,27 +456,21 @@ impl Binder<'_> {
         self.pop_scopes(depth);
     }
 
-    fn pattern(&mut self, f: &Field, outer_alias: Option<Name>, items: &[ExprId]) {
+    fn pattern(&mut self, id: DeclId, f: &Field, outer_alias: Option<Name>, items: &[ExprId]) {
         let [item] = items else { return };
         let tree = self.tree;
         self.push_scope();
         let pos = tree.pos(f.label);
         if let Some(name) = outer_alias {
-            self.insert(name, Declared::Alias, pos);
+            self.insert(name, Declared::FieldAlias(id), pos);
         }
         let mut pattern = *item;
         if let Expr::Alias(a) = tree.expr(pattern) {
             let at = tree.pos(a.expr);
-            self.insert(a.name, Declared::Alias, at);
+            self.insert(a.name, Declared::LabelAlias(id), at);
             pattern = a.expr;
         }
-        if let Some(alias) = tree.extra(f).alias {
-            for ident in alias.label.into_iter().chain([alias.field]) {
-                if self.names.get(ident.name) != "_" {
-                    self.insert(ident.name, Declared::Alias, pos);
-                }
-            }
-        }
+        self.declare_postfix(id, f);
         let own = self.scopes.len() as u32;
         let before = self.in_label.replace(own);
         self.walk(pattern);
@@ -366,7 +480,7 @@ impl Binder<'_> {
     fn walk(&mut self, id: ExprId) {
         // Chains of fields and of operators are walked in a loop; everything else nests.
         match self.tree.expr(id) {
-            Expr::Ident(name) => self.refer(name, self.tree.pos(id)),
+            Expr::Ident(name) => self.refer(name, id),
             Expr::Literal(..) | Expr::Bad | Expr::Bottom | Expr::Ellipsis(None) => {}
             Expr::Binary(..) => self.binary(id),
             _ => stacker::maybe_grow(64 << 10, 2 << 20, || self.nested(id)),
@@ -389,9 +503,19 @@ impl Binder<'_> {
 
     fn nested(&mut self, id: ExprId) {
         let tree = self.tree;
+        let outer_frames = self.frames;
+        self.frames += u32::from(matches!(
+            tree.expr(id),
+            Expr::List { .. } | Expr::Struct { .. }
+        ));
+
         match tree.expr(id) {
             Expr::Interpolation(list) | Expr::List { items: list, .. } => self.all(tree.list(list)),
-            Expr::Struct { decls, .. } => self.scope(|b| b.members(decls)),
+            Expr::Struct { decls, .. } => {
+                let outer = self.in_struct.replace(id);
+                self.scope(|b| b.members(decls));
+                self.in_struct = outer;
+            }
             Expr::Comprehension {
                 clauses,
                 body,
@@ -403,6 +527,7 @@ impl Binder<'_> {
                 }
                 self.walk(body);
                 self.pop_scopes(depth);
+                self.frames = outer_frames;
                 if let Some(part) = tree.else_part(orelse) {
                     self.walk(part.body);
                 }
@@ -416,7 +541,7 @@ impl Binder<'_> {
             Expr::Selector(x, sel) => {
                 self.walk(x);
                 // In a pattern even a selected name counts as one that could match.
-                if self.in_label.is_some() {
+                if self.in_label.is_some() && self.resolution.is_none() {
                     self.walk(sel);
                 }
             }
@@ -433,6 +558,7 @@ impl Binder<'_> {
             }
             _ => {}
         }
+        self.frames = outer_frames;
     }
 
     fn all(&mut self, list: &[ExprId]) {
@@ -448,6 +574,7 @@ impl Binder<'_> {
                 key, value, source, ..
             } => {
                 self.walk(*source);
+                self.frames += 1;
                 self.push_scope();
                 for ident in key.iter().chain([value]) {
                     self.insert(ident.name, Declared::Field, ident.pos);
@@ -459,6 +586,7 @@ impl Binder<'_> {
                 ..
             } => {
                 self.walk(*value);
+                self.frames += 1;
                 self.push_scope();
                 self.insert(name.name, Declared::Field, name.pos);
             }

@@ -1,6 +1,4 @@
 //! Splits source into tokens, and inserts the commas that newlines stand for.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 mod number;
 mod strings;
@@ -402,40 +400,36 @@ impl<'a> Lexer<'a> {
 
     /// Reads `@name(` and the balanced tokens up to `)`.
     fn attribute(&mut self) -> Tok {
+        const OPENING: [Tok; 3] = [Tok::LParen, Tok::LBrack, Tok::LBrace];
+        const CLOSING: [Tok; 3] = [Tok::RParen, Tok::RBrack, Tok::RBrace];
+
         self.at += 1;
-        if self.byte(self.at) == b'#' {
-            self.at += 1;
-        }
+        self.at += usize::from(self.byte(self.at) == b'#');
         self.skip_word();
-        if self.next().tok != Tok::LParen {
-            self.problem(self.at, "invalid attribute: expected '('");
-            return Tok::Attribute;
-        }
-        let mut open = vec![Tok::RParen];
-        while let Some(close) = open.last().copied() {
-            match self.next().tok {
-                t if t == close => {
-                    open.pop();
-                }
-                Tok::Eof => {
-                    let at = self.at;
-                    while let Some(close) = open.pop() {
-                        self.problem(at, format!("attribute missing '{}'", close.as_str()));
-                    }
-                }
-                Tok::Interpolation => {
-                    self.problem(self.at, "interpolation not allowed in attribute");
-                    self.nested(Self::skip_interpolation);
-                }
-                Tok::LParen => open.push(Tok::RParen),
-                Tok::LBrack => open.push(Tok::RBrack),
-                Tok::LBrace => open.push(Tok::RBrace),
-                t @ (Tok::RParen | Tok::RBrack | Tok::RBrace) => {
-                    self.problem(self.at, format!("unexpected '{}'", t.as_str()));
-                }
-                _ => {}
+
+        let mut expected = Vec::new();
+        let problem = loop {
+            let tok = self.next().tok;
+            if expected.is_empty() && tok != Tok::LParen {
+                break "want ( after the name of an attribute";
             }
-        }
+            expected.extend(
+                OPENING
+                    .iter()
+                    .position(|it| *it == tok)
+                    .map(|it| CLOSING[it]),
+            );
+
+            if tok == Tok::Interpolation {
+                self.problem(self.at, "an attribute can't have an interpolation");
+                self.skip_interpolation();
+            } else if tok == Tok::Eof || CLOSING.contains(&tok) && expected.pop() != Some(tok) {
+                break "the brackets of this attribute are not balanced";
+            } else if expected.is_empty() {
+                return Tok::Attribute;
+            }
+        };
+        self.problem(self.at, problem);
         Tok::Attribute
     }
 

@@ -6,7 +6,9 @@ pub use quote::{
     Form, is_identifier, push_quoted, quote_bytes, quote_label, quote_multi, quote_string,
 };
 
-/// The reason why a literal is invalid, in the words of the reference implementation.
+use crate::text::quote::CONTROL_ESCAPES;
+
+/// The reason why a literal is invalid.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LiteralError(pub String);
 
@@ -144,6 +146,53 @@ impl Quotes {
     }
 }
 
+/// The meaning of an escape.
+pub(super) enum Escape {
+    Byte(u8),
+    /// A character, or half of a surrogate pair.
+    CodePoint(u32),
+    LineBreak,
+}
+
+impl Escape {
+    /// Reads the escape behind a backslash, in a literal with this quote. Also returns its length.
+    pub(super) fn read(
+        text: &[u8],
+        mark: u8,
+        allows_line_break: bool,
+    ) -> Result<(Self, usize), &'static str> {
+        let number = |digits: std::ops::Range<usize>, base| {
+            let mut digits = text
+                .get(digits)?
+                .iter()
+                .map(|it| char::from(*it).to_digit(base));
+            digits.try_fold(0, |value, digit| Some(value * base + digit?))
+        };
+        let byte = |value: u32| u8::try_from(value).ok().map(Self::Byte);
+        let code_point = |value| (value <= u32::from(char::MAX)).then_some(Self::CodePoint(value));
+
+        let (escape, length) = match text.first().copied().unwrap_or_default() {
+            b'x' | b'0'..=b'7' if mark == b'"' => {
+                return Err("only bytes in '…' may have escapes such as \\xff and \\377");
+            }
+            b'x' => (number(1..3, 16).and_then(byte), 3),
+            b'0'..=b'7' => (number(0..3, 8).and_then(byte), 3),
+            b'u' => (number(1..5, 16).and_then(code_point), 5),
+            b'U' => (number(1..9, 16).and_then(code_point), 9),
+            b'\n' if allows_line_break => (Some(Self::LineBreak), 1),
+            own if [mark, b'\\', b'/'].contains(&own) => (Some(Self::Byte(own)), 1),
+            letter => {
+                let found = CONTROL_ESCAPES.iter().find(|it| it.1 == char::from(letter));
+                (byte(found.ok_or("unknown escape sequence")?.0.into()), 1)
+            }
+        };
+        Ok((
+            escape.ok_or("this escape has too few digits, or too high a value")?,
+            length,
+        ))
+    }
+}
+
 /// The content of a literal while it is being read.
 struct Body<'a> {
     quotes: &'a Quotes,
@@ -220,46 +269,18 @@ impl Body<'_> {
     }
 
     fn escape(&mut self, out: &mut Vec<u8>) -> Result<(), LiteralError> {
-        let Some(b) = self.byte() else {
-            return fail("invalid syntax");
-        };
-        if !matches!(b, b'u' | b'U') {
-            self.no_half()?;
+        let Quotes { mark, multi, .. } = *self.quotes;
+        let (escape, length) = Escape::read(&self.text[self.at..], mark, multi).or_else(fail)?;
+        self.at += length;
+
+        match escape {
+            Escape::CodePoint(code) => self.rune(code, out),
+            Escape::Byte(byte) => self.no_half().map(|()| out.push(byte)),
+            Escape::LineBreak => self.no_half().and_then(|()| self.skip_indent()),
         }
-        self.at += 1;
-        let simple = match b {
-            b'a' => 7,
-            b'b' => 8,
-            b'f' => 12,
-            b'n' => b'\n',
-            b'r' => b'\r',
-            b't' => b'\t',
-            b'v' => 11,
-            b'\\' | b'/' => b,
-            b'"' | b'\'' if b == self.quotes.mark => b,
-            b'\n' if self.quotes.multi => return self.skip_indent(),
-            b'x' if self.quotes.is_bytes() => {
-                let value = self.number(2, 16)?;
-                u8::try_from(value).unwrap_or(0)
-            }
-            b'0'..=b'7' if self.quotes.is_bytes() => {
-                self.at -= 1;
-                let value = self.number(3, 8)?;
-                match u8::try_from(value) {
-                    Ok(b) => b,
-                    Err(_) => return fail("invalid syntax"),
-                }
-            }
-            b'u' => return self.rune(4, out),
-            b'U' => return self.rune(8, out),
-            _ => return fail("invalid syntax"),
-        };
-        out.push(simple);
-        Ok(())
     }
 
-    fn rune(&mut self, digits: usize, out: &mut Vec<u8>) -> Result<(), LiteralError> {
-        let value = self.number(digits, 16)?;
+    fn rune(&mut self, value: u32, out: &mut Vec<u8>) -> Result<(), LiteralError> {
         let code = match (self.high.take(), value) {
             (None, 0xd800..=0xdbff) => {
                 self.high = Some(value);
@@ -274,19 +295,6 @@ impl Body<'_> {
         };
         out.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes());
         Ok(())
-    }
-
-    fn number(&mut self, digits: usize, base: u32) -> Result<u32, LiteralError> {
-        let mut value = 0u32;
-        for _ in 0..digits {
-            let digit = self.byte().and_then(|b| (b as char).to_digit(base));
-            let Some(digit) = digit else {
-                return fail("invalid syntax");
-            };
-            value = value.wrapping_mul(base).wrapping_add(digit);
-            self.at += 1;
-        }
-        Ok(value)
     }
 }
 

@@ -1,10 +1,19 @@
 //! Double-quoted texts inside messages, with the escapes of Go's `%q`.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::fmt::Write;
 
 use super::unicode;
+
+/// The control characters that a backslash and a letter stand for.
+pub(crate) const CONTROL_ESCAPES: [(char, char); 7] = [
+    ('\x07', 'a'),
+    ('\x08', 'b'),
+    ('\t', 't'),
+    ('\n', 'n'),
+    ('\x0b', 'v'),
+    ('\x0c', 'f'),
+    ('\r', 'r'),
+];
 
 /// Which characters a quoted text keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,41 +58,22 @@ pub fn quote_bytes_go(bytes: &[u8]) -> String {
 }
 
 fn push_escaped(out: &mut String, c: char, quote: char, keep: Keep) {
-    if c == quote || c == '\\' {
-        out.push('\\');
-        out.push(c);
-        return;
-    }
-    let plain = match keep {
+    let is_kept = match keep {
         Keep::Printable => unicode::is_print(c),
-        Keep::Ascii => c.is_ascii() && unicode::is_print(c),
+        Keep::Ascii => (' '..='~').contains(&c),
         Keep::Graphic => unicode::is_graphic(c),
     };
-    if plain {
-        out.push(c);
-        return;
-    }
-    let short = match c {
-        '\u{7}' => 'a',
-        '\u{8}' => 'b',
-        '\u{c}' => 'f',
-        '\n' => 'n',
-        '\r' => 'r',
-        '\t' => 't',
-        '\u{b}' => 'v',
-        _ => {
-            let code = u32::from(c);
-            // Writing to a string cannot fail.
-            let _ = match code {
-                0..0x20 | 0x7f => write!(out, "\\x{code:02x}"),
-                0x80..0x1_0000 => write!(out, "\\u{code:04x}"),
-                _ => write!(out, "\\U{code:08x}"),
-            };
-            return;
-        }
+    let mut letters = CONTROL_ESCAPES
+        .into_iter()
+        .chain([(quote, quote), ('\\', '\\')]);
+
+    let _ = match (letters.find(|it| it.0 == c), u32::from(c)) {
+        (Some((_, letter)), _) => write!(out, "\\{letter}"),
+        _ if is_kept => out.write_char(c),
+        (_, code @ ..0x80) => write!(out, "\\x{code:02x}"),
+        (_, code @ ..0x1_0000) => write!(out, "\\u{code:04x}"),
+        (_, code) => write!(out, "\\U{code:08x}"),
     };
-    out.push('\\');
-    out.push(short);
 }
 
 /// Returns a character as messages name it: `U+007A 'z'`, without the glyph where it is not

@@ -103,47 +103,11 @@ fn replace(call: &Call<'_>) -> Result<Value> {
     for groups in &found {
         let (start, end) = groups[0].unwrap_or((copied, copied));
         out.push_str(&text[copied..start]);
-        expand(new, &mut out, |name| {
-            let named = || pattern.names().iter().position(|it| it == name);
-            group(text, groups, name.parse().ok().or_else(named)?)
-        })?;
+        for piece in pattern.expand(new, text, groups) {
+            out.push_str(piece);
+            check_bytes(out.len())?;
+        }
         copied = end;
     }
     Ok((out + &text[copied..]).into())
-}
-
-/// Appends a replacement, in which `$1` and `${name}` stand for groups and `$$` for a dollar sign.
-fn expand<'a>(
-    mut rest: &str,
-    out: &mut String,
-    group: impl Fn(&str) -> Option<&'a str>,
-) -> Result<()> {
-    while let Some((plain, after)) = rest.split_once('$') {
-        out.push_str(plain);
-        if let Some((name, after)) = group_name(after) {
-            out.extend(group(name));
-            rest = after;
-        } else {
-            out.push('$');
-            rest = after.strip_prefix('$').unwrap_or(after);
-        }
-        check_bytes(out.len())?;
-    }
-    out.push_str(rest);
-    check_bytes(out.len())
-}
-
-/// Splits the text after a dollar sign into the name of a group and the rest.
-fn group_name(text: &str) -> Option<(&str, &str)> {
-    let inner = text.strip_prefix('{').unwrap_or(text);
-    let end = inner
-        .find(|c: char| !c.is_alphanumeric() && c != '_')
-        .unwrap_or(inner.len());
-    let (name, rest) = inner.split_at(end);
-    let rest = if text.starts_with('{') {
-        rest.strip_prefix('}')?
-    } else {
-        rest
-    };
-    (!name.is_empty()).then_some((name, rest))
 }

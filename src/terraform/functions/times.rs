@@ -14,7 +14,8 @@ const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
 pub(super) fn define(table: &mut Table) {
     table.add("formatdate", &[STRING, STRING], Type::String, format_date);
     table.add("timeadd", &[STRING, STRING], Type::String, |call| {
-        let span = duration(call.string(1)?)
+        let span = pravo_cue::builtin::parse_duration(call.string(1)?)
+            .map(SignedDuration::from_nanos)
             .ok_or_else(|| Error::argument(1, "want a duration such as \"1h30m\""))?;
         Moment::of_argument(call, 0)?.plus(span)
     });
@@ -168,41 +169,4 @@ fn format_date(call: &Call<'_>) -> Result<Value> {
     } else {
         Ok(out.into())
     }
-}
-
-/// Reads a duration of Go, such as `-1.5h` or `1h30m`.
-fn duration(text: &str) -> Option<SignedDuration> {
-    let is_in_number = |c: char| c.is_ascii_digit() || c == '.';
-    let mut rest = match text.strip_prefix(['+', '-']).unwrap_or(text) {
-        "" => return None,
-        "0" => "",
-        rest => rest,
-    };
-
-    let mut nanoseconds = 0_i64;
-    while !rest.is_empty() {
-        let (number, after) = rest.split_at(rest.find(|c| !is_in_number(c))?);
-        let (unit, after) = after.split_at(after.find(is_in_number).unwrap_or(after.len()));
-        let unit: i128 = match unit {
-            "ns" => 1,
-            "us" | "µs" | "μs" => 1_000,
-            "ms" => 1_000_000,
-            "s" => 1_000_000_000,
-            "m" => 60_000_000_000,
-            "h" => 3_600_000_000_000,
-            _ => return None,
-        };
-
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        let fraction = &fraction[..fraction.len().min(18)];
-        let digits: i128 = [whole, fraction].concat().parse().ok()?;
-        let part = digits.checked_mul(unit)? / 10_i128.pow(fraction.len() as u32);
-        nanoseconds = nanoseconds.checked_add(part.try_into().ok()?)?;
-        rest = after;
-    }
-    Some(SignedDuration::from_nanos(if text.starts_with('-') {
-        -nanoseconds
-    } else {
-        nanoseconds
-    }))
 }

@@ -1,17 +1,16 @@
 //! Prints numbers as decimals.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::{COUNT_PRECISION, Form, Number};
 use num_bigint::BigUint;
 use std::fmt;
 
-/// A decimal without a sign.
+/// A decimal without a sign. Those above zero are ordered by their values.
+#[derive(PartialEq, PartialOrd)]
 struct Decimal {
-    /// The digits as numbers, without zeros at either end.
-    digits: Vec<u8>,
     /// The number of digits before the point, which may be negative.
     point: i64,
+    /// The digits as numbers, without zeros at either end.
+    digits: Vec<u8>,
 }
 
 impl fmt::Display for Number {
@@ -69,29 +68,32 @@ impl Number {
     /// Returns the fewest digits that lie within half a unit of the last bit.
     fn shortest(&self) -> Decimal {
         let exact = self.exact();
-        let Some((mantissa, exponent)) = self.parts().filter(|_| !self.is_zero()) else {
+        let (mantissa, exponent) = self.parts().unwrap_or_default();
+        let Some(zeros) = mantissa.trailing_zeros() else {
             return exact;
         };
 
-        // After this shift, a difference of one is half a unit.
-        let halves = (mantissa.magnitude() << (self.precision + 1)) >> mantissa.bits();
-        let exponent = exponent + mantissa.bits() as i64 - self.precision as i64 - 1;
-        let low = Decimal::new(&(&halves - 1_u32), exponent);
-        let high = Decimal::new(&(&halves + 1_u32), exponent);
-        let owns_bounds = !halves.bit(1);
+        // With one bit more than the precision, the two bounds are the neighbours of the number.
+        let odd = mantissa.magnitude() >> zeros;
+        let shift = (self.precision + 1).saturating_sub(odd.bits());
+        let middle = odd << shift;
+        let [low, high] = [&middle - 1_u8, &middle + 1_u8]
+            .map(|bound| Decimal::new(&bound, exponent + zeros as i64 - shift as i64));
 
-        for length in 1..=exact.length() {
-            let [below, digit, above] = [&low, &exact, &high].map(|it| it.digit(length - 1));
-            let may_cut = below != digit || owns_bounds && length == low.length();
-            let may_raise =
-                above != digit && (owns_bounds || above > digit + 1 || length < high.length());
-            match (may_cut, may_raise) {
-                (false, false) => {}
-                (true, true) => return exact.rounded(length),
-                _ => return exact.cut(length, may_raise),
-            }
-        }
-        exact
+        // A tie is rounded to the even mantissa.
+        let is_even = !middle.bit(1);
+        let reads_back =
+            |it: &Decimal| low < *it && *it < high || is_even && [&low, &high].contains(&it);
+        (1..exact.length())
+            .flat_map(|length| {
+                [
+                    exact.rounded(length),
+                    exact.cut(length, false),
+                    exact.cut(length, true),
+                ]
+            })
+            .find(reads_back)
+            .unwrap_or(exact)
     }
 }
 

@@ -67,13 +67,12 @@ fn no_number_below_nothing() {
 #[test]
 fn table_from_first_principles() {
     const STEPS: u64 = 7_800_000_000_000;
-    let mut filler = Filler::new(1);
-    let register: Vec<u64> = (0..LENGTH).map(|_| filler.word(20, 10)).collect();
-    let first = LENGTH - TAP - 1;
-    let mut sequence: Vec<u64> = (0..LENGTH)
-        .map(|i| register[(first + LENGTH - i) % LENGTH])
+    let register = Vec::from_iter(seed_words(1, 10).take(LONG_LAG));
+    let first = LONG_LAG - SHORT_LAG - 1;
+    let mut sequence: Vec<u64> = (0..LONG_LAG)
+        .map(|i| register[(first + LONG_LAG - i) % LONG_LAG])
         .collect();
-    let (mut power, mut base, mut left) = (vec![0; LENGTH], vec![0; LENGTH], STEPS);
+    let (mut power, mut base, mut left) = (vec![0; LONG_LAG], vec![0; LONG_LAG], STEPS);
     power[0] = 1;
     base[1] = 1;
     while left > 0 {
@@ -83,36 +82,37 @@ fn table_from_first_principles() {
         base = product(&base, &base);
         left >>= 1;
     }
-    for i in LENGTH..2 * LENGTH {
-        sequence.push(sequence[i - LENGTH].wrapping_add(sequence[i - TAP]));
+    for i in LONG_LAG..2 * LONG_LAG {
+        sequence.push(sequence[i - LONG_LAG].wrapping_add(sequence[i - SHORT_LAG]));
     }
-    let mut table = vec![0u64; LENGTH];
-    for j in 0..LENGTH as u64 {
+    let mut table = vec![0u64; LONG_LAG];
+    for j in 0..LONG_LAG as u64 {
         let terms = power.iter().zip(&sequence[j as usize..]);
         let word = terms.fold(0u64, |sum, (a, b)| sum.wrapping_add(a.wrapping_mul(*b)));
-        let slot = (first as i64 - (STEPS + j) as i64 + LENGTH as i64).rem_euclid(LENGTH as i64);
+        let slot =
+            (first as i64 - (STEPS + j) as i64 + LONG_LAG as i64).rem_euclid(LONG_LAG as i64);
         table[slot as usize] = word;
     }
     let embedded: Vec<u64> = WORDS
         .lines()
         .map(|line| line.parse::<i64>().unwrap().cast_unsigned())
         .collect();
-    assert_eq!(embedded.len(), LENGTH);
+    assert_eq!(embedded.len(), LONG_LAG);
     assert!(table == embedded);
 }
 
 fn product(a: &[u64], b: &[u64]) -> Vec<u64> {
-    let mut all = vec![0u64; 2 * LENGTH - 1];
+    let mut all = vec![0u64; 2 * LONG_LAG - 1];
     for (i, x) in a.iter().enumerate() {
         for (j, y) in b.iter().enumerate() {
             all[i + j] = all[i + j].wrapping_add(x.wrapping_mul(*y));
         }
     }
-    for i in (LENGTH..2 * LENGTH - 1).rev() {
+    for i in (LONG_LAG..2 * LONG_LAG - 1).rev() {
         let term = std::mem::take(&mut all[i]);
-        all[i - LENGTH] = all[i - LENGTH].wrapping_add(term);
-        all[i - TAP] = all[i - TAP].wrapping_add(term);
+        all[i - LONG_LAG] = all[i - LONG_LAG].wrapping_add(term);
+        all[i - SHORT_LAG] = all[i - SHORT_LAG].wrapping_add(term);
     }
-    all.truncate(LENGTH);
+    all.truncate(LONG_LAG);
     all
 }

@@ -30,9 +30,11 @@ impl Output {
         if let Some(name) = &flags.outfile {
             let (name, of_name) = match (name.split_once(':'), encoding) {
                 (Some(("", _)), None) => {
-                    return Err(format!("empty filetype prefix in \"{name}\""));
+                    return Err(format!("\"{name}\" has no file type before its colon"));
                 }
-                (Some((_, "")), None) => return Err(format!("empty file name in \"{name}\"")),
+                (Some((_, "")), None) => {
+                    return Err(format!("\"{name}\" has no file after its colon"));
+                }
                 (Some((prefix, rest)), None) => (rest.to_owned(), Some(scope(prefix)?)),
                 (None, None) if name != "-" => (name.clone(), Some(Encoding::of_name(name)?)),
                 _ => (name.clone(), None),
@@ -61,7 +63,7 @@ fn scope(text: &str) -> Result<Encoding, String> {
     for part in text.split('+') {
         match (Encoding::of_scope(part), found) {
             (Some(e), None) => found = Some(e),
-            (Some(_), Some(_)) => return Err("invalid tag combination".to_owned()),
+            (Some(_), Some(_)) => return Err("these file types do not go together".to_owned()),
             (None, _) if matches!(part, "schema" | "graph" | "dag" | "data") => {}
             (None, _) if matches!(part, "openapi" | "jsonschema" | "pb") => {
                 return Err(format!("the interpretation {part} is not built in"));

@@ -26,14 +26,14 @@ pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Re
         && !flags.force
         && context.dir.join(file).exists()
     {
-        context.report(&format!("error writing \"{file}\": file already exists\n"));
+        context.report(&format!("\"{file}\" exists; -f overwrites it\n"));
         return Err(Failed);
     }
     // The process is about to exit, so freeing the memory would only take time.
     let mut plan = ManuallyDrop::new(Plan::load(word, flags, context, Encoding::Cue)?);
     if flags.schema.is_some() || (!flags.merge && !plan.set.data.is_empty()) {
         if plan.set.data.is_empty() {
-            context.report("-d/--schema flag requires non-CUE input files\n");
+            context.report("-d checks data files, and none is given\n");
             return Err(Failed);
         }
         let items = plan.checked_documents(flags, context)?;

@@ -139,7 +139,7 @@ pub(super) fn parse(word: Word, args: &[String]) -> Result<Flags, String> {
                 (Takes::Nothing, None) => "true".to_owned(),
                 (Takes::Text, None) => match rest.next() {
                     Some(value) => value.clone(),
-                    None => return Err(format!("flag needs an argument: --{name}")),
+                    None => return Err(format!("--{name} needs a value")),
                 },
             };
             set(&mut flags, flag, &value)?;

@@ -111,7 +111,8 @@ impl Formatter<'_, '_> {
             &self.flags.args[..]
         };
         if args.iter().any(|a| a.contains("...")) {
-            self.context.report("cannot use \"...\" in --files mode\n");
+            self.context
+                .report("--files takes files and directories, and no \"...\"\n");
             return Err(Failed);
         }
         for arg in args {

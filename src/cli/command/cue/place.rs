@@ -1,6 +1,4 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use super::flags::Flags;
 use super::plan::{Item, Plan, expression, format_report};
@@ -108,10 +106,18 @@ pub(super) fn wrap(
         let literal = found.as_ref().is_ok_and(|v| is_literal(plan, *v));
         match named(plan, found) {
             Ok(_) if !literal => {
-                return fail(context, &format!("expression is not a valid label: {text}"));
+                return fail(
+                    context,
+                    &format!("the label {text} is not written as a string"),
+                );
             }
             Ok(name) => path.push(name),
-            Err(cause) => return fail(context, &format!("error evaluating label {text}: {cause}")),
+            Err(cause) => {
+                return fail(
+                    context,
+                    &format!("the label {text} gives no string: {cause}"),
+                );
+            }
         }
     }
     let value = Val::bare(Data::Vertex(item.value));
@@ -156,52 +162,48 @@ fn fail<T>(context: &mut CueContext<'_>, text: &str) -> Result<T, Failed> {
     Err(Failed)
 }
 
-/// The labels of one `-l`: an expression, or labels each with a colon.
+/// Reads one `-l`. Labels with colons are a file that lacks only its last value.
 fn read(plan: &mut Plan, context: &mut CueContext<'_>, text: &str) -> Result<Vec<Label>, Failed> {
-    let Ok(file) = plan.ev.sources.add("--path", text) else {
-        return fail(context, "expression too large");
-    };
-    let options = Options::default();
-    let parsed = parse_expr(&plan.ev.sources, file, &mut plan.ev.names, &options);
-    if parsed.errors.is_empty() {
-        return Ok(vec![Label::Computed(
-            text.to_owned(),
-            Arc::new(parsed.tree),
-        )]);
+    let ev = &mut plan.ev;
+    let forms = [
+        (parse_expr as fn(&_, _, &mut _, &_) -> _, ""),
+        (parse_file, "_"),
+    ];
+    let parsed = forms.into_iter().find_map(|(parse, last_value)| {
+        let file = ev.sources.add("--path", [text, last_value].concat()).ok()?;
+        Some(parse(&ev.sources, file, &mut ev.names, &Options::default()))
+            .filter(|it| it.errors.is_empty())
+    });
+
+    let tree = parsed.map(|it| it.tree).unwrap_or_default();
+    if tree.root.is_some() {
+        return Ok(vec![Label::Computed(text.to_owned(), tree.into())]);
     }
-    let Ok(file) = plan.ev.sources.add("--path", format!("{text}_")) else {
-        return fail(context, "expression too large");
-    };
-    let parsed = parse_file(&plan.ev.sources, file, &mut plan.ev.names, &options);
-    let wrong = |context: &mut CueContext<'_>, cause: &str| {
-        let text = format!(
-            "labels must be expressions (-l foo -l 'strings.ToLower(bar)') or full paths (-l \
-             '\"foo\": \"\\(strings.ToLower(bar))\":) : {cause}"
+
+    let only_field =
+        |decls| match Vec::from_iter(tree.decl_list(decls).iter().map(|it| tree.decl(*it)))[..] {
+            [Decl::Field(field)] => Some(field),
+            _ => None,
+        };
+    let fields = Vec::from_iter(std::iter::successors(
+        only_field(tree.decls),
+        |field| match tree.expr(field.value) {
+            Expr::Struct { decls, .. } => only_field(decls),
+            _ => None,
+        },
+    ));
+    if fields.is_empty() {
+        return fail(
+            context,
+            &format!(
+                "-l {text:?}: want an expression such as 'name', or labels such as 'apps: (name):'"
+            ),
         );
-        fail(context, &text)
-    };
-    if let Some(e) = parsed.errors.first() {
-        let message = Report::of_syntax(e).message;
-        let cause = format!("parser error in path {text:?}: {message}");
-        return wrong(context, &cause);
     }
-    let tree = parsed.tree;
-    let mut out = Vec::new();
-    let mut decls = tree.decls;
-    loop {
-        let [only] = *tree.decl_list(decls) else {
-            let cause = "path flag must be a space-separated sequence of labels";
-            return wrong(context, cause);
-        };
-        let Decl::Field(f) = tree.decl(only) else {
-            return wrong(context, "%q not a sequence of labels");
-        };
-        out.push(label(plan, context, &tree, f.label)?);
-        match tree.expr(f.value) {
-            Expr::Struct { decls: inner, .. } => decls = inner,
-            _ => return Ok(out),
-        }
-    }
+    fields
+        .iter()
+        .map(|field| label(plan, context, &tree, field.label))
+        .collect()
 }
 
 fn label(
@@ -247,7 +249,12 @@ fn resolve(
         match named(plan, found) {
             Ok(name) => out.push(name),
             Err(_) if is_null(document) => return Ok(None),
-            Err(cause) => return fail(context, &format!("error evaluating label {text}: {cause}")),
+            Err(cause) => {
+                return fail(
+                    context,
+                    &format!("the label {text} gives no string: {cause}"),
+                );
+            }
         }
     }
     Ok(Some(out))

@@ -117,7 +117,7 @@ impl Plan {
         let mut text = None;
         if let Some(name) = flags.name.as_ref().filter(|n| !n.is_empty()) {
             if instances.iter().all(|i| i.is_files) {
-                text = Some("use of -n/--name flag without a directory".to_owned());
+                text = Some("-n selects files in a directory, and none is given".to_owned());
             } else if let Err(e) = Regexp::new(name) {
                 text = Some(e.to_string());
             }
@@ -403,7 +403,7 @@ pub(super) fn expression(
     text: &str,
 ) -> Result<Arc<Tree>, Failed> {
     let Ok(file) = ev.sources.add(name, text) else {
-        context.report("expression too large\n");
+        context.report("the expression is too long\n");
         return Err(Failed);
     };
     let parsed = parse_expr(&ev.sources, file, &mut ev.names, &Options::default());

@@ -6,8 +6,7 @@ use super::{CueContext, Failed};
 use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
 
-const INCOMPLETE: &str = "some instances are incomplete; use the -c flag to show errors or \
-    -c=false to allow incomplete instances\n";
+const INCOMPLETE: &str = "some values are not concrete; -c lists them, and -c=false allows them\n";
 
 /// Checks all instances, and goes on after one that fails.
 pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {

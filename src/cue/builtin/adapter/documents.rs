@@ -43,7 +43,7 @@ fn decode(
         }
         Format::JsonStream => {
             read_json_stream(text.as_bytes())
-                .map_err(|e| plain(format!("invalid JSON for file \"{name}\": {}", e.text)))?;
+                .map_err(|e| plain(format!("\"{name}\" is not valid JSON: {}", e.text)))?;
         }
         _ => {}
     }

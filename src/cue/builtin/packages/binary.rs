@@ -53,7 +53,7 @@ static BASE64_MEMBERS: &[Member] = &[
         standard(c)?;
         base64_text::decode(&c.string(1)?)
             .map(Data::Bytes)
-            .or_else(|at| Failure::fatal(format!("illegal base64 data at input byte {at}")))
+            .or_else(|at| Failure::fatal(format!("the text is not base64 from byte {at} on")))
     }),
 ];
 
@@ -88,7 +88,7 @@ fn hex_decode(c: &mut Call<'_>) -> Outcome {
     for byte in text.bytes() {
         let Some(digit) = char::from(byte).to_digit(16) else {
             let shown = crate::text::quote::rune_with_number(char::from(byte));
-            return Failure::fatal(format!("encoding/hex: invalid byte: {shown}"));
+            return Failure::fatal(format!("{shown} is no hexadecimal digit"));
         };
         match high.take() {
             None => high = Some(digit),
@@ -96,7 +96,7 @@ fn hex_decode(c: &mut Call<'_>) -> Outcome {
         }
     }
     if high.is_some() {
-        return Failure::fatal("encoding/hex: odd length hex string");
+        return Failure::fatal("want an even number of hexadecimal digits");
     }
     Ok(out.into())
 }

@@ -38,7 +38,7 @@ static MEMBERS: &[Member] = &[
     def("At", &[INT, INT], |c| {
         let (x, i) = (c.bigint(0)?, c.uint(1)?);
         if i > i32::MAX as u64 {
-            return Failure::fatal("bit index too large");
+            return Failure::fatal("the index of the bit is too high");
         }
         Ok(Data::from(i64::from(x.bit(i))))
     }),
@@ -72,15 +72,15 @@ static MEMBERS: &[Member] = &[
 fn set(c: &mut Call<'_>) -> Outcome {
     let (x, i, bit) = (c.bigint(0)?, c.int(1)?, c.uint(2)?);
     let Ok(i) = u64::try_from(i) else {
-        return Failure::fatal("negative bit index");
+        return Failure::fatal("the index of a bit can't be negative");
     };
     if i > SHIFT_LIMIT {
-        return Err(c.host.exceed_limit("bit index too large"));
+        return Err(c.host.exceed_limit("the index of the bit is too high"));
     }
     let mask = BigInt::from(1) << i;
     match bit {
         0 => Ok((x & !mask).into()),
         1 => Ok((x | mask).into()),
-        _ => Failure::fatal("set bit is not 0 or 1"),
+        _ => Failure::fatal("a bit can only be set to 0 or 1"),
     }
 }

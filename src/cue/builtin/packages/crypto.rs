@@ -34,7 +34,7 @@ pub(super) static ED25519: Package = Package {
 fn valid_signature(c: &mut Call<'_>) -> Outcome {
     let (key, message, signature) = (c.bytes(0)?, c.bytes(1)?, c.bytes(2)?);
     let Ok(key) = <[u8; 32]>::try_from(key) else {
-        return Failure::fatal("ed25519: publicKey must be 32 bytes");
+        return Failure::fatal("want a public key of 32 bytes");
     };
     let valid = VerifyingKey::from_bytes(&key).is_ok_and(|key| {
         Signature::from_slice(&signature).is_ok_and(|s| key.verify(&message, &s).is_ok())
@@ -123,7 +123,7 @@ fn sign(c: &mut Call<'_>) -> Outcome {
         "SHA512" => keyed::<Hmac<Sha512>>(&key, &data),
         "SHA512_224" => keyed::<Hmac<Sha512_224>>(&key, &data),
         "SHA512_256" => keyed::<Hmac<Sha512_256>>(&key, &data),
-        _ => Failure::fatal("unsupported hash function"),
+        _ => Failure::fatal("want one of the hash constants of this package"),
     };
     Ok(out?.into())
 }

@@ -82,7 +82,7 @@ fn decode(text: &str) -> Result<Data, String> {
         let fields = record(&lines, &mut at)?;
         if *width.get_or_insert(fields.len()) != fields.len() {
             return Err(format!(
-                "record on line {}: wrong number of fields",
+                "line {} has another number of fields than the first",
                 first + 1
             ));
         }
@@ -130,12 +130,10 @@ impl Record<'_> {
     fn fault<T>(&self, what: &str, column: usize) -> Result<T, String> {
         let row = self.next;
         if row == self.start + 1 {
-            return Err(format!(
-                "parse error on line {row}, column {column}: {what}"
-            ));
+            return Err(format!("line {row}, column {column}: {what}"));
         }
         Err(format!(
-            "record on line {}; parse error on line {row}, column {column}: {what}",
+            "in the row from line {}: line {row}, column {column}: {what}",
             self.start + 1
         ))
     }
@@ -147,7 +145,7 @@ impl Record<'_> {
         let comma = body.find(',');
         let field = &body[..comma.unwrap_or(body.len())];
         if let Some(i) = field.find('"') {
-            return self.fault("bare \" in non-quoted-field", self.offset + i + 1);
+            return self.fault("a field with a \" must be in quotes", self.offset + i + 1);
         }
         self.offset += field.len() + 1;
         Ok((field.to_owned(), comma.is_some()))
@@ -155,7 +153,7 @@ impl Record<'_> {
 
     /// Reads a quoted field, which may span lines. The flag is true if a comma follows.
     fn quoted(&mut self) -> Result<(String, bool), String> {
-        let what = "extraneous or missing \" in quoted-field";
+        let what = "the quotes of this field are not balanced";
         self.offset += 1;
         let mut field = String::new();
         loop {

@@ -131,7 +131,7 @@ fn slice(c: &mut Call<'_>) -> Outcome {
     }
     match list.get(start..usize::try_from(to).unwrap_or(usize::MAX)) {
         Some(part) => Ok(Data::values(part.iter().copied())),
-        None => Failure::fatal("slice bounds out of range"),
+        None => Failure::fatal("the slice reaches beyond the list"),
     }
 }
 
@@ -186,7 +186,7 @@ fn min_items(c: &mut Call<'_>) -> Outcome {
     if count as i64 >= n {
         return Ok(true.into());
     }
-    let text = format!("len(list) < MinItems({n}) ({count} < {n})");
+    let text = format!("want at least {n} items, found {count}");
     Err(Failure::Invalid {
         text,
         at: Vec::new(),
@@ -200,7 +200,7 @@ fn max_items(c: &mut Call<'_>) -> Outcome {
     if count as i64 <= n {
         return Ok(true.into());
     }
-    Failure::invalid(format!("len(list) > MaxItems({n}) ({count} > {n})"))
+    Failure::invalid(format!("want at most {n} items, found {count}"))
 }
 
 fn unique_items(c: &mut Call<'_>) -> Outcome {
@@ -214,7 +214,7 @@ fn unique_items(c: &mut Call<'_>) -> Outcome {
             "equal value ({}) at position {i} and {j}",
             c.host.text(value)
         ),
-        None => format!("equal values at position {i} and {j}"),
+        None => format!("the items {i} and {j} are equal"),
     };
     Err(Failure::Invalid {
         text,
@@ -290,7 +290,7 @@ fn match_n(c: &mut Call<'_>) -> Outcome {
         return Ok(true.into());
     }
     Err(Failure::Unfit {
-        template: "{} matches {} list items, want {}",
+        template: "the number of items that match {} is {}, want {}",
         parts: vec![Part::Value(schema), Part::Count(count), Part::Value(wanted)],
         at: vec![Place::Parts(schema), Place::Parts(wanted)],
     })
@@ -331,15 +331,15 @@ fn extreme(c: &mut Call<'_>, wanted: Ordering) -> Outcome {
 fn range(c: &mut Call<'_>) -> Outcome {
     let (start, limit, step) = (c.decimal(0)?, c.decimal(1)?, c.decimal(2)?);
     if step.is_zero() {
-        return Failure::fatal("step must be non zero");
+        return Failure::fatal("the step can't be zero");
     }
     let down = step.is_negative();
     match (down, start.order(&limit)) {
         (false, Ordering::Greater) => {
-            return Failure::fatal("end must be greater than start when step is positive");
+            return Failure::fatal("a positive step needs an end above the start");
         }
         (true, Ordering::Less) => {
-            return Failure::fatal("end must be less than start when step is negative");
+            return Failure::fatal("a negative step needs an end below the start");
         }
         _ => {}
     }

@@ -1,16 +1,12 @@
 //! `math`: rounding and decimal functions at 34 digits.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};
 use crate::builtin::kind::Kind;
 use crate::builtin::registry::{INT, Member, NUMBER, Package, constant, function};
 use crate::number::{ArithmeticError, Decimal, Number, NumberKind, PRECISION};
-use num_bigint::{BigInt, Sign};
+use num_bigint::Sign;
 use std::cmp::Ordering;
-
-mod elementary;
 
 pub(super) static PACKAGE: Package = Package {
     path: "math",
@@ -57,19 +53,19 @@ static MEMBERS: &[Member] = &[
         Ok(libm::acosh(c.float(0)?).into())
     }),
     function("Asin", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::asin(c.float(0)?).into())
+        Ok(libm::asin(c.float(0)?).into())
     }),
     function("Acos", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::acos(c.float(0)?).into())
+        Ok(libm::acos(c.float(0)?).into())
     }),
     function("Asinh", &[NUMBER], Kind::NUMBER, |c| {
         Ok(libm::asinh(c.float(0)?).into())
     }),
     function("Atan", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::atan(c.float(0)?).into())
+        Ok(libm::atan(c.float(0)?).into())
     }),
     function("Atan2", &[NUMBER, NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::atan2(c.float(0)?, c.float(1)?).into())
+        Ok(libm::atan2(c.float(0)?, c.float(1)?).into())
     }),
     function("Atanh", &[NUMBER], Kind::NUMBER, |c| {
         Ok(libm::atanh(c.float(0)?).into())
@@ -141,10 +137,10 @@ static MEMBERS: &[Member] = &[
         Ok(libm::erfc(c.float(0)?).into())
     }),
     function("Erfinv", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::erfinv(c.float(0)?).into())
+        Ok(inverse_erf(c.float(0)?).into())
     }),
     function("Erfcinv", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::erfinv(1.0 - c.float(0)?).into())
+        Ok(inverse_erf(1.0 - c.float(0)?).into())
     }),
     function("Exp", &[NUMBER], Kind::NUMBER, |c| decimal(c, Decimal::exp)),
     function("Exp2", &[NUMBER], Kind::NUMBER, |c| {
@@ -154,7 +150,7 @@ static MEMBERS: &[Member] = &[
         Ok(libm::expm1(c.float(0)?).into())
     }),
     function("Gamma", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::gamma(c.float(0)?).into())
+        Ok(libm::tgamma(c.float(0)?).into())
     }),
     function("Hypot", &[NUMBER, NUMBER], Kind::NUMBER, |c| {
         Ok(libm::hypot(c.float(0)?, c.float(1)?).into())
@@ -220,25 +216,25 @@ static MEMBERS: &[Member] = &[
         Ok(c.decimal(0)?.is_negative().into())
     }),
     function("Cos", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::cos(c.float(0)?).into())
+        Ok(libm::cos(c.float(0)?).into())
     }),
     function("Sin", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::sin(c.float(0)?).into())
+        Ok(libm::sin(c.float(0)?).into())
     }),
     function("Sinh", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::sinh(c.float(0)?).into())
+        Ok(libm::sinh(c.float(0)?).into())
     }),
     function("Cosh", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::cosh(c.float(0)?).into())
+        Ok(libm::cosh(c.float(0)?).into())
     }),
     function("Sqrt", &[NUMBER], Kind::NUMBER, |c| {
         Ok(c.float(0)?.sqrt().into())
     }),
     function("Tan", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::tan(c.float(0)?).into())
+        Ok(libm::tan(c.float(0)?).into())
     }),
     function("Tanh", &[NUMBER], Kind::NUMBER, |c| {
-        Ok(elementary::tanh(c.float(0)?).into())
+        Ok(libm::tanh(c.float(0)?).into())
     }),
 ];
 
@@ -308,40 +304,48 @@ fn round_to_even(c: &mut Call<'_>) -> Outcome {
     Ok(whole(x.to_integral()))
 }
 
-fn jacobi(c: &mut Call<'_>) -> Outcome {
-    let (x, y) = (c.bigint(0)?, c.bigint(1)?);
-    if !y.bit(0) {
-        return Failure::fatal(format!(
-            "big: invalid 2nd argument to Int.Jacobi: need odd integer but got {y}"
-        ));
-    }
-    let mut result = 1i64;
-    let (mut a, mut b) = (x, y);
-    if b.sign() == Sign::Minus {
-        if a.sign() == Sign::Minus {
-            result = -1;
-        }
-        b = -b;
-    }
-    loop {
-        if b == BigInt::from(1) {
-            return Ok(result.into());
-        }
-        a = ((a % &b) + &b) % &b;
-        if a.sign() == Sign::NoSign {
-            return Ok(0i64.into());
-        }
-        let twos = a.trailing_zeros().unwrap_or(0);
-        a >>= twos;
-        let low = |n: &BigInt, bits: u32| {
-            n.magnitude().iter_u64_digits().next().unwrap_or(0) & ((1 << bits) - 1)
+/// Solves `erf(x) = y` by Newton's method. The function is concave above zero, so the steps rise
+/// towards the root. Near 1 the complement has more digits.
+fn inverse_erf(y: f64) -> f64 {
+    let target = y.abs();
+    if target >= 1.0 {
+        return if target == 1.0 {
+            y * f64::INFINITY
+        } else {
+            f64::NAN
         };
-        if twos % 2 == 1 && matches!(low(&b, 3), 3 | 5) {
-            result = -result;
-        }
-        if low(&a, 2) == 3 && low(&b, 2) == 3 {
-            result = -result;
-        }
-        std::mem::swap(&mut a, &mut b);
     }
+
+    let mut x = 0.0;
+    for _ in 0..64 {
+        let missing = if target < 0.5 {
+            target - libm::erf(x)
+        } else {
+            libm::erfc(x) - (1.0 - target)
+        };
+        x += missing / (std::f64::consts::FRAC_2_SQRT_PI * libm::exp(-x * x));
+    }
+    libm::copysign(x, y)
+}
+
+/// Computes the Jacobi symbol by quadratic reciprocity and its two supplements.
+fn jacobi(c: &mut Call<'_>) -> Outcome {
+    let (top_sign, mut top) = c.bigint(0)?.into_parts();
+    let (bottom_sign, mut bottom) = c.bigint(1)?.into_parts();
+    if !bottom.bit(0) {
+        return Failure::fatal("the second argument must be odd");
+    }
+
+    // An odd number is 3 modulo 4 if its bit 1 is set, and ±3 modulo 8 if bits 1 and 2 differ.
+    let mut is_negative = top_sign == Sign::Minus && bottom.bit(1) != (bottom_sign == Sign::Minus);
+    while let Some(twos) = top.trailing_zeros() {
+        top >>= twos;
+        is_negative ^= twos % 2 == 1 && bottom.bit(1) != bottom.bit(2);
+        is_negative ^= top.bit(1) && bottom.bit(1);
+        (top, bottom) = (bottom % &top, top);
+    }
+
+    // The greatest common divisor is left.
+    let magnitude = i64::from(bottom.bits() == 1);
+    Ok(if is_negative { -magnitude } else { magnitude }.into())
 }

@@ -130,7 +130,7 @@ static MEMBERS: &[Member] = &[
         Kind::BOOL,
         |c| match url::is_absolute(&c.string(0)?) {
             Ok(true) => Ok(true.into()),
-            Ok(false) => Failure::fatal("URL is not absolute"),
+            Ok(false) => Failure::fatal("the URL has no scheme"),
             Err(text) => Failure::fatal(text),
         },
     ),
@@ -175,7 +175,7 @@ fn address(c: &mut Call<'_>, i: usize) -> Result<Address, Failure> {
         };
         match u8::try_from(value) {
             Ok(byte) => out.push(byte),
-            Err(_) => return Failure::fatal(format!("invalid IP byte value {value}")),
+            Err(_) => return Failure::fatal(format!("{value} is no byte of an address")),
         }
     }
     match Address::from_bytes(&out) {
@@ -198,11 +198,8 @@ fn prefix(c: &mut Call<'_>, i: usize) -> Result<Prefix, Failure> {
 /// Returns the address at this offset.
 fn moved(address: &Address, offset: &BigInt) -> Result<Address, Failure> {
     let number = BigInt::from_bytes_be(Sign::Plus, &address.bytes()) + offset;
-    let out_of_range = |way: &str| {
-        Failure::fatal(format!(
-            "IP address arithmetic resulted in out-of-range address ({way})"
-        ))
-    };
+    let out_of_range =
+        |way: &str| Failure::fatal(format!("the result is beyond all addresses ({way})"));
     if number.sign() == Sign::Minus {
         return out_of_range("underflow");
     }

@@ -108,7 +108,7 @@ static MEMBERS: &[Member] = &[
         let (base, target, os) = (c.string(0)?, c.string(1)?, system(c, 2)?);
         match os.relative(&base, &target) {
             Some(path) => Ok(path.into()),
-            None => Failure::fatal(format!("Rel: can't make {target} relative to {base}")),
+            None => Failure::fatal(format!("no relative path leads from {base} to {target}")),
         }
     }),
     function("Base", &[STRING, OS_VALUE], Kind::STRING, |c| {

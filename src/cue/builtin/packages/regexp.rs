@@ -1,6 +1,4 @@
 //! `regexp`.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};
@@ -126,68 +124,10 @@ fn replace(c: &mut Call<'_>, template: bool) -> Outcome {
     let re = compile(c, &pattern)?;
     let replaced = re.replace(&text, |groups, out| {
         if template {
-            expand(&re, &by, &text, groups, out);
+            out.extend(re.expand(&by, &text, groups));
         } else {
             out.push_str(&by);
         }
     });
     Ok(replaced.into())
-}
-
-/// Expands `$1`, `${1}`, `$name`, `${name}` and `$$` in a template. Anything else is kept.
-fn expand(
-    re: &Regexp,
-    template: &str,
-    text: &str,
-    groups: &[Option<(usize, usize)>],
-    out: &mut String,
-) {
-    let mut rest = template;
-    while let Some(at) = rest.find('$') {
-        out.push_str(&rest[..at]);
-        rest = &rest[at..];
-        if let Some(after) = rest.strip_prefix("$$") {
-            out.push('$');
-            rest = after;
-            continue;
-        }
-        let Some((name, after)) = reference(&rest[1..]) else {
-            out.push('$');
-            rest = &rest[1..];
-            continue;
-        };
-        rest = after;
-        let number = name.bytes().all(|b| b.is_ascii_digit());
-        let leading_zero = name.len() > 1 && name.starts_with('0');
-        let found = if number && !leading_zero {
-            name.parse()
-                .ok()
-                .and_then(|i: usize| groups.get(i).copied().flatten())
-        } else {
-            let mut places = re.names().iter().enumerate().filter(|(_, n)| *n == name);
-            places.find_map(|(i, _)| groups.get(i).copied().flatten())
-        };
-        if let Some((start, end)) = found {
-            out.push_str(&text[start..end]);
-        }
-    }
-    out.push_str(rest);
-}
-
-/// Returns the name after a `$` and what follows it.
-fn reference(text: &str) -> Option<(&str, &str)> {
-    let (braced, body) = match text.strip_prefix('{') {
-        Some(body) => (true, body),
-        None => (false, text),
-    };
-    let word = |c: char| c == '_' || c.is_alphanumeric();
-    let end = body.find(|c| !word(c)).unwrap_or(body.len());
-    if end == 0 {
-        return None;
-    }
-    let (name, rest) = body.split_at(end);
-    if !braced {
-        return Some((name, rest));
-    }
-    Some((name, rest.strip_prefix('}')?))
 }

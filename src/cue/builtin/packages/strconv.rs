@@ -159,7 +159,7 @@ fn parse_float(c: &mut Call<'_>) -> Outcome {
     let (text, bits) = (c.string(0)?, c.int(1)?);
     match float_format::parse_float(&text, bits) {
         Some(value) if value.is_infinite() && !float_format::names_infinity(&text) => {
-            failed("ParseFloat", &text, "value out of range")
+            failed("ParseFloat", &text, "the number does not fit")
         }
         Some(value) => Ok(value.into()),
         None => failed("ParseFloat", &text, "invalid syntax"),
@@ -176,10 +176,10 @@ fn parse_number(c: &mut Call<'_>) -> Outcome {
 
 fn parse_int(function: &str, text: &str, base: i64, bits: i64, signed: bool) -> Outcome {
     if bits < 0 {
-        return failed(function, text, "value out of range");
+        return failed(function, text, "the number does not fit");
     }
     if base != 0 && !(2..=62).contains(&base) {
-        return Failure::fatal(format!("invalid number base {base}"));
+        return Failure::fatal(format!("want a base from 2 to 62, found {base}"));
     }
     let Some(value) = read_int(text, base as u32) else {
         return failed(function, text, "invalid syntax");
@@ -198,7 +198,7 @@ fn parse_int(function: &str, text: &str, base: i64, bits: i64, signed: bool) -> 
     if fits {
         Ok(value.into())
     } else {
-        failed(function, text, "value out of range")
+        failed(function, text, "the number does not fit")
     }
 }
 
@@ -273,14 +273,14 @@ fn format_number(c: &mut Call<'_>) -> Outcome {
     let format = match c.host.scalar(handle) {
         Some(Scalar::String(text)) => match *text.as_bytes() {
             [byte] => byte,
-            _ => return Failure::fatal("expected single character string"),
+            _ => return Failure::fatal("want a string of one character"),
         },
         Some(Scalar::Number(number)) if number.is_int() => {
             match number.value.to_i64().map(u8::try_from) {
                 Some(Ok(byte)) => byte,
                 _ => {
                     let n = number.text();
-                    return Failure::fatal(format!("format value {n} out of range [0, 255]"));
+                    return Failure::fatal(format!("the format {n} is no byte"));
                 }
             }
         }
@@ -292,6 +292,6 @@ fn format_number(c: &mut Call<'_>) -> Outcome {
     let (precision, bits) = (c.int(2)?, c.int(3)?);
     match format_float(value, format, precision, bits) {
         Some(text) => Ok(text.into()),
-        None => Failure::fatal("strconv: illegal AppendFloat/FormatFloat bitSize"),
+        None => Failure::fatal("want a size of 32 or 64 bits"),
     }
 }

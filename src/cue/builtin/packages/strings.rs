@@ -180,9 +180,9 @@ fn slice_runes(c: &mut Call<'_>) -> Outcome {
 pub(super) fn repeat_count(count: i64) -> Result<usize, Failure> {
     match usize::try_from(count) {
         Err(_) => Failure::fatal("negative count"),
-        Ok(_) if count > REPEAT_LIMIT => {
-            Failure::fatal(format!("count {count} exceeds limit of {REPEAT_LIMIT}"))
-        }
+        Ok(_) if count > REPEAT_LIMIT => Failure::fatal(format!(
+            "want a count of at most {REPEAT_LIMIT}, found {count}"
+        )),
         Ok(count) => Ok(count),
     }
 }

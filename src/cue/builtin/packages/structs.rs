@@ -41,7 +41,7 @@ fn min_fields(c: &mut Call<'_>) -> Outcome {
     if fields as i64 >= n {
         return Ok(true.into());
     }
-    let text = format!("len(fields) < MinFields({n}) ({fields} < {n})");
+    let text = format!("want at least {n} fields, found {fields}");
     let incomplete = open || (fields + constraints) as i64 >= n;
     let at = Vec::new();
     Err(Failure::Invalid {
@@ -56,5 +56,5 @@ fn max_fields(c: &mut Call<'_>) -> Outcome {
     if fields as i64 <= n {
         return Ok(true.into());
     }
-    Failure::invalid(format!("len(fields) > MaxFields({n}) ({fields} > {n})"))
+    Failure::invalid(format!("want at most {n} fields, found {fields}"))
 }

@@ -24,7 +24,9 @@ fn write(c: &mut Call<'_>) -> Outcome {
             Some(piece) => text.push_str(&piece),
             None => {
                 let kind = c.host.kind(data);
-                return Failure::fatal(format!("tabwriter.Write: unsupported type {kind}"));
+                return Failure::fatal(format!(
+                    "want a string, bytes or a list of them, found {kind}"
+                ));
             }
         }
     } else if let Some(elements) = c.host.elements(data).map_err(Failure::Error)? {
@@ -34,7 +36,9 @@ fn write(c: &mut Call<'_>) -> Outcome {
         }
     } else {
         let kind = c.host.kind(data);
-        return Failure::fatal(format!("tabwriter.Write: unsupported type {kind}"));
+        return Failure::fatal(format!(
+            "want a string, bytes or a list of them, found {kind}"
+        ));
     }
     Ok(columns(&text).into())
 }

@@ -1,6 +1,7 @@
 //! `text/template`: the template language of the reference over data.
 
 mod constant;
+mod evaluate;
 mod execute;
 mod format;
 mod functions;

@@ -1,13 +1,13 @@
 //! `time`: times and durations as strings, in the layouts of Go.
 
 mod civil;
-mod duration;
 mod layout;
 
 use crate::builtin::call::Call;
 use crate::builtin::host::{Data, Failure, Outcome};
 use crate::builtin::kind::Kind;
 use crate::builtin::registry::{INT, Member, Package, STRING, constant, function};
+use crate::text::duration;
 use crate::text::quote::quote_go;
 use civil::Moment;
 
@@ -27,17 +27,13 @@ static MEMBERS: &[Member] = &[
     constant("Minute", "60000000000"),
     constant("Hour", "3600000000000"),
     function("Duration", &[STRING], Kind::BOOL, |c| {
-        duration::parse(&c.string(0)?)
-            .map(|_| true.into())
-            .or_else(Failure::fatal)
+        nanoseconds(&c.string(0)?).map(|_| true.into())
     }),
     function("FormatDuration", &[INT], Kind::STRING, |c| {
         Ok(duration::format(c.int(0)?).into())
     }),
     function("ParseDuration", &[STRING], Kind::INT, |c| {
-        duration::parse(&c.string(0)?)
-            .map(Data::from)
-            .or_else(Failure::fatal)
+        nanoseconds(&c.string(0)?).map(Data::from)
     }),
     constant("ANSIC", "\"Mon Jan _2 15:04:05 2006\""),
     constant("UnixDate", "\"Mon Jan _2 15:04:05 MST 2006\""),
@@ -103,8 +99,23 @@ static MEMBERS: &[Member] = &[
     function("Split", &[STRING], Kind::STRUCT, split),
 ];
 
+fn nanoseconds(text: &str) -> Result<i64, Failure> {
+    duration::parse_duration(text).ok_or_else(|| {
+        Failure::Fatal(format!(
+            "want a duration such as \"1h30m\", below 292 years; found {}",
+            quote_go(text)
+        ))
+    })
+}
+
 fn moment(value: &str, layout: &str) -> Result<Moment, Failure> {
-    layout::parse(value, layout).or_else(|e| Failure::fatal(e.to_string()))
+    layout::parse(value, layout).or_else(|problem| {
+        Failure::fatal(format!(
+            "{} is no time in the layout {}: {problem}",
+            quote_go(value),
+            quote_go(layout)
+        ))
+    })
 }
 
 fn is_time(value: &str, layout: &str) -> Outcome {

@@ -1,8 +1,6 @@
 //! `uuid`.
 //!
 //! The schemas are those of CUE (Apache-2.0). See `NOTICE`.
-//!
-//! Contains code ported from google/uuid (BSD-3-Clause), with changes. See `NOTICE`.
 
 pub(super) static PACKAGE: Package = Package {
     path: "uuid",
@@ -28,7 +26,6 @@ use num_bigint::{BigInt, Sign};
 use sha1::Sha1;
 use sha2::Digest;
 
-use super::binary::hex_text;
 use crate::builtin::call::Call;
 use crate::builtin::host::{Failure, Outcome};
 use crate::builtin::kind::Kind;
@@ -76,60 +73,19 @@ fn uuid(c: &mut Call<'_>) -> Result<[u8; 16], Failure> {
     parse(&c.string(0)?, false).map_err(Failure::Fatal)
 }
 
-/// Returns the bytes of a name in one of its four forms. Braces are looked at only where names are
-/// validated.
+/// Reads a UUID in any of its four forms. Unless `strict`, any two bytes may stand for the braces.
 fn parse(name: &str, strict: bool) -> Result<[u8; 16], String> {
-    let bytes = name.as_bytes();
-    let invalid = || Err("invalid UUID format".to_owned());
-    let digits: &[u8] = match bytes.len() {
-        36 => bytes,
-        45 => {
-            let (prefix, rest) = bytes.split_at(9);
-            if !prefix.eq_ignore_ascii_case(b"urn:uuid:") {
-                let prefix = quote_go(&String::from_utf8_lossy(prefix));
-                return Err(format!("invalid urn prefix: {prefix}"));
-            }
-            rest
-        }
-        38 => {
-            if strict && (bytes[0] != b'{' || bytes[37] != b'}') {
-                return Err("invalid bracketed UUID format".to_owned());
-            }
-            &bytes[1..37]
-        }
-        32 => return hex(bytes).map_or_else(invalid, Ok),
-        n => return Err(format!("invalid UUID length: {n}")),
+    let lower = name.to_ascii_lowercase();
+    let form = match lower.as_bytes() {
+        [_, inner @ .., _] if !strict && inner.len() == uuid::fmt::Hyphenated::LENGTH => inner,
+        all => all,
     };
-    if [8, 13, 18, 23].iter().any(|i| digits[*i] != b'-') {
-        return invalid();
-    }
-    let plain: Vec<u8> = digits
-        .iter()
-        .enumerate()
-        .filter(|(i, _)| ![8, 13, 18, 23].contains(i))
-        .map(|(_, b)| *b)
-        .collect();
-    hex(&plain).map_or_else(invalid, Ok)
-}
-
-fn hex(digits: &[u8]) -> Option<[u8; 16]> {
-    let mut out = [0; 16];
-    for (i, byte) in out.iter_mut().enumerate() {
-        let digit = |j: usize| char::from(digits[2 * i + j]).to_digit(16);
-        *byte = (digit(0)? << 4 | digit(1)?) as u8;
-    }
-    Some(out)
+    let parsed = uuid::Uuid::try_parse_ascii(form).map(uuid::Uuid::into_bytes);
+    parsed.map_err(|_| format!("{} is not a UUID", quote_go(name)))
 }
 
 fn text(uuid: &[u8; 16]) -> String {
-    let parts = [
-        &uuid[..4],
-        &uuid[4..6],
-        &uuid[6..8],
-        &uuid[8..10],
-        &uuid[10..],
-    ];
-    parts.map(hex_text).join("-")
+    uuid::Uuid::from_bytes(*uuid).to_string()
 }
 
 fn from_int(c: &mut Call<'_>) -> Outcome {

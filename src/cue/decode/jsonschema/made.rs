@@ -1,5 +1,6 @@
 //! Generated syntax, and its conversion to a tree.
 
+use super::value::{Data, Value};
 use crate::syntax::literal::{is_identifier, quote_string};
 use crate::syntax::names::Names;
 use crate::syntax::source::{Pos, Rel};
@@ -69,6 +70,37 @@ pub(super) enum Label {
     Pattern(Made),
 }
 
+impl MadeField {
+    pub(super) fn new(label: Label, constraint: Constraint, value: Made) -> Self {
+        Self {
+            pos: Pos::NONE,
+            label,
+            constraint,
+            value,
+            doc: String::new(),
+            apart: false,
+            deprecated: false,
+        }
+    }
+
+    pub(super) fn required(name: &str, value: Made) -> Self {
+        Self::new(Label::Text(name.to_owned()), Constraint::Required, value)
+    }
+}
+
+impl Member {
+    /// Returns the name of a field that has a fixed one.
+    pub(super) fn name(&self) -> Option<&str> {
+        match self {
+            Self::Field(MadeField {
+                label: Label::Text(name) | Label::Name(name) | Label::Alias(_, name),
+                ..
+            }) => Some(name),
+            _ => None,
+        }
+    }
+}
+
 impl Made {
     pub(super) fn new(pos: Pos, what: What) -> Made {
         Made { pos, what }
@@ -97,6 +129,66 @@ impl Made {
 
     pub(super) fn int(number: u64) -> Made {
         Made::new(Pos::NONE, What::Literal(LitKind::Int, number.to_string()))
+    }
+
+    pub(super) fn null() -> Made {
+        Made::new(Pos::NONE, What::Literal(LitKind::Null, "null".to_owned()))
+    }
+
+    pub(super) fn list(items: Vec<Made>, tail: Option<Made>) -> Made {
+        Made::new(Pos::NONE, What::List(items, tail.map(Box::new)))
+    }
+
+    pub(super) fn structure(members: Vec<Member>) -> Made {
+        Made::new(Pos::NONE, What::Struct(members))
+    }
+
+    pub(super) fn closed(self) -> Made {
+        Made {
+            pos: self.pos,
+            ..Made::call(Made::name("close"), vec![self])
+        }
+    }
+
+    /// Returns the members of a struct that means the same.
+    pub(super) fn into_members(self) -> Vec<Member> {
+        match self.what {
+            What::Struct(members) => members,
+            _ => vec![Member::Embed(self)],
+        }
+    }
+
+    /// Returns an expression that only this value matches.
+    pub(super) fn exactly(value: &Value) -> Made {
+        let literal = |kind, text: &str| Made::new(value.pos, What::Literal(kind, text.to_owned()));
+        let field = |(name, value): &(String, Value)| {
+            Member::Field(MadeField::required(name, Made::exactly(value)))
+        };
+
+        let made = crate::syntax::deeper(|| match &value.data {
+            Data::Null => Made::null(),
+            Data::Bool(true) => literal(LitKind::True, "true"),
+            Data::Bool(false) => literal(LitKind::False, "false"),
+            Data::Number(digits, is_negative, is_whole) => {
+                let number = literal(
+                    if *is_whole {
+                        LitKind::Int
+                    } else {
+                        LitKind::Float
+                    },
+                    digits,
+                );
+                if *is_negative {
+                    Made::unary(Op::Subtract, number)
+                } else {
+                    number
+                }
+            }
+            Data::String(text) => Made::string(text),
+            Data::List(items) => Made::list(items.iter().map(Made::exactly).collect(), None),
+            Data::Struct(fields) => Made::structure(fields.iter().map(field).collect()).closed(),
+        });
+        made.placed(value.pos)
     }
 
     pub(super) fn unary(op: Op, x: Made) -> Made {

@@ -1,321 +1,310 @@
-//! Collects the constraints of one schema by kind, and builds its expression.
+//! Converts one schema to an expression.
 //!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! A schema is the intersection of two things. Its applicators, such as `anyOf`, hold for every
+//! value. All other keywords hold for one kind of value, so they become a disjunction by kind.
 
 use super::Decoder;
-use super::keywords::{self, Version};
+use super::keywords::{Keywords, Version};
 use super::made::{Made, Member, What};
-use super::value::{ANY, BOOL, Data, Kinds, LIST, NULL, NUMBER, STRING, STRUCT, Value, below};
+use super::value::{ANY, BOOL, INT, Kinds, LIST, NULL, NUMBER, STRING, STRUCT, Value, below};
 use crate::syntax::source::Pos;
-use crate::syntax::tree::{LitKind, Op};
+use crate::syntax::tree::Op;
 
-/// The kinds that keywords speak of.
-const KINDS: [Kinds; 6] = [NULL, BOOL, NUMBER, STRING, LIST, STRUCT];
+const TYPES: [(&str, Kinds); 7] = [
+    ("null", NULL),
+    ("boolean", BOOL),
+    ("integer", INT),
+    ("number", NUMBER),
+    ("string", STRING),
+    ("array", LIST),
+    ("object", STRUCT),
+];
 
-/// The fields that a struct may have besides the named ones.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum Others {
-    #[default]
-    Any,
-    None,
-    /// A pattern constrains them.
-    Covered,
+/// A converted schema.
+pub(super) struct Schema {
+    pub(super) expr: Made,
+    /// The kinds of the values that may match.
+    pub(super) kinds: Kinds,
+    /// True if it says nothing but its kinds. As in the reference, `false` counts as such.
+    is_only_type: bool,
+    pub(super) doc: String,
+    pub(super) is_deprecated: bool,
 }
 
-/// The state of a schema while its keywords are read.
-#[derive(Debug)]
-pub(super) struct Schema<'a> {
-    pub(super) value: &'a Value,
-    pub(super) pointer: String,
-    pub(super) version: Version,
-    pub(super) info: Info,
-    /// The constraints for values of each kind, in the order of [`KINDS`].
-    by_kind: [Vec<Made>; 6],
-    /// The constraints for all values.
-    pub(super) all: Vec<Made>,
-    pub(super) nullable: Option<Pos>,
-    pub(super) exclusive_minimum: bool,
-    pub(super) exclusive_maximum: bool,
-    /// The struct that fields are gathered in, with its position.
-    pub(super) members: Option<(Vec<Member>, Pos)>,
-    pub(super) others: Others,
-    /// The constraints that exclude the names which patterns match.
-    pub(super) patterns: Vec<Made>,
-    /// The first elements of a list one by one, and what follows them.
-    pub(super) tuple: Option<(Vec<Made>, Option<Made>, Pos)>,
-    pub(super) contains: (Option<u64>, Option<u64>),
-    /// `if`, `then` and `else`.
-    pub(super) choice: [Option<&'a Value>; 3],
-    pub(super) url: Option<String>,
-    pub(super) has_ref: bool,
+/// The constraints that hold for all kinds.
+struct Conjunction {
+    terms: Vec<Made>,
+    /// The kinds that the schema allows.
+    allowed: Kinds,
+    /// The kinds that the terms alone would let pass.
+    passing: Kinds,
 }
 
-/// The facts about a schema that its parent needs.
-#[derive(Clone, Debug)]
-pub(super) struct Info {
-    /// The kinds of values that it accepts.
-    pub(super) allowed: Kinds,
-    /// The kinds that its constraints name anyway.
-    pub(super) known: Kinds,
-    pub(super) title: String,
-    pub(super) description: String,
-    pub(super) deprecated: bool,
-    pub(super) constrains: bool,
-    /// The version that `$schema` names.
-    pub(super) named: Option<Version>,
-}
-
-impl Info {
-    /// Returns the text of a comment above it.
-    pub(super) fn doc(&self) -> String {
-        let (title, more) = (self.title.trim(), &self.description);
-        match (title.is_empty(), more.is_empty()) {
-            (_, true) => title.to_owned(),
-            (true, false) => more.trim().to_owned(),
-            (false, false) => format!("{title}\n\n{more}").trim().to_owned(),
-        }
-    }
-}
-
-impl<'a> Schema<'a> {
-    fn new(value: &'a Value, pointer: &str, version: Version, allowed: Kinds) -> Schema<'a> {
-        Schema {
-            value,
-            pointer: pointer.to_owned(),
-            version,
-            info: Info {
-                allowed,
-                known: ANY,
-                title: String::new(),
-                description: String::new(),
-                deprecated: false,
-                constrains: false,
-                named: None,
-            },
-            by_kind: Default::default(),
-            all: Vec::new(),
-            nullable: None,
-            exclusive_minimum: false,
-            exclusive_maximum: false,
-            members: None,
-            others: Others::Any,
-            patterns: Vec::new(),
-            tuple: None,
-            contains: (None, None),
-            choice: [None; 3],
-            url: None,
-            has_ref: false,
-        }
-    }
-
-    /// Adds a constraint for all values, unless it accepts everything.
-    pub(super) fn add(&mut self, at: Pos, made: Made) {
-        if !made.is_top() {
-            self.all.push(made.placed(at));
-        }
-    }
-
-    /// Adds a constraint for the values of one kind.
-    pub(super) fn add_for(&mut self, kind: Kinds, at: Pos, made: Made) {
-        let slot = KINDS.iter().position(|k| k & kind != 0);
-        if let Some(slot) = slot
-            && !made.is_top()
-        {
-            self.by_kind[slot].push(made.placed(at));
-        }
-    }
-
-    /// Returns the members of the struct, and creates it if needed.
-    pub(super) fn members(&mut self, at: Pos) -> &mut Vec<Member> {
-        &mut self.members.get_or_insert((Vec::new(), at)).0
-    }
-
-    fn constrains(&self) -> bool {
-        !self.all.is_empty()
-            || self.by_kind.iter().any(|made| !made.is_empty())
-            || !self.patterns.is_empty()
-            || !self.info.title.is_empty()
-            || !self.info.description.is_empty()
-            || self.members.is_some()
-            || self.url.is_some()
-    }
-
-    fn finish_containers(&mut self) {
-        if let Some((items, tail, at)) = self.tuple.take() {
-            let list = What::List(items, tail.map(Box::new));
-            self.add_for(LIST, at, Made::new(at, list));
-        }
-        if let Some((members, at)) = &mut self.members {
-            let (mut members, at) = (members.clone(), *at);
-            if self.others == Others::Any {
-                members.push(Member::Ellipsis);
-            }
-            let mut made = Made::new(at, What::Struct(members));
-            if self.others == Others::None {
-                made = Made::call(Made::name("close"), vec![made]);
-            }
-            self.add_for(STRUCT, at, made);
-        }
-        // Literals come last.
-        self.by_kind[4].sort_by_key(|made| matches!(made.what, What::List(..)));
-        self.by_kind[5].sort_by_key(|made| matches!(made.what, What::Struct(..)));
-    }
-
-    /// Returns the constraint for each kind, unless it is already implied.
-    fn by_kinds(&self) -> Vec<Made> {
-        let Info { allowed, known, .. } = self.info;
-        let kinds = || KINDS.iter().zip(&self.by_kind);
-        let kinds = kinds().filter(|(kind, _)| allowed & **kind != 0);
-        if allowed == known && kinds.clone().all(|(_, made)| made.is_empty()) {
-            return Vec::new();
-        }
-        let each = kinds.filter_map(|(kind, made)| {
-            if made.is_empty() {
-                (known & kind != 0).then(|| any_of(*kind))
-            } else {
-                Some(Made::chain(Op::And, made.clone()))
-            }
-        });
-        each.collect()
-    }
-}
-
-/// Any value of a kind.
-fn any_of(kind: Kinds) -> Made {
-    match kind {
-        NULL => Made::new(Pos::NONE, What::Literal(LitKind::Null, "null".to_owned())),
-        BOOL => Made::name("bool"),
-        NUMBER => Made::name("number"),
-        STRING => Made::name("string"),
-        LIST => Made::new(
-            Pos::NONE,
-            What::List(Vec::new(), Some(Box::new(Made::top()))),
-        ),
-        _ => Made::new(Pos::NONE, What::Struct(vec![Member::Ellipsis])),
+impl Conjunction {
+    fn add(&mut self, term: Made, pos: Pos, kinds: Kinds) {
+        self.allowed &= kinds;
+        self.passing &= kinds;
+        self.terms
+            .extend((!term.is_top()).then(|| term.placed(pos)));
     }
 }
 
 impl<'a> Decoder<'a> {
-    /// Returns the expression of the schema that a value is, for values of these kinds.
+    /// Converts a schema for values of some kinds. One that others refer to becomes a definition.
     pub(super) fn schema(
         &mut self,
         value: &'a Value,
         pointer: &str,
         version: Version,
         kinds: Kinds,
-    ) -> (Made, Info) {
-        let read = || self.schema_inner(value, pointer, version, kinds);
-        let (made, info) = stacker::maybe_grow(128 << 10, 4 << 20, read);
-        if pointer.is_empty() || !self.wanted.contains(pointer) {
-            return (made, info);
+    ) -> Schema {
+        if value.kind() != STRUCT && (value.kind() != BOOL || version < Version::Draft6) {
+            self.error(
+                value.pos,
+                format!("want a schema, found a value of type {}", value.kind_name()),
+            );
         }
-        match self.place(pointer) {
-            Ok(path) => {
-                self.defined.insert(path.clone(), (made, info.doc()));
-                (Made::new(value.pos, What::Definition(path)), info)
-            }
-            Err(text) => {
-                self.error(value.pos, text);
-                (made, info)
-            }
-        }
-    }
 
-    fn schema_inner(
-        &mut self,
-        value: &'a Value,
-        pointer: &str,
-        version: Version,
-        kinds: Kinds,
-    ) -> (Made, Info) {
-        let mut s = Schema::new(value, pointer, version, kinds);
-        match &value.data {
-            Data::Struct(_) => {}
-            Data::Bool(pass) if version.has_bool_schemas() => {
-                let made = if *pass { Made::top() } else { Made::nothing() };
-                return (made, s.info);
-            }
-            Data::Bool(_) => {
-                let text = format!("boolean schemas not supported in {}", version.name());
-                self.error(value.pos, text);
-                return (Made::top(), s.info);
-            }
-            _ => {
-                let kind = value.kind_name();
-                let text = format!("schema expects mapping node, found {kind}");
-                self.error(value.pos, text);
-                return (Made::top(), s.info);
-            }
-        }
-        s.has_ref = value.get("$ref").is_some();
-        let bases = self.bases.len();
-        for phase in 0..keywords::PHASES {
-            for (key, of_key) in value.fields() {
-                let at = below(pointer, key);
-                self.keyword(&mut s, phase, key, of_key, &at);
-            }
-        }
-        self.choose(&mut s);
-        let made = self.finish(&mut s);
-        self.bases.truncate(bases);
-        s.info.constrains = s.constrains();
-        (made, s.info)
-    }
-
-    /// Handles `if`, `then` and `else`, which only have a meaning together.
-    fn choose(&mut self, s: &mut Schema<'a>) {
-        let [Some(cond), then, other] = s.choice else {
-            return;
-        };
-        if then.is_none() && other.is_none() {
-            return;
-        }
-        let (version, allowed) = (s.version, s.info.allowed);
-        let at = |name| below(&s.pointer, name);
-        let (cond, info) = self.schema(cond, &at("if"), version, allowed);
-        let then = then.map_or_else(Made::top, |then| {
-            self.schema(then, &at("then"), version, allowed & info.allowed)
-                .0
-        });
-        let other = other.map_or_else(Made::top, |other| {
-            self.schema(other, &at("else"), version, allowed).0
-        });
-        let made = Made::call(Made::name("matchIf"), vec![cond, then, other]);
-        s.add(s.value.pos, made);
-    }
-
-    /// Returns the expression of everything that was gathered.
-    fn finish(&mut self, s: &mut Schema<'a>) -> Made {
-        if s.info.allowed == 0 {
-            return Made::nothing();
-        }
-        s.finish_containers();
-        let disjuncts = s.by_kinds();
-        let mut conjuncts = s.all.clone();
-        if !disjuncts.is_empty() {
-            conjuncts.push(Made::chain(Op::Or, disjuncts));
-        }
-        let mut made = if conjuncts.is_empty() {
-            Made::top()
-        } else {
-            Made::chain(Op::And, conjuncts)
-        };
-        if let Some(at) = s.nullable {
-            let null = Made::new(at, What::Literal(LitKind::Null, "null".to_owned()));
-            made = Made::chain(Op::Or, vec![null, made]);
-        }
-        if let Some(url) = &s.url {
-            let tag = Member::Attribute(format!("@jsonschema(id={url:?})"));
-            made = match made.what {
-                What::Struct(mut members) => {
-                    members.insert(0, tag);
-                    Made::new(made.pos, What::Struct(members))
-                }
-                _ => Made::new(made.pos, What::Struct(vec![tag, Member::Embed(made)])),
+        let keywords = self.keywords(value, pointer, version);
+        let mut schema = crate::syntax::deeper(|| self.convert(&keywords, kinds));
+        if let Some(allows_all) = value.flag() {
+            schema.expr = if allows_all {
+                Made::top()
+            } else {
+                Made::nothing()
             };
         }
-        // The kinds are named now.
-        s.info.known = s.info.allowed;
-        made
+
+        if self.wanted.contains(pointer) {
+            let path = self
+                .place(pointer)
+                .map_err(|problem| self.error(value.pos, problem))
+                .unwrap_or_default();
+            let reference = Made::new(value.pos, What::Definition(path.clone()));
+            let definition = std::mem::replace(&mut schema.expr, reference);
+            self.defined.insert(path, (definition, schema.doc.clone()));
+        }
+        schema
+    }
+
+    /// Converts the value of a keyword, if the schema has it.
+    pub(super) fn subschema(
+        &mut self,
+        keywords: &Keywords<'a>,
+        name: &str,
+        kinds: Kinds,
+    ) -> Option<Schema> {
+        Some(self.schema(
+            keywords.get(name)?,
+            &below(&keywords.pointer, name),
+            keywords.version,
+            kinds,
+        ))
+    }
+
+    /// Converts an entry in the value of a keyword.
+    pub(super) fn entry(
+        &mut self,
+        keywords: &Keywords<'a>,
+        path: [&str; 2],
+        value: &'a Value,
+        kinds: Kinds,
+    ) -> Schema {
+        self.schema(
+            value,
+            &below(&below(&keywords.pointer, path[0]), path[1]),
+            keywords.version,
+            kinds,
+        )
+    }
+
+    fn convert(&mut self, keywords: &Keywords<'a>, kinds: Kinds) -> Schema {
+        let outer_bases = self.bases.len();
+        let url = keywords
+            .among(&["id", "$id"])
+            .find_map(|(_, id)| self.id(&keywords.pointer, id));
+        for (keyword, definitions) in keywords.among(&["definitions", "$defs"]) {
+            for (name, value) in definitions.fields() {
+                self.wanted
+                    .insert(below(&below(&keywords.pointer, keyword), name));
+                self.entry(keywords, [keyword, name], value, ANY);
+            }
+        }
+
+        let declared = keywords.get("type").map_or(ANY, |it| self.types(it));
+        let mut all = Conjunction {
+            terms: Vec::new(),
+            allowed: kinds & declared,
+            passing: ANY,
+        };
+        self.add_values(keywords, &mut all);
+        self.add_applicators(keywords, &mut all);
+        let by_kind = self.constraints_by_kind(keywords);
+        self.bases.truncate(outer_bases);
+
+        let texts = ["title", "description"].map(|name| keywords.get(name).and_then(Value::text));
+        let doc = Vec::from_iter(texts.into_iter().flatten().map(str::trim)).join("\n\n");
+        let is_only_type = all.terms.is_empty()
+            && by_kind.iter().all(|it| it.1.is_empty())
+            && doc.is_empty()
+            && url.is_none();
+
+        let kinds = all.allowed;
+        let mut expr = intersect(all, by_kind);
+        if keywords.get("nullable").is_some() && kinds != 0 {
+            expr = Made::chain(Op::Or, vec![Made::null(), expr]);
+        }
+        if let Some(url) = url {
+            let attribute = Member::Attribute(format!("@jsonschema(id={url:?})"));
+            expr = Made::new(
+                expr.pos,
+                What::Struct([vec![attribute], expr.into_members()].concat()),
+            );
+        }
+        Schema {
+            expr,
+            kinds,
+            is_only_type,
+            doc: doc.trim().to_owned(),
+            is_deprecated: keywords.is_true("deprecated"),
+        }
+    }
+
+    fn types(&mut self, value: &Value) -> Kinds {
+        let mut kinds = 0;
+        for name in value.items().unwrap_or(std::slice::from_ref(value)) {
+            match TYPES.iter().find(|it| Some(it.0) == name.text()) {
+                Some((_, kind)) => kinds |= kind,
+                None => self.error(
+                    name.pos,
+                    format!("want one of the types {}", TYPES.map(|it| it.0).join(", ")),
+                ),
+            }
+        }
+        kinds
+    }
+
+    fn add_values(&mut self, keywords: &Keywords<'a>, all: &mut Conjunction) {
+        for (keyword, value) in keywords.among(&["const", "enum"]) {
+            let listed = value.items().filter(|_| keyword == "enum");
+            let mut values = Vec::from_iter(listed.unwrap_or(std::slice::from_ref(value)));
+            values.retain(|it| it.kind() & all.allowed != 0);
+
+            let kinds = values.iter().fold(0, |kinds, it| kinds | it.kind());
+            all.add(
+                Made::chain(Op::Or, values.into_iter().map(Made::exactly).collect()),
+                value.pos,
+                kinds,
+            );
+        }
+    }
+
+    fn add_applicators(&mut self, keywords: &Keywords<'a>, all: &mut Conjunction) {
+        if let Some(address) = keywords.get("$ref") {
+            match self.reference(address) {
+                Ok(target) => all.add(target, address.pos, ANY),
+                Err(problem) => self.error(address.pos, problem),
+            }
+        }
+        for (keyword, value) in keywords.among(&["allOf", "anyOf", "oneOf"]) {
+            let mut branches = Vec::new();
+            for (index, item) in value.items().into_iter().flatten().enumerate() {
+                let branch = self.entry(keywords, [keyword, &index.to_string()], item, all.allowed);
+                all.allowed &= if keyword == "allOf" {
+                    branch.kinds
+                } else {
+                    ANY
+                };
+                branches.push(branch);
+            }
+            if branches.is_empty() {
+                self.error(value.pos, format!("{keyword} needs at least one schema"));
+            }
+            combine(keyword, branches, value.pos, all);
+        }
+
+        if let Some((excluded, value)) = self
+            .subschema(keywords, "not", ANY)
+            .zip(keywords.get("not"))
+        {
+            all.add(match_n(Made::int(0), vec![excluded.expr]), value.pos, ANY);
+        }
+
+        if keywords.among(&["then", "else"]).next().is_some()
+            && let Some((condition, value)) = self
+                .subschema(keywords, "if", all.allowed)
+                .zip(keywords.get("if"))
+        {
+            let [then, otherwise] =
+                [("then", condition.kinds), ("else", all.allowed)].map(|(name, kinds)| {
+                    self.subschema(keywords, name, kinds)
+                        .map_or_else(Made::top, |it| it.expr)
+                });
+            all.add(
+                Made::call(Made::name("matchIf"), vec![condition.expr, then, otherwise]),
+                value.pos,
+                ANY,
+            );
+        }
+    }
+}
+
+/// Adds `allOf`, `anyOf` or `oneOf`. A branch is left out if the kinds already say the same.
+fn combine(keyword: &str, mut branches: Vec<Schema>, pos: Pos, all: &mut Conjunction) {
+    let union = |branches: &[Schema]| branches.iter().fold(0, |kinds, it| kinds | it.kinds);
+    all.allowed &= union(&branches);
+
+    let are_distinct_types = branches.iter().all(|it| it.is_only_type)
+        && branches.iter().map(|it| it.kinds.count_ones()).sum::<u32>()
+            == union(&branches).count_ones();
+    branches.retain(|branch| match keyword {
+        "allOf" => !branch.is_only_type,
+        "oneOf" if are_distinct_types => false,
+        _ => branch.kinds != 0,
+    });
+
+    // The schema `true` does not check the kinds that it was converted for.
+    let kinds = if branches.iter().any(|it| it.expr.is_top()) {
+        ANY
+    } else {
+        union(&branches)
+    };
+    let mut exprs = Vec::from_iter(branches.into_iter().map(|it| it.expr));
+    let term = match (keyword, exprs.len()) {
+        (_, 0) => return,
+        (_, 1) => exprs.remove(0),
+        ("allOf", count) => match_n(Made::int(count as u64), exprs),
+        ("anyOf", _) => match_n(Made::unary(Op::GreaterEqual, Made::int(1)), exprs),
+        _ => match_n(Made::int(1), exprs),
+    };
+    all.add(term, pos, kinds);
+}
+
+fn match_n(count: Made, schemas: Vec<Made>) -> Made {
+    Made::call(Made::name("matchN"), vec![count, Made::list(schemas, None)])
+}
+
+fn intersect(mut all: Conjunction, mut by_kind: Vec<(Kinds, Vec<Made>)>) -> Made {
+    by_kind.retain(|it| it.0 & all.allowed != 0);
+    if by_kind.is_empty() {
+        return Made::nothing();
+    }
+
+    if all.passing & !all.allowed != 0 || by_kind.iter().any(|it| !it.1.is_empty()) {
+        let alternatives = by_kind.into_iter().map(|(kind, constraints)| match kind {
+            _ if !constraints.is_empty() => Made::chain(Op::And, constraints),
+            NULL => Made::null(),
+            BOOL => Made::name("bool"),
+            NUMBER => Made::name("number"),
+            STRING => Made::name("string"),
+            LIST => Made::list(Vec::new(), Some(Made::top())),
+            _ => Made::structure(vec![Member::Ellipsis]),
+        });
+        all.terms.push(Made::chain(Op::Or, alternatives.collect()));
+    }
+    if all.terms.is_empty() {
+        Made::top()
+    } else {
+        Made::chain(Op::And, all.terms)
     }
 }

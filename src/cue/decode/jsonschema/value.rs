@@ -83,6 +83,20 @@ impl Value {
         }
     }
 
+    pub(super) fn flag(&self) -> Option<bool> {
+        match self.data {
+            Data::Bool(flag) => Some(flag),
+            _ => None,
+        }
+    }
+
+    pub(super) fn items(&self) -> Option<&[Value]> {
+        match &self.data {
+            Data::List(items) => Some(items),
+            _ => None,
+        }
+    }
+
     /// Returns a number that counts something.
     pub(super) fn count(&self) -> Option<u64> {
         match &self.data {

@@ -146,7 +146,7 @@ impl<'a> Document<'a> {
         }
         let Use::Tables(list) = *self.keys.usage(key) else {
             let problem = format!(
-                "cannot redeclare key {:?} as a table array",
+                "{:?} is set already, so it can't be an array of tables",
                 self.keys.path(key)
             );
             return Err(ParseError::new(problem).with_unexpected(start));
@@ -159,10 +159,7 @@ impl<'a> Document<'a> {
         let problem = match std::mem::replace(self.keys.usage(key), Use::Declared) {
             Use::Implied => return Ok(()),
             Use::Declared => format!("duplicate key: {}", self.keys.path(key)),
-            Use::Tables(_) => format!(
-                "cannot redeclare table array {:?} as a table",
-                self.keys.path(key)
-            ),
+            Use::Tables(_) => format!("{:?} is an array of tables already", self.keys.path(key)),
         };
         Err(ParseError::new(problem).with_unexpected(span))
     }

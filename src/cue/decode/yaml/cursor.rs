@@ -129,7 +129,7 @@ impl<'a> Cursor<'a> {
             self.take_line();
         }
         if self.take_break().is_none() && self.peek().is_some() {
-            return self.fail("did not find expected comment or line break");
+            return self.fail("want the end of the line here");
         }
         Ok(())
     }
@@ -154,13 +154,13 @@ impl<'a> Cursor<'a> {
     pub(super) fn lacks<T>(&self, start: usize, what: &str) -> Result<T, Bad> {
         let line = match self.peek() {
             Some('\t' | '@' | '`') => {
-                return self.fail("found character that cannot start any token");
+                return self.fail("no value can begin with this character");
             }
             _ if start > 1 => start - 1,
             None if self.column() > 0 => self.line,
             _ => self.line - 1,
         };
-        bad(line, format!("did not find expected {what}"))
+        bad(line, format!("want {what} here"))
     }
 }
 

@@ -71,7 +71,7 @@ impl<'a> DocumentReader<'a> {
                 c.is_control() && !is_space(c) || matches!(c, '\u{fffe}' | '\u{ffff}')
             })
         {
-            return bad(0, "control characters are not allowed");
+            return bad(0, "the text has a control character");
         }
 
         self.skip_space();
@@ -89,7 +89,7 @@ impl<'a> DocumentReader<'a> {
             self.skip_space();
         }
         if !self.skip_marker("---") && needs_marker {
-            return self.lacks_in_block(1, "<document start>");
+            return self.lacks_in_block(1, "---");
         }
         self.block_node(block::After::Marker).map(Some)
     }
@@ -179,7 +179,7 @@ impl<'a> DocumentReader<'a> {
         {
             return self
                 .cursor
-                .fail("did not find expected alphabetic or numeric character");
+                .fail("the name of an anchor has only letters, digits, - and _");
         }
         Ok(name)
     }
@@ -207,7 +207,7 @@ impl<'a> DocumentReader<'a> {
             }
             Some('?' | ':') if self.is_in_flow => false,
             Some('%') if cursor.column() > 0 => {
-                return cursor.fail("found character that cannot start any token");
+                return cursor.fail("no value can begin with this character");
             }
             Some(first) => {
                 !",]}&*!|>%@`\t".contains(first)
@@ -225,7 +225,7 @@ impl<'a> DocumentReader<'a> {
         } else if node.has_properties() {
             Ok(scalar(String::new(), true, node.tag))
         } else {
-            cursor.lacks(1, "node content")
+            cursor.lacks(1, "a value")
         }
     }
 
@@ -266,7 +266,7 @@ impl<'a> DocumentReader<'a> {
         if self.depth == MAX_DEPTH {
             return self
                 .cursor
-                .fail(&format!("exceeded max depth of {MAX_DEPTH}"));
+                .fail(&format!("values may nest at most {MAX_DEPTH} deep"));
         }
 
         let outer_margin = std::mem::replace(&mut self.margin, margin);

@@ -1,6 +1,4 @@
 //! Resolves the type of an unquoted scalar.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::number::parse_literal;
 use crate::syntax::tree::LitKind;
@@ -10,25 +8,56 @@ use crate::syntax::tree::LitKind;
 pub(super) enum Plain {
     Null,
     Bool(bool),
-    Number(Literal),
+    /// A literal of CUE, perhaps with a sign.
+    Number(LitKind, String),
     String,
-    Bytes,
+    Bytes(Vec<u8>),
 }
 
-/// A number as it goes into the tree.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Literal {
-    pub(super) kind: LitKind,
-    pub(super) text: String,
-    pub(super) negative: bool,
+/// Returns the meaning of a scalar, or `None` if it does not fit its tag.
+pub(super) fn meaning(text: &str, is_plain: bool, tag: &str) -> Option<Plain> {
+    let is_implied = matches!(tag, "" | "!");
+    let unsigned = text.trim_start_matches(['+', '-']);
+    let looks_octal = unsigned.len() > 1
+        && unsigned.starts_with('0')
+        && !text.contains(|c: char| c.is_alphabetic() || c == '.');
+
+    Some(match if is_implied { resolve(text) } else { tag } {
+        _ if is_implied && !is_plain => Plain::String,
+        _ if is_implied && text == "<<" => return None,
+        "!!float" if is_implied && looks_octal => Plain::String,
+        "!!str" | "!!timestamp" => Plain::String,
+        "!!null" => Plain::Null,
+        "!!bool" => Plain::Bool(matches!(text, "true" | "True" | "TRUE")),
+        "!!binary" => Plain::Bytes(crate::text::base64_text::decode(text).ok()?),
+        "!!int" => {
+            let literal = with_octal_prefix(text);
+            parse_literal(&literal).ok().filter(|it| it.is_int())?;
+            Plain::Number(LitKind::Int, literal)
+        }
+        "!!float" if text.contains(['.', 'e', 'E']) => {
+            Plain::Number(LitKind::Float, float_literal(text)?)
+        }
+        // As in the reference, this text can be printed but not evaluated.
+        "!!float" => Plain::Number(LitKind::Float, format!("number & {}", float_literal(text)?)),
+        _ => return None,
+    })
 }
 
-/// The value of a scalar that has a number tag.
-pub(super) enum Number {
-    Is(Literal),
-    String,
-    /// Not a number. It holds the text and the reason.
-    Wrong(String, String),
+fn with_octal_prefix(text: &str) -> String {
+    match text.as_bytes() {
+        [b'0', b'0'..=b'9', ..] => text.replacen('0', "0o", 1),
+        _ => text.to_owned(),
+    }
+}
+
+fn float_literal(text: &str) -> Option<String> {
+    Some(match (resolve(text), text.to_lowercase().as_str()) {
+        ("!!float", ".nan") => "NaN".to_owned(),
+        ("!!float", ".inf" | "+.inf") => "+Inf".to_owned(),
+        ("!!float", "-.inf") => "-Inf".to_owned(),
+        _ => Some(with_octal_prefix(text)).filter(|it| parse_literal(it).is_ok())?,
+    })
 }
 
 /// Returns the tag of a scalar without one: the rules of YAML 1.1 that the reference keeps.
@@ -95,53 +124,4 @@ fn float(text: &str) -> bool {
     };
     let exponent_fits = exponent.is_none_or(|e| digits(e.strip_prefix(['-', '+']).unwrap_or(e)));
     mantissa_fits && exponent_fits && body.parse::<f64>().is_ok_and(f64::is_finite)
-}
-
-/// Returns a leading zero in base 8, as CUE writes it.
-fn octal(text: &str, least: u8) -> String {
-    match text.as_bytes() {
-        [b'0', second, ..] if (least..=b'9').contains(second) => format!("0o{}", &text[1..]),
-        _ => text.to_owned(),
-    }
-}
-
-/// Returns a scalar whose tag says that it is a number.
-pub(super) fn number(text: &str, int: bool, implicit: bool) -> Number {
-    let digits = |t: &str| t.bytes().all(|b| b.is_ascii_digit() || b == b'_');
-    let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
-    if !int && implicit && unsigned.len() > 1 && unsigned.starts_with('0') && digits(unsigned) {
-        return Number::String;
-    }
-    let literal = |kind, text: &str| match text.strip_prefix('-') {
-        Some(rest) => Literal {
-            kind,
-            text: rest.to_owned(),
-            negative: true,
-        },
-        None => Literal {
-            kind,
-            text: text.to_owned(),
-            negative: false,
-        },
-    };
-    let special = match text {
-        ".inf" | ".Inf" | ".INF" | "+.inf" | "+.Inf" | "+.INF" => "+Inf",
-        "-.inf" | "-.Inf" | "-.INF" => "-Inf",
-        ".nan" | ".NaN" | ".NAN" => "NaN",
-        _ => "",
-    };
-    if !int && !special.is_empty() {
-        return Number::Is(literal(LitKind::Float, special));
-    }
-    let value = octal(text, if int { 0 } else { b'0' });
-    match parse_literal(&value) {
-        Err(e) => Number::Wrong(value, e.to_string()),
-        Ok(n) if int && !n.is_int() => Number::Wrong(value, "not a literal number".to_owned()),
-        Ok(_) if int => Number::Is(literal(LitKind::Int, &value)),
-        // Digits alone would be an integer, and an integer is not a float.
-        Ok(_) if !value.contains(['.', 'e', 'E', 'i', 'I', 'n', 'N']) => {
-            Number::Is(literal(LitKind::Float, &format!("number & {value}")))
-        }
-        Ok(_) => Number::Is(literal(LitKind::Float, &value)),
-    }
 }

@@ -30,12 +30,12 @@ impl<'a> Directives<'a> {
             {
                 std::mem::replace(&mut self.has_version, true)
             }
-            "%YAML" => return bad(cursor.line - 1, "found incompatible YAML document"),
+            "%YAML" => return bad(cursor.line - 1, "only %YAML 1.1 is supported"),
             "%TAG" if handle_of(word) == Some(word) => {
                 self.prefixes.insert(word, uri(cursor)?).is_some()
             }
-            "%TAG" => return cursor.fail("did not find expected '!'"),
-            _ => return cursor.fail("found unknown directive name"),
+            "%TAG" => return cursor.fail("want a handle such as !name! after %TAG"),
+            _ => return cursor.fail("want the directive %YAML or %TAG"),
         };
         if is_repeated {
             return cursor.fail(&format!("found duplicate {name} directive"));
@@ -51,7 +51,7 @@ impl<'a> Directives<'a> {
         } else if handle == "!" && cursor.skip('<') {
             let tag = uri(cursor)?;
             if !cursor.skip('>') {
-                return cursor.fail("did not find the expected '>'");
+                return cursor.fail("the < of this tag is not closed");
             }
             tag
         } else {
@@ -59,13 +59,13 @@ impl<'a> Directives<'a> {
                 (Some(prefix), _) => prefix,
                 (None, "!") => "!",
                 (None, "!!") => STANDARD,
-                (None, _) => return cursor.fail("found undefined tag handle"),
+                (None, _) => return cursor.fail("no %TAG declares the handle of this tag"),
             };
             prefix.to_owned() + &uri(cursor)?
         };
 
         if !cursor.is_at("") {
-            return cursor.fail("did not find expected whitespace or line break");
+            return cursor.fail("want a space after the tag");
         }
         Ok(tag
             .strip_prefix(STANDARD)
@@ -86,6 +86,6 @@ fn uri(cursor: &mut Cursor<'_>) -> Result<String, Bad> {
     let written = cursor.take_while(|c| is_in_name(c) || ";/?:@&=+$,.!~*'()[]%".contains(c));
     match percent::decode(written).map(String::from_utf8) {
         Ok(Ok(text)) if !text.is_empty() => Ok(text),
-        _ => cursor.fail("did not find expected tag URI"),
+        _ => cursor.fail("the tag has no valid name"),
     }
 }

@@ -52,7 +52,7 @@ pub(super) fn quoted(cursor: &mut Cursor<'_>, quote: char) -> Result<String, Bad
 
     loop {
         if cursor.is_at_marker() {
-            return cursor.fail_since(start, "found unexpected document indicator");
+            return cursor.fail_since(start, "the document ends inside a quoted string");
         }
         text += cursor.take_while(|c| !is_space(c) && !is_sign(c));
 
@@ -70,7 +70,7 @@ pub(super) fn quoted(cursor: &mut Cursor<'_>, quote: char) -> Result<String, Bad
         } else if cursor.peek().is_some() {
             white_space(cursor, 0, start, &mut text)?;
         } else {
-            return cursor.fail_since(start, "found unexpected end of stream");
+            return cursor.fail_since(start, "the text ends inside a quoted string");
         }
     }
 }
@@ -84,7 +84,7 @@ fn escape(cursor: &mut Cursor<'_>) -> Result<char, &'static str> {
             let index = ESCAPES.find(letter).filter(|_| !letter.is_empty());
             return index
                 .and_then(|it| ESCAPED.chars().nth(it))
-                .ok_or("found unknown escape character");
+                .ok_or("YAML has no such escape");
         }
     };
 
@@ -93,7 +93,7 @@ fn escape(cursor: &mut Cursor<'_>) -> Result<char, &'static str> {
         .ok()
         .filter(|_| digits.len() == length && !digits.starts_with('+'));
     char::from_u32(code.ok_or("did not find expected hexadecimal number")?)
-        .ok_or("found invalid Unicode character escape code")
+        .ok_or("this escape is no Unicode character")
 }
 
 /// Reads the white space between two words, and appends its meaning.
@@ -120,7 +120,7 @@ fn empty_lines(cursor: &mut Cursor<'_>, margin: usize, start: usize) -> Result<S
             .find('\t')
             .is_some_and(|it| it < margin)
         {
-            return cursor.fail_since(start, "found a tab character that violates indentation");
+            return cursor.fail_since(start, "indent with spaces, and not with tabs");
         }
         match cursor.take_break() {
             Some(next) => breaks.push(next),
@@ -172,10 +172,7 @@ pub(super) fn block(cursor: &mut Cursor<'_>, margin: usize) -> Result<String, Ba
             .len()
             == indentation;
         if cursor.peek() == Some('\t') && (!is_inside || depth.is_none() && text.is_empty()) {
-            return cursor.fail_since(
-                start,
-                "found a tab character where an indentation space is expected",
-            );
+            return cursor.fail_since(start, "indent with spaces, and not with tabs");
         }
 
         let line = if is_inside { cursor.take_line() } else { "" };

@@ -1,14 +1,12 @@
-//! Lowers comprehensions. A clause that declares a name opens a scope, which lasts to the end of
-//! the body.
+//! Lowers comprehensions. A clause that declares a name is a step in the path of an error.
 
-use super::Lowerer;
-use super::scope::{Frame, Step, Target};
-use crate::eval::model::label::{self, Label};
+use super::{LET, LOOP, Lowerer, Step};
+use crate::eval::model::label::Label;
 use crate::eval::model::program::{CId, Clause, Comprehension, Run, XId};
 use crate::syntax::tree::{self, ExprId, Ident};
 
 impl Lowerer<'_> {
-    pub(super) fn comprehension(&mut self, x: ExprId, is_in_list: bool) -> Option<CId> {
+    pub(super) fn comprehension(&mut self, x: ExprId) -> Option<CId> {
         let tree::Expr::Comprehension {
             clauses,
             body,
@@ -18,23 +16,23 @@ impl Lowerer<'_> {
             return None;
         };
         let written = Vec::from_iter(self.tree.clause_list(clauses).map(|(_, it)| it));
-        let outer_scopes = self.stack.len();
+        let outer_steps = self.steps.len();
 
         let mut lowered = Vec::new();
         for (index, clause) in written.iter().enumerate() {
             if let Some(problem) = self.misuse(clause, index + 1 == written.len()) {
                 self.fail(clause.pos(), problem, Vec::new());
-                self.stack.truncate(outer_scopes);
+                self.steps.truncate(outer_steps);
                 return None;
             }
-            lowered.push(self.clause(*clause, is_in_list));
+            lowered.push(self.clause(*clause));
         }
 
         let body = match written.last() {
             Some(tree::Clause::Try { binding: None, .. }) => self.attempt(body),
             _ => self.expr(body),
         };
-        self.stack.truncate(outer_scopes);
+        self.steps.truncate(outer_steps);
         let orelse = self
             .tree
             .else_part(orelse)
@@ -67,7 +65,7 @@ impl Lowerer<'_> {
         }
     }
 
-    fn clause(&mut self, clause: tree::Clause, is_in_list: bool) -> Clause {
+    fn clause(&mut self, clause: tree::Clause) -> Clause {
         match clause {
             tree::Clause::If { pos, cond } => Clause::If {
                 cond: self.expr(cond),
@@ -87,12 +85,11 @@ impl Lowerer<'_> {
             } => {
                 let source = self.expr(source);
 
-                // In a list each round has a struct of its own, so no `let` is shared.
-                let value = self.open_scope("for[]", value, !is_in_list);
+                let value = self.variable(LOOP, value);
 
                 // If the key and the value have the same name, that name refers to the value.
                 let key = key
-                    .map(|key| self.variable(key))
+                    .map(|key| self.label_of(key.name))
                     .filter(|key| *key != value)
                     .unwrap_or(Label::NONE);
                 Clause::For {
@@ -103,14 +100,16 @@ impl Lowerer<'_> {
                 }
             }
             tree::Clause::Let { pos, name, value } => {
-                let (label, value) = self.define("let[]", name, |it| it.expr(value));
+                let value = self.expr(value);
+                let label = self.variable(LET, name);
                 Clause::Let { label, value, pos }
             }
             tree::Clause::Try {
                 pos,
                 binding: Some((name, value)),
             } => {
-                let (label, value) = self.define("try[]", name, |it| it.attempt(value));
+                let value = self.attempt(value);
+                let label = self.variable(Step::Words("try[]"), name);
                 Clause::Try { label, value, pos }
             }
         }
@@ -124,35 +123,8 @@ impl Lowerer<'_> {
         lowered
     }
 
-    /// Lowers the value of a name. The name differs between rounds if its value does.
-    fn define(
-        &mut self,
-        step: &'static str,
-        name: Ident,
-        lower: impl FnOnce(&mut Self) -> XId,
-    ) -> (Label, XId) {
-        let used_before = std::mem::take(&mut self.uses_loop);
-        let value = lower(self);
-        let label = self.open_scope(step, name, self.uses_loop);
-        self.uses_loop |= used_before;
-        (label, value)
-    }
-
-    /// Opens the scope of a variable. The path of an error has `step` for it.
-    fn open_scope(&mut self, step: &'static str, variable: Ident, is_loop: bool) -> Label {
-        self.stack.push(Frame {
-            label: Some(Step::Words(step)),
-            is_loop,
-            ..Frame::new(1)
-        });
-        self.variable(variable)
-    }
-
-    fn variable(&mut self, ident: Ident) -> Label {
-        if self.is_blank(ident.name) {
-            return Label::NONE;
-        }
-        self.bind(ident.name, Target::Variable);
-        label::identifier(&mut self.e.names, ident.name, &self.around.id)
+    fn variable(&mut self, step: Step, ident: Ident) -> Label {
+        self.steps.push(step);
+        self.label_of(ident.name)
     }
 }

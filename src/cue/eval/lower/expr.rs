@@ -1,7 +1,6 @@
 //! Lowers expressions.
 
 use super::Lowerer;
-use super::scope::Frame;
 use crate::eval::model::error::Arg;
 use crate::eval::model::kind::Code;
 use crate::eval::model::program::{Elem, Expr, Op, Run, XId};
@@ -24,10 +23,8 @@ impl Lowerer<'_> {
             tree::Expr::Literal(kind, text) => self.literal(x, kind, text),
             tree::Expr::Interpolation(items) => self.interpolation(x, items),
             tree::Expr::Struct { decls, .. } => {
-                self.stack.push(Frame::new(1));
                 let decls = self.tree.decl_list(decls).to_vec();
-                let (s, _) = self.members(&decls, pos, false);
-                self.pop();
+                let s = self.members(&decls, pos, false);
                 self.add(Expr::Struct(s), pos, x)
             }
             tree::Expr::List { items, .. } => self.list(x, items),
@@ -246,7 +243,6 @@ impl Lowerer<'_> {
 
     fn list(&mut self, x: ExprId, items: tree::Exprs) -> XId {
         let pos = self.tree.pos(x);
-        self.stack.push(Frame::new(1));
         let mut elems = Vec::new();
         for item in self.tree.list(items).to_vec() {
             match self.tree.expr(item) {
@@ -255,14 +251,13 @@ impl Lowerer<'_> {
                     elems.push(Elem::Ellipsis(t, self.tree.pos(item)));
                 }
                 tree::Expr::Comprehension { .. } => {
-                    if let Some(c) = self.comprehension(item, true) {
+                    if let Some(c) = self.comprehension(item) {
                         elems.push(Elem::Comprehension(c));
                     }
                 }
                 _ => elems.push(Elem::Expr(self.expr(item))),
             }
         }
-        self.pop();
         let p = &mut self.e.program;
         let run = Run {
             start: p.elems.len() as u32,

@@ -1,359 +1,147 @@
-//! Lowers the members of structs and files.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
+//! Lowers the declarations of a struct.
 
-use super::scope::{Frame, Step, Target};
-use super::{Lowerer, label};
+use super::names::LabelForm;
+use super::{LET, LOOP, Lowerer, Step};
+use crate::eval::model::error::Arg;
 use crate::eval::model::kind::ArcType;
 use crate::eval::model::label::Label;
-use crate::eval::model::program::{DId, Decl, Expr, Op, XId};
+use crate::eval::model::program::{Decl, Expr, Op, Run, SId, StructLit};
 use crate::syntax::source::Pos;
-use crate::syntax::tree::{self, Constraint, DeclId, ExprId, Field};
+use crate::syntax::tree::{self, Constraint, DeclId, Field};
+
+const CYCLE: &str = "cyclic references in let clause or alias";
 
 impl Lowerer<'_> {
-    /// Splits the label of a field into the label itself and its alias.
-    fn split_label(&self, x: ExprId) -> (ExprId, Option<tree::Alias>) {
-        match self.tree.expr(x) {
-            tree::Expr::Alias(a) => (a.expr, Some(a)),
-            _ => (x, None),
-        }
-    }
-
-    /// Binds the names that a member declares in its struct. Returns true if one is an alias or a
-    /// `let`.
-    pub(super) fn declare(&mut self, d: DeclId) -> bool {
-        match self.tree.decl(d) {
-            tree::Decl::Field(f) => {
-                let (label, alias) = self.split_label(f.label);
-                let pattern = matches!(self.tree.expr(label), tree::Expr::List { .. });
-                if let Some(a) = alias
-                    && !pattern
-                {
-                    self.bind(a.name, Target::Alias(d));
-                }
-                if let Some(a) = self.tree.extra(&f).alias
-                    && !pattern
-                {
-                    if let Some(l) = a.label
-                        && !self.is_blank(l.name)
-                    {
-                        self.bind(l.name, Target::FieldLabel(d));
-                    }
-                    if !self.is_blank(a.field.name) {
-                        self.bind(a.field.name, Target::Alias(d));
-                    }
-                }
-                if let tree::Expr::Ident(name) = self.tree.expr(label) {
-                    self.bind(name, Target::Field);
-                }
-                alias.is_some() || self.tree.extra(&f).alias.is_some()
-            }
-            tree::Decl::Let { name, .. } => {
-                self.bind(name.name, Target::Let);
-                true
-            }
-            tree::Decl::Embed(x) => matches!(self.tree.expr(x), tree::Expr::Alias(_)),
-            _ => false,
-        }
-    }
-
-    /// Records the aliases and `let` clauses of a struct, so that unused ones can be reported.
-    pub(super) fn mark_alias(&mut self, d: DeclId) {
-        match self.tree.decl(d) {
-            tree::Decl::Field(f) => {
-                let (_, alias) = self.split_label(f.label);
-                if let Some(a) = alias {
-                    let pos = self.tree.pos(f.label);
-                    self.add_alias(a.name, pos, pos, None, Label::NONE);
-                }
-                if let Some(a) = self.tree.extra(&f).alias
-                    && !self.is_blank(a.field.name)
-                {
-                    self.add_alias(a.field.name, a.tilde, a.field.pos, None, Label::NONE);
-                }
-            }
-            tree::Decl::Let {
-                let_pos,
-                name,
-                value,
-                ..
-            } => {
-                self.e.let_count += 1;
-                let number = self.e.let_count;
-                let label = label::unique_let(&mut self.e.names, name.name, number);
-                self.add_alias(name.name, let_pos, name.pos, Some(value), label);
-            }
-            tree::Decl::Embed(x) if matches!(self.tree.expr(x), tree::Expr::Alias(_)) => {
-                let pos = self.tree.pos(x);
-                let text =
-                    "old-style alias no longer supported: use let clause; use cue fix to update.";
-                self.fail(pos, text, vec![]);
-            }
-            _ => {}
-        }
-    }
-
-    /// Lowers the label of an aliased dynamic field, which references to the alias repeat.
-    pub(super) fn dynamic_alias(&mut self, d: DeclId) {
-        let tree::Decl::Field(f) = self.tree.decl(d) else {
-            return;
+    pub(super) fn members(&mut self, written: &[DeclId], pos: Pos, is_file: bool) -> SId {
+        let mut literal = StructLit {
+            is_file,
+            ..StructLit::of_fields(Run::default(), pos)
         };
-        let (label, alias) = self.split_label(f.label);
-        let name = match (alias, self.tree.extra(&f).alias) {
-            (Some(a), _) => a.name,
-            (None, Some(a)) if !self.is_blank(a.field.name) => a.field.name,
-            _ => return,
-        };
-        let inner = match self.tree.expr(label) {
-            tree::Expr::Paren(x, _) => x,
-            tree::Expr::Interpolation(_) => label,
-            _ => return,
-        };
-        let x = self.expr(inner);
-        if let Some(a) = self.stack.last_mut().and_then(|f| f.aliases.get_mut(&name)) {
-            a.lowered = x;
-        }
-    }
+        let mut members = Vec::with_capacity(written.len());
 
-    pub(super) fn label_text(&self, x: ExprId) -> String {
-        match self.tree.expr(x) {
-            tree::Expr::Ident(name) => self.e.names.get(name).to_owned(),
-            tree::Expr::Literal(_, t) => {
-                let text = self.tree.text(t);
-                match crate::syntax::literal::unquote_string(text) {
-                    Ok(s) if crate::syntax::literal::quote_label(&s) == s => s,
-                    _ => text.to_owned(),
-                }
-            }
-            tree::Expr::List { .. } => "[]".into(),
-            tree::Expr::Interpolation(_) => "?".into(),
-            _ => "<unknown>".into(),
-        }
-    }
-
-    /// Lowers an expression as the value of a field.
-    fn labelled(&mut self, d: DeclId, label: ExprId, x: ExprId) -> XId {
-        let Some(top) = self.stack.last_mut() else {
-            return XId::NONE;
-        };
-        let label = top.label.replace(Step::Label(label));
-        let saved = (label, top.field.replace(d));
-        let out = self.expr(x);
-        if let Some(top) = self.stack.last_mut() {
-            (top.label, top.field) = saved;
-        }
-        out
-    }
-
-    fn add_decl(&mut self, decl: Decl, pos: Pos, d: DeclId) -> DId {
-        let origin = Some((self.index, d));
-        self.e.program.add_decl(decl, pos, origin)
-    }
-
-    /// Lowers a member. The flag is true if it embeds something.
-    pub(super) fn member(&mut self, d: DeclId) -> Option<(DId, bool)> {
-        let pos = self.tree.decl_pos(d);
-        match self.tree.decl(d) {
-            tree::Decl::Field(f) => self.field(d, f).map(|d| (d, false)),
-            tree::Decl::Let { name, value, .. } => {
-                let k = self.stack.len() - 1;
-                let a = self.stack[k].aliases.get(&name.name)?;
-                let (label, cached) = (a.label, a.lowered);
-                let value = if cached.is_some() {
-                    cached
-                } else {
-                    self.lower_let(k, name.name, value)
-                };
-                let multi = self.stack[k]
-                    .aliases
-                    .get(&name.name)
-                    .is_some_and(|a| a.uses_loop);
-                Some((
-                    self.add_decl(
-                        Decl::Let {
-                            label,
-                            multi,
-                            value,
-                        },
+        for &id in written {
+            for (name, pos) in self.resolution.unused(id) {
+                match self.e.names.get(name) {
+                    "_" => self.fail(pos, "cannot use _ as alias or let clause", Vec::new()),
+                    name => self.fail(
                         pos,
-                        d,
+                        "unreferenced alias or let clause {}",
+                        vec![Arg::Text(name.into())],
                     ),
-                    false,
-                ))
+                };
             }
-            tree::Decl::Embed(x) => {
-                if matches!(self.tree.expr(x), tree::Expr::Alias(_)) {
-                    return None;
-                }
-                let x = self.expr(x);
-                Some((self.add_decl(Decl::Embed(x), pos, d), true))
+
+            if let Some(member) = self.member(id) {
+                literal.embeds |= matches!(member, Decl::Embed(_) | Decl::Comprehension(_));
+                literal.names |= self.declares_alias(id);
+                members.push(self.e.program.add_decl(
+                    member,
+                    self.tree.decl_pos(id),
+                    Some((self.index, id)),
+                ));
             }
-            tree::Decl::Comprehension(x) => {
-                let c = self.comprehension(x, false)?;
-                Some((self.add_decl(Decl::Comprehension(c), pos, d), true))
+        }
+        self.e.program.add_struct(&members, literal)
+    }
+
+    fn declares_alias(&self, id: DeclId) -> bool {
+        match self.tree.decl(id) {
+            tree::Decl::Field(field) => {
+                self.split_alias(field.label).0.is_some() || self.tree.extra(&field).alias.is_some()
             }
-            tree::Decl::Attribute(_) => {
-                let v = *self.inject.get(&d)?.first()?;
-                let x = self.e.program.add_made(Expr::Val(v), v.pos);
-                Some((self.add_decl(Decl::Embed(x), pos, d), true))
-            }
-            tree::Decl::Ellipsis { .. } => Some((self.add_decl(Decl::Ellipsis, pos, d), false)),
-            tree::Decl::Bad { .. } | tree::Decl::Package { .. } | tree::Decl::Import(_) => None,
+            other => matches!(other, tree::Decl::Let { .. }),
         }
     }
 
-    fn field(&mut self, d: DeclId, f: Field) -> Option<DId> {
-        let pos = self.tree.decl_pos(d);
-        let (label, alias) = self.split_label(f.label);
-        let extra = self.tree.extra(&f);
-        let arc = match f.constraint {
+    fn member(&mut self, id: DeclId) -> Option<Decl> {
+        Some(match self.tree.decl(id) {
+            tree::Decl::Field(field) => self.field(id, &field),
+            tree::Decl::Let { name, value, .. } => {
+                if self.cyclic_lets.contains(&id) {
+                    self.steps.push(LET);
+                    self.fail(self.tree.pos(value), CYCLE, Vec::new());
+                    self.steps.pop();
+                }
+                Decl::Let {
+                    label: self.let_label(id, name.name),
+                    multi: self.steps.contains(&LOOP),
+                    value: self.expr_below(LET, value),
+                }
+            }
+            tree::Decl::Embed(x) => Decl::Embed(self.expr(x)),
+            tree::Decl::Comprehension(x) => Decl::Comprehension(self.comprehension(x)?),
+            tree::Decl::Ellipsis { .. } => Decl::Ellipsis,
+            tree::Decl::Bad { pos } => {
+                Decl::Embed(self.fail(pos, "invalid declaration", Vec::new()))
+            }
+            // An `@embed` on a line of its own embeds the content of its file.
+            tree::Decl::Attribute(_) => {
+                let content = *self.inject.get(&id)?.first()?;
+                Decl::Embed(self.e.program.add_made(Expr::Val(content), content.pos))
+            }
+            tree::Decl::Import(_) | tree::Decl::Package { .. } => return None,
+        })
+    }
+
+    fn field(&mut self, id: DeclId, field: &Field) -> Decl {
+        let step = Step::Label(self.split_alias(field.label).1);
+        let mut value = self.expr_below(step, self.split_alias(field.value).1);
+        for tag in self.inject.get(&id).into_iter().flatten() {
+            let program = &mut self.e.program;
+            let tag = program.add_made(Expr::Val(*tag), tag.pos);
+            value = program.add_made(
+                Expr::Binary(Op::And, value, tag),
+                self.tree.pos(field.value),
+            );
+        }
+
+        let arc = match field.constraint {
             Constraint::None => ArcType::Member,
             Constraint::Optional => ArcType::Optional,
             Constraint::Required => ArcType::Required,
         };
-        let pattern = match self.tree.expr(label) {
-            tree::Expr::List { items, .. } => Some(*self.tree.list(items).first()?),
-            _ => None,
-        };
-        if pattern.is_some() {
-            self.stack
-                .push(self.pattern_scope(d, alias, extra.alias, pattern));
-        }
-        // The value is lowered in the frame of the struct; the names of a pattern are above it.
-        let value = self.field_value(d, label, f.value, pattern.is_some());
-        let value = self.injected(d, value);
-        let filter = pattern.map(|p| {
-            let p = match self.tree.expr(p) {
-                tree::Expr::Alias(a) => a.expr,
-                _ => p,
-            };
-            self.expr(p)
-        });
-        if pattern.is_some() {
-            self.stack.pop();
-        }
-        let decl = match (self.tree.expr(label), filter) {
-            (_, Some(filter)) => {
-                let label = self.pattern_label(pattern, extra.alias);
+        let label_alias = self
+            .tree
+            .extra(field)
+            .alias
+            .and_then(|it| it.label)
+            .map(|it| it.name)
+            .filter(|it| !self.e.names.is_blank(*it));
+
+        match self.label_form(id) {
+            LabelForm::Fixed(written) => {
+                let label = self.fixed_label(written);
+                if label == Label::NONE {
+                    self.fail(
+                        self.tree.pos(field.label),
+                        "cannot use _ as label",
+                        Vec::new(),
+                    );
+                }
+                Decl::Field { label, arc, value }
+            }
+            LabelForm::Computed(key) if self.cyclic_lets.contains(&id) => Decl::Embed(self.fail(
+                self.tree.pos(key),
+                "cyclic reference in field alias",
+                Vec::new(),
+            )),
+            LabelForm::Computed(key) => Decl::Dynamic {
+                key: self.computed_label(key),
+                arc,
+                value,
+                named: label_alias.is_some(),
+            },
+            LabelForm::Pattern(pattern) => {
+                let (alias, filter) = self.split_alias(pattern);
+                let label = alias
+                    .or(label_alias)
+                    .map_or(Label::NONE, |it| self.label_of(it));
                 Decl::Pattern {
-                    filter,
+                    filter: self.expr(filter),
                     value,
                     label,
                 }
             }
-            (computed @ (tree::Expr::Paren(..) | tree::Expr::Interpolation(_)), _) => {
-                let key = match computed {
-                    tree::Expr::Paren(key, _) => key,
-                    _ => label,
-                };
-                let key = self.expr(key);
-                let named = extra.alias.is_some_and(|a| a.label.is_some());
-                Decl::Dynamic {
-                    key,
-                    arc,
-                    value,
-                    named,
-                }
-            }
-            // A number with an alias parses, but is not a valid field.
-            (tree::Expr::Literal(tree::LitKind::Int | tree::LitKind::Float, _), _)
-                if alias.is_some() =>
-            {
-                return None;
-            }
-            _ => {
-                let label = self.fixed_label(label);
-                if label == Label::NONE {
-                    self.fail(pos, "cannot use _ as label", vec![]);
-                    return None;
-                }
-                Decl::Field { label, arc, value }
-            }
-        };
-        Some(self.add_decl(decl, pos, d))
-    }
-
-    /// Opens the scope with the names that the value of a pattern constraint can use.
-    fn pattern_scope(
-        &self,
-        d: DeclId,
-        alias: Option<tree::Alias>,
-        postfix: Option<tree::PostfixAlias>,
-        pattern: Option<ExprId>,
-    ) -> Frame {
-        let mut frame = Frame::new(0);
-        if let Some(a) = alias {
-            frame.names.insert(a.name, Target::PatternField(d));
         }
-        if let Some(p) = pattern
-            && let tree::Expr::Alias(a) = self.tree.expr(p)
-        {
-            frame.names.insert(a.name, Target::PatternLabel(d));
-        }
-        if let Some(a) = postfix {
-            if let Some(l) = a.label {
-                frame.names.insert(l.name, Target::PatternLabel(d));
-            }
-            frame.names.insert(a.field.name, Target::PatternField(d));
-        }
-        frame
-    }
-
-    fn pattern_label(
-        &mut self,
-        pattern: Option<ExprId>,
-        postfix: Option<tree::PostfixAlias>,
-    ) -> Label {
-        let name = match pattern.map(|p| self.tree.expr(p)) {
-            Some(tree::Expr::Alias(a)) => Some(a.name),
-            _ => postfix.and_then(|a| a.label).map(|l| l.name),
-        };
-        let id = self.around.id.clone();
-        name.map_or(Label::NONE, |n| {
-            label::identifier(&mut self.e.names, n, &id)
-        })
-    }
-
-    fn field_value(&mut self, d: DeclId, label: ExprId, x: ExprId, in_pattern: bool) -> XId {
-        let tree::Expr::Alias(a) = self.tree.expr(x) else {
-            return if in_pattern {
-                self.below(d, label, x)
-            } else {
-                self.labelled(d, label, x)
-            };
-        };
-        let mut frame = Frame::new(0);
-        frame.names.insert(a.name, Target::Value(d));
-        self.stack.push(frame);
-        let pos = self.tree.pos(x);
-        self.add_alias(a.name, pos, pos, None, Label::NONE);
-        let value = self.labelled(d, label, a.expr);
-        self.pop();
-        value
-    }
-
-    /// Lowers the value of a pattern constraint. The field's own frame is inside that of the
-    /// pattern's names.
-    fn below(&mut self, d: DeclId, label: ExprId, x: ExprId) -> XId {
-        let k = self.stack.len() - 2;
-        let saved = (
-            self.stack[k].label.replace(Step::Label(label)),
-            self.stack[k].field.replace(d),
-        );
-        let out = self.expr(x);
-        (self.stack[k].label, self.stack[k].field) = saved;
-        out
-    }
-
-    /// Unifies the written value of a field with the one that was injected, if any.
-    fn injected(&mut self, d: DeclId, value: XId) -> XId {
-        let mut value = value;
-        for v in self.inject.get(&d).cloned().unwrap_or_default() {
-            let pos = self.e.program.pos(value);
-            let program = &mut self.e.program;
-            let given = program.add_made(Expr::Val(v), v.pos);
-            value = program.add_made(Expr::Binary(Op::And, value, given), pos);
-        }
-        value
     }
 }

@@ -1,6 +1,4 @@
 //! The kinds of values, the types of arcs and the codes of errors.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use std::fmt;
 
@@ -126,9 +124,9 @@ pub enum ArcType {
     Required,
     /// A field that is only declared as `a?: x`.
     Optional,
-    /// A label that a comprehension may still add.
+    /// No field has this type. The variant stays for programs that name it.
     Pending,
-    /// A pending label that was never added.
+    /// No field has this type either.
     NotPresent,
 }
 

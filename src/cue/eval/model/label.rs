@@ -1,6 +1,4 @@
 //! Field labels, which are interned as numbers.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
 use crate::syntax::names::{Name, Names};
 
@@ -119,32 +117,21 @@ impl Label {
     }
 }
 
-/// Returns the label that an identifier declares. `package` is the id of the package for hidden
-/// names.
+/// Returns the label that an identifier declares. A hidden one is private to its package.
 pub(crate) fn identifier(names: &mut Names, name: Name, package: &str) -> Label {
-    if !matches!(names.first(name), b'_' | b'#') {
-        return Label::string(name);
+    match names.get(name).as_bytes() {
+        b"_" => Label::NONE,
+        [b'_', b'#', ..] => with_suffix(names, LabelKind::HiddenDefinition, name, package),
+        [b'_', ..] => with_suffix(names, LabelKind::Hidden, name, package),
+        [b'#', ..] => Label::new(LabelKind::Definition, name.0),
+        _ => Label::string(name),
     }
-    let text = names.get(name);
-    let kind = if text == "_" {
-        return Label::NONE;
-    } else if text.starts_with("_#") {
-        LabelKind::HiddenDefinition
-    } else if text.starts_with('#') {
-        return Label::new(LabelKind::Definition, name.0);
-    } else {
-        LabelKind::Hidden
-    };
-    let full = format!("{text}\0{package}");
-    let name = names.intern(&full);
-    Label::new(kind, name.0)
 }
 
-/// Returns a unique label for a `let` clause.
-pub(crate) fn unique_let(names: &mut Names, name: Name, number: u32) -> Label {
-    let full = format!("{}\0{number:X}", names.get(name));
-    let name = names.intern(&full);
-    Label::new(LabelKind::Let, name.0)
+/// Returns a label that differs from all with another [`suffix`].
+pub(crate) fn with_suffix(names: &mut Names, kind: LabelKind, name: Name, suffix: &str) -> Label {
+    let text = [names.get(name), suffix].join("\0");
+    Label::new(kind, names.intern(&text).0)
 }
 
 /// Returns the name of a label, unquoted and without its package. For a list element it is the

@@ -171,7 +171,7 @@ pub enum Decl {
     Let {
         /// Its private label.
         label: Label,
-        /// True if its value differs between iterations of a comprehension.
+        /// True if it is in a loop, so that its value may differ between iterations.
         multi: bool,
         /// The value.
         value: XId,

@@ -1,8 +1,7 @@
 //! Reads string and bytes tokens, and the pieces of interpolations.
-//!
-//! Contains code ported from CUE (Apache-2.0), with changes. See `NOTICE`.
 
-use super::{Lexer, Token, code_point};
+use super::{Lexer, Token};
+use crate::syntax::literal::Escape;
 use crate::syntax::source::Rel;
 use crate::syntax::token::Tok;
 
@@ -186,77 +185,20 @@ impl Lexer<'_> {
         (from, a.iter().zip(b).take_while(|(x, y)| x == y).count())
     }
 
-    /// Reads an escape after its backslash. Returns true if it begins an interpolation, whose `(`
-    /// then ends the token.
+    /// Reads what follows a backslash. Returns true if it begins an interpolation, whose `(` then
+    /// ends the token.
     fn escape(&mut self, quote: &Quote) -> bool {
         if self.hashes_at(self.at) < quote.hashes {
             return false;
         }
         self.at += quote.hashes;
-        let at = self.at;
-        let (digits, base, max) = match self.byte(at) {
-            b'(' => return true,
-            b'a' | b'b' | b'f' | b'n' | b'r' | b't' | b'v' | b'\\' | b'/' => {
-                self.at += 1;
-                return false;
-            }
-            b if b == quote.mark => {
-                self.at += 1;
-                return false;
-            }
-            b'0'..=b'7' => {
-                if quote.mark == b'"' {
-                    self.problem(at, "octal escape not allowed in string literal");
-                    return false;
-                }
-                (3, 8, 255)
-            }
-            b'x' => {
-                if quote.mark == b'"' {
-                    self.problem(at, "hexadecimal escape not allowed in string literal");
-                    return false;
-                }
-                self.at += 1;
-                (2, 16, 255)
-            }
-            b'u' => {
-                self.at += 1;
-                (4, 16, 0x10_ffff)
-            }
-            b'U' => {
-                self.at += 1;
-                (8, 16, 0x10_ffff)
-            }
-            _ if self.ended() => {
-                self.problem(at, "escape sequence not terminated");
-                return false;
-            }
-            _ => {
-                self.problem(at, "unknown escape sequence");
-                return false;
-            }
-        };
-        self.escape_digits(at, digits, base, max);
-        false
-    }
 
-    fn escape_digits(&mut self, start: usize, count: usize, base: u32, max: u64) {
-        let mut value = 0u64;
-        for _ in 0..count {
-            let Some(c) = self.char_at(self.at) else {
-                self.problem(self.at, "escape sequence not terminated");
-                return;
-            };
-            let Some(digit) = c.to_digit(base) else {
-                let text = format!("illegal character {} in escape sequence", code_point(c));
-                self.problem(self.at, text);
-                return;
-            };
-            value = value * u64::from(base) + u64::from(digit);
-            self.at += 1;
+        // The reference allows no escaped line break in a source file.
+        match Escape::read(&self.bytes[self.at..], quote.mark, false) {
+            _ if self.byte(self.at) == b'(' => return true,
+            Ok((_, length)) => self.at += length,
+            Err(problem) => self.problem(self.at, problem),
         }
-        if value > max {
-            self.problem(start, "escape sequence is invalid Unicode code point");
-        }
+        false
     }
 }

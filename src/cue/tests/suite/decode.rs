@@ -46,7 +46,10 @@ fn ten_thousand_levels_are_read_and_more_are_refused() {
         of_yaml(&"- ".repeat(100_000)),
         of_toml(&format!("a = {}", "{a = ".repeat(100_000))),
     ] {
-        assert!(refusal.contains("depth"), "{refusal}");
+        assert!(
+            refusal.contains("10000 deep") || refusal.contains("depth"),
+            "{refusal}"
+        );
     }
 }
 

@@ -18,7 +18,7 @@ impl Address {
             _ => (text, None),
         };
         let problem = match ip.parse() {
-            _ if zone.as_deref() == Some("") => "zone must be a non-empty string".to_owned(),
+            _ if zone.as_deref() == Some("") => "the zone after % is empty".to_owned(),
             Ok(ip) => return Ok(Self { ip, zone }),
             Err(_) => explain(ip),
         };
@@ -112,15 +112,17 @@ fn explain(text: &str) -> String {
 
     let problem = match numbers.len() {
         1 if text.contains(':') && format!("{text}::").parse::<Ipv6Addr>().is_ok() => {
-            "address string too short"
+            "it has too few groups"
         }
-        1 => "unable to parse IP",
+        1 => "it is no IP address",
         _ if !stray.is_empty() => return format!("unexpected character (at {})", quote_go(stray)),
-        _ if numbers.contains(&"") => "IPv4 field must have at least one digit",
-        _ if numbers.iter().any(|it| it.parse::<u8>().is_err()) => "IPv4 field has value >255",
-        ..4 => "IPv4 address too short",
-        4 => "IPv4 field has octet with leading zero",
-        _ => "IPv4 address too long",
+        _ if numbers.contains(&"") => "one of its numbers is missing",
+        _ if numbers.iter().any(|it| it.parse::<u8>().is_err()) => {
+            "one of its numbers is above 255"
+        }
+        ..4 => "it has fewer than four numbers",
+        4 => "one of its numbers begins with a zero",
+        _ => "it has more than four numbers",
     };
     problem.to_owned()
 }
@@ -142,11 +144,11 @@ impl Prefix {
             .ok()
             .filter(|it| it.to_string() == length)
         {
-            _ if address.zone.is_some() => Err(wrong("IPv6 zones cannot be present in a prefix")),
+            _ if address.zone.is_some() => Err(wrong("a network can't have a zone")),
             Some(bits) if bits <= address.width() => Ok(Self { address, bits }),
-            Some(_) => Err(wrong("prefix length out of range")),
+            Some(_) => Err(wrong("the prefix is longer than the address")),
             None => Err(wrong(&format!(
-                "bad bits after slash: {}",
+                "want a length after the slash, found {}",
                 quote_go(length)
             ))),
         }

@@ -2,26 +2,26 @@
 
 /// Splits `host:port` or `[host]:port`.
 pub(super) fn split_host_port(text: &str) -> Result<(&str, &str), &'static str> {
-    const NO_PORT: &str = "missing port in address";
+    const NO_PORT: &str = "it has no port";
 
     let (host, port) = match text.strip_prefix('[').filter(|it| it.contains(':')) {
         Some(inner) => {
-            let (host, rest) = inner.split_once(']').ok_or("missing ']' in address")?;
+            let (host, rest) = inner.split_once(']').ok_or("its [ is not closed")?;
             (host, rest.strip_prefix(':').ok_or(NO_PORT)?)
         }
         None => text.split_once(':').ok_or(NO_PORT)?,
     };
 
     if port.contains(':') {
-        return Err("too many colons in address");
+        return Err("a host with colons needs brackets");
     }
     match host
         .chars()
         .chain(port.chars())
         .find(|c| matches!(c, '[' | ']'))
     {
-        Some('[') => Err("unexpected '[' in address"),
-        Some(_) => Err("unexpected ']' in address"),
+        Some('[') => Err("it has a stray ["),
+        Some(_) => Err("it has a stray ]"),
         None => Ok((host, port)),
     }
 }

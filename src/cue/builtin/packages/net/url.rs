@@ -18,7 +18,7 @@ pub(super) fn is_absolute(text: &str) -> Result<bool, String> {
 
 fn check(url: &str) -> Result<bool, String> {
     if url.contains(|c: char| c.is_ascii_control()) {
-        return Err("net/url: invalid control character in URL".to_owned());
+        return Err("it has a control character".to_owned());
     }
 
     // A query may have anything.
@@ -29,15 +29,17 @@ fn check(url: &str) -> Result<bool, String> {
     {
         None => (false, url),
         Some((scheme, rest)) if is_scheme(scheme) => (true, rest),
-        Some(("", _)) => return Err("missing protocol scheme".to_owned()),
-        Some(_) => return Err("first path segment in URL cannot contain colon".to_owned()),
+        Some(("", _)) => return Err("it has no scheme before its colon".to_owned()),
+        Some(_) => {
+            return Err("a relative path can't have a colon before its first slash".to_owned());
+        }
     };
 
     if let Some(authority) = rest.strip_prefix("//").and_then(|it| it.split('/').next()) {
         let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
         check_host(host)?;
         if !user.chars().all(|c| is_common(c) || c == '@') {
-            return Err("net/url: invalid userinfo".to_owned());
+            return Err("its user or password has a character that needs an escape".to_owned());
         }
     }
 
@@ -50,7 +52,9 @@ fn check(url: &str) -> Result<bool, String> {
 
 fn check_host(text: &str) -> Result<(), String> {
     let (host, port) = match text.rfind('[') {
-        Some(0) => text[1..].rsplit_once(']').ok_or("missing ']' in host")?,
+        Some(0) => text[1..]
+            .rsplit_once(']')
+            .ok_or("the [ of its host is not closed")?,
         Some(_) => return Err("invalid IP-literal".to_owned()),
         None => text.split_at(text.rfind(':').unwrap_or(text.len())),
     };
@@ -71,7 +75,7 @@ fn check_host(text: &str) -> Result<(), String> {
             percent::first_byte(&host[at..], |it| !it.is_ascii())?;
         } else if c.is_ascii() && !is_common(c) && !"]<>\"".contains(c) {
             return Err(format!(
-                "invalid character {} in host name",
+                "a host can't have the character {}",
                 quote_go(&c.to_string())
             ));
         }

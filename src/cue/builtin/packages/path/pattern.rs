@@ -1,15 +1,13 @@
 //! Shell patterns: `*`, `?`, `[a-z]`, and a backslash before a character that means itself.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use super::system::System;
 
-const BAD: &str = "syntax error in pattern";
+const BAD: &str = "the pattern has a wrong class, or ends in a backslash";
 
 /// Returns true if the pattern matches the whole name. Fails if the pattern is invalid.
 pub(super) fn matches(pattern: &str, name: &str, os: System) -> Result<bool, &'static str> {
     if pattern.contains("**") {
-        return Err("'**' is not supported in patterns as of yet");
+        return Err("a pattern can't have **");
     }
     let pattern: Vec<char> = pattern.chars().collect();
     let name: Vec<char> = name.chars().collect();
@@ -71,40 +69,38 @@ fn one(pattern: &[char], p: usize, c: char, os: System) -> Result<(bool, usize),
     }
 }
 
-fn class(pattern: &[char], p: usize, c: char, os: System) -> Result<(bool, usize), &'static str> {
-    let mut p = p;
-    let negative = pattern.get(p) == Some(&'^');
-    p += usize::from(negative);
-    let (mut found, mut count) = (false, 0);
-    loop {
-        if pattern.get(p) == Some(&']') && count > 0 {
-            return Ok((found != negative, p + 1));
-        }
-        let low;
-        (low, p) = member(pattern, p, os)?;
-        let mut high = low;
-        if pattern.get(p) == Some(&'-') {
-            (high, p) = member(pattern, p + 1, os)?;
-        }
-        found |= (low..=high).contains(&c);
-        count += 1;
-    }
-}
+/// Like [`one`], for the class whose `[` stands before `start`.
+fn class(
+    pattern: &[char],
+    start: usize,
+    c: char,
+    os: System,
+) -> Result<(bool, usize), &'static str> {
+    let is_negated = pattern.get(start) == Some(&'^');
+    let mut rest = pattern[start + usize::from(is_negated)..].iter().copied();
 
-fn member(pattern: &[char], p: usize, os: System) -> Result<(char, usize), &'static str> {
-    let mut p = p;
-    let c = *pattern.get(p).ok_or(BAD)?;
-    if c == '-' || c == ']' {
-        return Err(BAD);
+    // `None` stands for the dash of a range.
+    let mut members = Vec::new();
+    loop {
+        members.push(match rest.next().ok_or(BAD)? {
+            ']' => break,
+            '-' => None,
+            '\\' if os != System::Windows => rest.next(),
+            plain => Some(plain),
+        });
     }
-    if c == '\\' && os != System::Windows {
-        p += 1;
+
+    let mut is_member = false;
+    for range in members.chunk_by(|a, b| a.is_none() || b.is_none()) {
+        is_member |= match *range {
+            [Some(only)] => only == c,
+            [Some(first), None, Some(last)] => (first..=last).contains(&c),
+            _ => return Err(BAD),
+        };
     }
-    let c = *pattern.get(p).ok_or(BAD)?;
-    if p + 1 >= pattern.len() {
-        return Err(BAD);
-    }
-    Ok((c, p + 1))
+    (!members.is_empty())
+        .then_some((is_member != is_negated, pattern.len() - rest.len()))
+        .ok_or(BAD)
 }
 
 impl System {

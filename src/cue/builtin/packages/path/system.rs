@@ -1,6 +1,4 @@
 //! The path rules of each operating system.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 /// A family of operating systems.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,225 +27,178 @@ impl System {
 
     /// Returns the length of `C:` or `\\host\share`.
     pub(super) fn volume_length(self, path: &str) -> usize {
-        let bytes = path.as_bytes();
-        if self != Self::Windows || bytes.len() < 2 {
-            return 0;
+        let is_name = |part: &str| !part.is_empty() && !part.starts_with('.');
+        match (
+            path.as_bytes(),
+            &Vec::from_iter(path.split(['/', '\\']).take(4))[..],
+        ) {
+            _ if self != Self::Windows => 0,
+            ([drive, b':', ..], _) if drive.is_ascii_alphabetic() => 2,
+            (_, ["", "", host, share]) if is_name(host) && is_name(share) => {
+                3 + host.len() + share.len()
+            }
+            _ => 0,
         }
-        if bytes[1] == b':' && bytes[0].is_ascii_alphabetic() {
-            return 2;
-        }
-        let slash = |b: u8| b == b'\\' || b == b'/';
-        let share = bytes.len() >= 5
-            && slash(bytes[0])
-            && slash(bytes[1])
-            && !slash(bytes[2])
-            && bytes[2] != b'.';
-        if !share {
-            return 0;
-        }
-        let Some(host) = (3..bytes.len() - 1).find(|n| slash(bytes[*n])) else {
-            return 0;
+    }
+
+    fn parse(self, path: &str) -> Path<'_> {
+        let (volume, rest) = path.split_at(self.volume_length(path));
+        let mut path = Path {
+            system: self,
+            volume,
+            has_root: rest.starts_with(|c| self.separates(c)),
+            parts: Vec::new(),
         };
-        let start = host + 1;
-        if slash(bytes[start]) || bytes[start] == b'.' {
-            return 0;
+
+        for part in rest.split(|c| self.separates(c)) {
+            let is_undone =
+                part == ".." && (path.parts.pop_if(|it| *it != "..").is_some() || path.has_root);
+            if !is_undone && !matches!(part, "" | ".") {
+                path.parts.push(part);
+            }
         }
-        (start..bytes.len())
-            .find(|n| slash(bytes[*n]))
-            .unwrap_or(bytes.len())
+        path
     }
 
     pub(super) fn is_absolute(self, path: &str) -> bool {
+        let Path {
+            volume, has_root, ..
+        } = self.parse(path);
         match self {
-            Self::Unix => path.starts_with('/'),
-            Self::Plan9 => path.starts_with(['/', '#']),
-            Self::Windows => {
-                const RESERVED: [&str; 4] = ["CON", "PRN", "AUX", "NUL"];
-                let upper = path.to_ascii_uppercase();
-                let numbered = (upper.starts_with("COM") || upper.starts_with("LPT"))
-                    && upper.len() == 4
-                    && matches!(upper.as_bytes()[3], b'1'..=b'9');
-                if RESERVED.contains(&upper.as_str()) || numbered {
-                    return true;
-                }
-                let volume = self.volume_length(path);
-                volume > 0 && path[volume..].starts_with(['\\', '/'])
-            }
+            Self::Unix => has_root,
+            Self::Plan9 => has_root || path.starts_with('#'),
+            Self::Windows => has_root && !volume.is_empty() || is_device(path),
         }
     }
 
-    /// Returns the shortest path of the same meaning.
     pub(super) fn clean(self, path: &str) -> String {
-        let volume = self.volume_length(path);
-        let rest = &path[volume..];
-        if rest.is_empty() {
-            if volume > 1 && !path[1..].starts_with(':') {
-                return self.with_separators(path.to_owned());
-            }
-            return format!("{path}.");
-        }
-        let rooted = rest.starts_with(|c| self.separates(c));
-        let mut parts: Vec<&str> = Vec::new();
-        for part in rest.split(|c| self.separates(c)) {
-            match part {
-                "" | "." => {}
-                ".." => match parts.last() {
-                    Some(last) if *last != ".." => {
-                        parts.pop();
-                    }
-                    _ if rooted => {}
-                    _ => parts.push(".."),
-                },
-                part => parts.push(part),
-            }
-        }
-        let separator = self.separator().to_string();
-        let mut out = path[..volume].to_owned();
-        if rooted {
-            out.push_str(&separator);
-        }
-        if parts.is_empty() && !rooted {
-            out.push('.');
-        }
-        out.push_str(&parts.join(&separator));
-        self.with_separators(out)
+        self.parse(path).text()
     }
 
-    /// Returns the offset of the last element.
+    /// Returns the offset of the last name in a path.
     pub(super) fn split_at(self, path: &str) -> usize {
-        let volume = self.volume_length(path);
-        path[volume..]
-            .rfind(|c| self.separates(c))
-            .map_or(volume, |i| volume + i + 1)
+        let directory = path.trim_end_matches(|c| !self.separates(c));
+        directory.len().max(self.volume_length(path))
     }
 
-    pub(super) fn split_list(self, path: &str) -> Vec<String> {
-        if path.is_empty() {
-            return Vec::new();
-        }
-        let mark = match self {
-            Self::Unix => ':',
-            Self::Plan9 => '\0',
-            Self::Windows => ';',
+    /// Splits the value of a variable such as `PATH`.
+    pub(super) fn split_list(self, list: &str) -> Vec<String> {
+        let mut is_quoted = false;
+        let is_bare_semicolon = |c| {
+            is_quoted ^= c == '"';
+            c == ';' && !is_quoted
         };
-        let mut quoted = false;
-        path.split(|c| {
-            quoted ^= self == Self::Windows && c == '"';
-            c == mark && !quoted
-        })
-        .map(|part| {
-            if self == Self::Windows {
-                part.replace('"', "")
-            } else {
-                part.to_owned()
-            }
-        })
-        .collect()
+        match self {
+            _ if list.is_empty() => Vec::new(),
+            Self::Unix => list.split(':').map(str::to_owned).collect(),
+            Self::Plan9 => list.split('\0').map(str::to_owned).collect(),
+            Self::Windows => list
+                .split(is_bare_semicolon)
+                .map(|it| it.replace('"', ""))
+                .collect(),
+        }
     }
 
     pub(super) fn join(self, elements: &[String]) -> String {
-        let Some(first) = elements.iter().position(|e| !e.is_empty()) else {
+        let mut elements = elements
+            .iter()
+            .map(String::as_str)
+            .skip_while(|it| it.is_empty());
+        let Some(first) = elements.next() else {
             return String::new();
         };
-        let elements = &elements[first..];
-        let separator = self.separator().to_string();
-        if self != Self::Windows {
-            return self.clean(&elements.join(&separator));
-        }
-        let drive = elements[0].len() == 2 && elements[0].ends_with(':');
-        if drive {
-            // A drive without a slash stays relative.
-            let rest = elements[1..]
-                .iter()
-                .position(|e| !e.is_empty())
-                .map_or(elements.len(), |i| i + 1);
-            return self.clean(&format!(
-                "{}{}",
-                elements[0],
-                elements[rest..].join(&separator)
-            ));
-        }
-        let share = |path: &str| self.volume_length(path) > 2;
-        let joined = self.clean(&elements.join(&separator));
-        let head = self.clean(&elements[0]);
-        if !share(&joined) || share(&head) {
-            return joined;
-        }
-        let tail = self.clean(&elements[1..].join(&separator));
-        if head.ends_with('\\') {
-            head + &tail
-        } else {
-            format!("{head}\\{tail}")
-        }
-    }
 
-    fn same(self, a: &str, b: &str) -> bool {
-        if self == Self::Windows {
-            a.to_lowercase() == b.to_lowercase()
+        // `C:` and `a` give the relative path `C:a`.
+        let is_drive = self == Self::Windows && matches!(first.as_bytes(), [_, b':']);
+        let others = Vec::from_iter(elements.filter(|it| !(is_drive && it.is_empty())));
+        let separator = if is_drive || others.is_empty() {
+            ""
         } else {
-            a == b
-        }
-    }
-
-    /// Returns the relative path from `base` to `target`, or `None` if that needs the working
-    /// directory.
-    pub(super) fn relative(self, base: &str, target: &str) -> Option<String> {
-        let volumes = (self.volume_length(base), self.volume_length(target));
-        let (base_clean, target_clean) = (self.clean(base), self.clean(target));
-        if self.same(&base_clean, &target_clean) {
-            return Some(".".into());
-        }
-        let b = &base_clean[volumes.0..];
-        let b = if b == "." { "" } else { b };
-        let t = &target_clean[volumes.1..];
-        let separator = self.separator();
-        if b.starts_with(separator) != t.starts_with(separator)
-            || !self.same(&base[..volumes.0], &target[..volumes.1])
-        {
-            return None;
-        }
-        let parts = |text: &str| -> Vec<String> {
-            text.split(separator)
-                .filter(|p| !p.is_empty())
-                .map(str::to_owned)
-                .collect()
+            "/"
         };
-        let (b, t) = (parts(b), parts(t));
-        let common = b
-            .iter()
-            .zip(&t)
-            .take_while(|(x, y)| self.same(x, y))
-            .count();
-        if b.get(common).is_some_and(|part| part == "..") {
+        let joined = [first, separator, &others.join("/")].concat();
+
+        // Only the first element can name a share.
+        if self.volume_length(&joined) > self.volume_length(first) {
+            return [
+                self.clean(first).trim_end_matches('\\'),
+                &self.clean(&others.join("/")),
+            ]
+            .join("\\");
+        }
+        self.clean(&joined)
+    }
+
+    pub(super) fn relative(self, base: &str, target: &str) -> Option<String> {
+        let same = |a: &str, b: &str| match self {
+            Self::Windows => a.to_lowercase() == b.to_lowercase(),
+            _ => a == b,
+        };
+        let (base, mut target) = (self.parse(base), self.parse(target));
+        if same(&base.text(), &target.text()) {
+            return Some(".".to_owned());
+        }
+        if base.has_root != target.has_root || !same(base.volume, target.volume) {
             return None;
         }
-        let mut out: Vec<&str> = vec![".."; b.len() - common];
-        out.extend(t[common..].iter().map(String::as_str));
-        Some(out.join(&separator.to_string()))
+
+        // The reference goes from `a` to `.` by `../.`.
+        if target.parts.is_empty() && !target.has_root {
+            target.parts.push(".");
+        }
+        let shared = base
+            .parts
+            .iter()
+            .zip(&target.parts)
+            .take_while(|(a, b)| same(a, b))
+            .count();
+        let left = &base.parts[shared..];
+        let steps = [&vec![".."; left.len()], &target.parts[shared..]].concat();
+        (!left.contains(&"..")).then(|| self.with_separators(steps.join("/")))
     }
 
     pub(super) fn base(self, path: &str) -> String {
-        if path.is_empty() {
-            return ".".into();
-        }
-        let trimmed = path.trim_end_matches(|c| self.separates(c));
-        let rest = &trimmed[self.volume_length(trimmed)..];
-        let last = rest
-            .rfind(|c| self.separates(c))
-            .map_or(rest, |i| &rest[i + 1..]);
-        if last.is_empty() {
-            self.separator().to_string()
-        } else {
-            last.to_owned()
+        let mut names = path[self.volume_length(path)..].rsplit(|c| self.separates(c));
+        match names.find(|it| !it.is_empty()) {
+            Some(name) => name.to_owned(),
+            None if path.is_empty() => ".".to_owned(),
+            None => self.separator().into(),
         }
     }
 
+    /// Returns the cleaned directory of a path. Its volume stays as it is written.
     pub(super) fn dir(self, path: &str) -> String {
-        let volume = self.volume_length(path);
-        let dir = self.clean(&path[volume..self.split_at(path)]);
-        if dir == "." && volume > 2 {
-            return path[..volume].to_owned();
+        match path[..self.split_at(path)].split_at(self.volume_length(path)) {
+            (share, "") if share.len() > 2 => share.to_owned(),
+            (volume, directory) => volume.to_owned() + &self.clean(directory),
         }
-        format!("{}{dir}", &path[..volume])
+    }
+}
+
+/// A path without any `.` or `..` that can be left out.
+struct Path<'a> {
+    system: System,
+    volume: &'a str,
+    has_root: bool,
+    parts: Vec<&'a str>,
+}
+
+impl Path<'_> {
+    fn text(&self) -> String {
+        let is_share = self.volume.len() > 2;
+        let start = match (self.has_root, self.parts.is_empty()) {
+            (true, _) => "/",
+            (false, true) if !is_share => ".",
+            _ => "",
+        };
+        self.system
+            .with_separators([self.volume, start, &self.parts.join("/")].concat())
+    }
+}
+
+fn is_device(name: &str) -> bool {
+    match name.to_ascii_uppercase().as_bytes() {
+        [port @ .., b'1'..=b'9'] => matches!(port, b"COM" | b"LPT"),
+        other => matches!(other, b"AUX" | b"CON" | b"NUL" | b"PRN"),
     }
 }

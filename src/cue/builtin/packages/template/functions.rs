@@ -1,6 +1,4 @@
 //! The functions of templates.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
 
 use std::cmp::Ordering;
 use std::fmt::Write;
@@ -37,33 +35,6 @@ pub(super) fn is_function(name: &str) -> bool {
     FUNCTIONS.iter().any(|f| f.0 == name)
 }
 
-/// Returns the message for a wrong number of arguments.
-pub(super) fn wrong_count(name: &str, count: usize) -> Option<String> {
-    let (_, least, most) = FUNCTIONS.iter().find(|f| f.0 == name)?;
-    if count < *least && *most == usize::MAX {
-        Some(format!(
-            "wrong number of args for {name}: want at least {least} got {count}"
-        ))
-    } else if count < *least || count > *most {
-        Some(format!(
-            "wrong number of args for {name}: want {least} got {count}"
-        ))
-    } else {
-        None
-    }
-}
-
-/// The reason why a function has no result.
-pub(super) enum Fault {
-    Calling(String),
-    /// An argument of the wrong type.
-    Argument(usize, String),
-}
-
-fn calling<T>(text: impl Into<String>) -> Result<T, Fault> {
-    Err(Fault::Calling(text.into()))
-}
-
 /// Returns a value as an action prints it.
 pub(super) fn printed(value: &Value) -> String {
     match value {
@@ -72,30 +43,35 @@ pub(super) fn printed(value: &Value) -> String {
     }
 }
 
-pub(super) fn call(name: &str, args: &[Value]) -> Result<Value, Fault> {
+pub(super) fn call(name: &str, args: &[Value]) -> Result<Value, String> {
+    if !FUNCTIONS
+        .iter()
+        .any(|it| it.0 == name && (it.1..=it.2).contains(&args.len()))
+    {
+        return Err(format!("it does not take {} arguments", args.len()));
+    }
+
     let text = |text: String| Ok(Value::Str(text.into()));
     match name {
+        "and" | "or" => Ok(args[args.len() - 1].clone()),
         "not" => Ok(Value::Bool(!args[0].is_true())),
-        "len" => length(&args[0]),
-        "index" => index(args),
-        "slice" => slice(args),
+        "len" => Ok(Value::Int(
+            args[0].len().ok_or("this value has no length")? as i64,
+            Width::Word,
+        )),
+        "index" => Ok(index(&args[0], &args[1..]).ok_or("the value has no such element")?),
+        "slice" => Ok(slice(&args[0], &args[1..])
+            .ok_or("want a list or a string, and ascending bounds inside it")?),
         "print" => text(format::print(args)),
         "println" => text(format::println(args)),
         "printf" => match &args[0] {
             Value::Str(pattern) => text(format::printf(pattern, &args[1..])),
-            other => {
-                let name = other.type_name();
-                let text = format!("wrong type for value; expected string; got {name}");
-                Err(Fault::Argument(0, text))
-            }
+            _ => Err("the format must be a string".into()),
         },
         "html" => text(escape(&joined(args), true)),
         "js" => text(js(&joined(args))),
         "urlquery" => text(crate::builtin::packages::net::query_escape(&joined(args))),
-        "call" => {
-            let name = args[0].type_name();
-            calling(format!("non-function of type {name}"))
-        }
+        "call" => Err("data has no functions".into()),
         "eq" => equal(args),
         "ne" => match equal(args)? {
             Value::Bool(b) => Ok(Value::Bool(!b)),
@@ -112,97 +88,45 @@ fn joined(args: &[Value]) -> String {
     }
 }
 
-fn length(value: &Value) -> Result<Value, Fault> {
-    let n = match value {
-        Value::Str(s) => s.len(),
-        Value::Bytes(b) => b.len(),
-        Value::List(l) => l.len(),
-        Value::Map(m) => m.len(),
-        Value::Missing | Value::Nil => return calling("len of nil pointer"),
-        other => return calling(format!("len of type {}", other.type_name())),
-    };
-    Ok(Value::Int(n as i64, Width::Word))
-}
-
-fn position(value: &Value, length: usize, past: bool) -> Result<usize, Fault> {
-    let n = match value {
-        Value::Int(n, _) => *n,
-        Value::Missing | Value::Nil => return calling("cannot index slice/array with nil"),
-        other => {
-            let name = other.type_name();
-            return calling(format!("cannot index slice/array with type {name}"));
-        }
-    };
-    match usize::try_from(n) {
-        Ok(i) if i < length || past && i == length => Ok(i),
-        _ => calling(format!("index out of range: {n}")),
-    }
-}
-
-fn index(args: &[Value]) -> Result<Value, Fault> {
-    let mut value = args[0].clone();
-    if matches!(value, Value::Missing | Value::Nil) {
-        return calling("index of untyped nil");
-    }
-    for key in &args[1..] {
-        value = match &value {
-            Value::List(items) => items[position(key, items.len(), false)?].clone(),
-            Value::Str(s) => Value::Int(
-                i64::from(s.as_bytes()[position(key, s.len(), false)?]),
-                Width::Byte,
-            ),
-            Value::Bytes(b) => {
-                Value::Int(i64::from(b[position(key, b.len(), false)?]), Width::Byte)
+fn index(value: &Value, keys: &[Value]) -> Option<Value> {
+    let start = Some(value.clone()).filter(|it| !matches!(it, Value::Missing | Value::Nil))?;
+    keys.iter()
+        .try_fold(start, |value, key| match (&value, key) {
+            (Value::Map(_), Value::Str(name)) => {
+                Some(value.get(name).cloned().unwrap_or(Value::Nil))
             }
-            Value::Map(_) => match key {
-                Value::Str(name) => value.get(name).cloned().unwrap_or(Value::Missing),
-                Value::Missing | Value::Nil => {
-                    return calling("value is nil; should be of type string");
-                }
-                other => {
-                    let name = other.type_name();
-                    return calling(format!("value has type {name}; should be string"));
-                }
-            },
-            Value::Missing | Value::Nil => return calling("index of nil pointer"),
-            other => return calling(format!("can't index item of type {}", other.type_name())),
-        };
-    }
-    Ok(value)
+            (Value::Map(_), _) => None,
+            _ => Some(value.entry(offset(key)?)?.1),
+        })
 }
 
-fn slice(args: &[Value]) -> Result<Value, Fault> {
-    let length = match &args[0] {
-        Value::Str(s) => s.len(),
-        Value::Bytes(b) => b.len(),
-        Value::List(l) => l.len(),
-        Value::Missing | Value::Nil => return calling("slice of untyped nil"),
-        other => {
-            let name = other.type_name();
-            return calling(format!("can't slice item of type {name}"));
-        }
+fn slice(value: &Value, bounds: &[Value]) -> Option<Value> {
+    let mut bounds = bounds.iter().map(offset).collect::<Option<Vec<_>>>()?;
+    bounds.push(value.len()?);
+
+    // A third bound is a capacity, which a string does not have.
+    let range = match bounds[..] {
+        _ if !bounds.is_sorted() => return None,
+        [end] => 0..end,
+        [start, end] | [start, end, _] => start..end,
+        [start, end, _, _] if !matches!(value, Value::Str(_)) => start..end,
+        _ => return None,
     };
-    if args.len() > 4 {
-        return calling(format!("too many slice indexes: {}", args.len() - 1));
+    match value {
+        Value::Str(text) => Some(Value::Str(
+            String::from_utf8_lossy(&text.as_bytes()[range]).into(),
+        )),
+        Value::Bytes(bytes) => Some(Value::Bytes(bytes[range].into())),
+        Value::List(items) => Some(Value::List(Rc::new(items[range].to_vec()))),
+        _ => None,
     }
-    let mut ends = [0, length, length];
-    for (i, arg) in args[1..].iter().enumerate() {
-        ends[i] = position(arg, length, true)?;
+}
+
+fn offset(value: &Value) -> Option<usize> {
+    match value {
+        Value::Int(number, _) => usize::try_from(*number).ok(),
+        _ => None,
     }
-    let [from, to, _] = ends;
-    if from > to {
-        return calling(format!("invalid slice index: {from} > {to}"));
-    }
-    Ok(match &args[0] {
-        Value::Str(s) => Value::Str(
-            String::from_utf8_lossy(&s.as_bytes()[from..to])
-                .into_owned()
-                .into(),
-        ),
-        Value::Bytes(b) => Value::Bytes(b[from..to].into()),
-        Value::List(l) => Value::List(Rc::new(l[from..to].to_vec())),
-        other => other.clone(),
-    })
 }
 
 /// Returns the class of values that a value can be compared with.
@@ -218,12 +142,12 @@ fn basic(value: &Value) -> Option<u8> {
 
 fn incompatible(a: &Value, b: &Value) -> String {
     let (a, b) = (a.type_name(), b.type_name());
-    format!("incompatible types for comparison: {a} and {b}")
+    format!("{a} can't be compared with {b}")
 }
 
-fn equal(args: &[Value]) -> Result<Value, Fault> {
+fn equal(args: &[Value]) -> Result<Value, String> {
     if args.len() < 2 {
-        return calling("missing argument for comparison");
+        return Err("want at least two values".into());
     }
     let first = &args[0];
     for other in &args[1..] {
@@ -234,21 +158,14 @@ fn equal(args: &[Value]) -> Result<Value, Fault> {
                 _ => first == other,
             },
             _ if nil(first) || nil(other) => nil(first) && nil(other),
-            (a, b) if a != b => return calling(incompatible(first, other)),
-            _ => {
-                let name = |v: &Value| match v {
-                    Value::List(_) => Some("[]interface {}"),
-                    Value::Map(_) => Some("map[string]interface {}"),
-                    _ => None,
-                };
-                if name(first).is_some() || name(other).is_some() {
-                    let shown = if name(first).is_some() { first } else { other };
-                    let shown = format::printf("%s", std::slice::from_ref(shown));
-                    let kind = name(first).or(name(other)).unwrap_or("");
-                    return calling(format!("non-comparable type {shown}: {kind}"));
-                }
-                first == other
+            (a, b) if a != b => return Err(incompatible(first, other)),
+            _ if [first, other]
+                .iter()
+                .any(|it| matches!(it, Value::List(_) | Value::Map(_))) =>
+            {
+                return Err("lists and structs can't be compared".into());
             }
+            _ => first == other,
         };
         if same {
             return Ok(Value::Bool(true));
@@ -257,15 +174,15 @@ fn equal(args: &[Value]) -> Result<Value, Fault> {
     Ok(Value::Bool(false))
 }
 
-fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, Fault> {
+fn compared(name: &str, a: &Value, b: &Value) -> Result<Value, String> {
     let order = match (a, b) {
         (Value::Int(a, _), Value::Int(b, _)) => Some(a.cmp(b)),
         (Value::Float(a), Value::Float(b)) => a.partial_cmp(b),
         (Value::Str(a), Value::Str(b)) => Some(a.cmp(b)),
         _ => {
             return match (basic(a), basic(b)) {
-                (Some(x), Some(y)) if x != y => calling(incompatible(a, b)),
-                _ => calling("invalid type for comparison"),
+                (Some(x), Some(y)) if x != y => Err(incompatible(a, b)),
+                _ => Err("only numbers and strings have an order".into()),
             };
         }
     };

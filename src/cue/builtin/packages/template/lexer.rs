@@ -87,7 +87,7 @@ pub(super) fn tokens(text: &str) -> (Vec<Token>, Option<(usize, String)>) {
             if !trimmed && !rest.starts_with("}}") {
                 return (
                     out,
-                    Some((left, "comment ends before closing delimiter".to_owned())),
+                    Some((left, "a comment must fill its whole action".to_owned())),
                 );
             }
             trim = trimmed;
@@ -132,7 +132,7 @@ fn action(
         let trimmed = rest.starts_with(is_space) && rest[1..].starts_with("-}}");
         if trimmed || rest.starts_with("}}") {
             if depth > 0 {
-                return Err((at, "unclosed left paren".to_owned()));
+                return Err((at, "a ( is not closed".to_owned()));
             }
             out.push(token(Tok::Right, "}}", at));
             return Ok((at + if trimmed { 4 } else { 2 }, trimmed));
@@ -143,7 +143,7 @@ fn action(
         let (tok, len) = piece(rest, c).map_err(|problem| (at, problem))?;
         match tok {
             Tok::Open => depth += 1,
-            Tok::Close if depth == 0 => return Err((at, "unexpected right paren".to_owned())),
+            Tok::Close if depth == 0 => return Err((at, "a ) closes nothing".to_owned())),
             Tok::Close => depth -= 1,
             _ => {}
         }
@@ -167,17 +167,11 @@ fn piece(rest: &str, first: char) -> Result<(Tok, usize), String> {
         '=' => (Tok::Assign, 1),
         '|' => (Tok::Pipe, 1),
         ',' => (Tok::Comma, 1),
-        '"' => (
-            Tok::String,
-            quoted(rest, '"').ok_or("unterminated quoted string")?,
-        ),
-        '\'' => (
-            Tok::Char,
-            quoted(rest, '\'').ok_or("unterminated character constant")?,
-        ),
+        '"' => (Tok::String, quoted(rest, '"').ok_or("a \" is not closed")?),
+        '\'' => (Tok::Char, quoted(rest, '\'').ok_or("a ' is not closed")?),
         '`' => match rest[1..].find('`') {
             Some(i) => (Tok::RawString, i + 2),
-            None => return Err("unterminated raw quoted string".to_owned()),
+            None => return Err("a ` is not closed".to_owned()),
         },
         '(' => (Tok::Open, 1),
         ')' => (Tok::Close, 1),

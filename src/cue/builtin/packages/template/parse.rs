@@ -8,19 +8,17 @@ use std::mem::take;
 /// The templates by their names. The text itself has the empty name.
 pub(super) type Templates = FxHashMap<String, Vec<Node>>;
 
-/// A part of a template. A block has two bodies, before and after `else`. A string after a
-/// pipeline is its text, for messages.
+/// A part of a template. A block has two bodies, before and after `else`.
 pub(super) enum Node {
     Text(String),
-    Action(Pipe, String),
+    Action(Pipe),
     If(Pipe, Vec<Node>, Vec<Node>),
     With(Pipe, Vec<Node>, Vec<Node>),
-    Range(Pipe, Vec<Node>, Vec<Node>, String),
+    Range(Pipe, Vec<Node>, Vec<Node>),
     Template {
         name: String,
         data: Option<Pipe>,
         at: usize,
-        text: String,
     },
     Break,
     Continue,
@@ -28,9 +26,8 @@ pub(super) enum Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        if let Self::If(_, then, other)
-        | Self::With(_, then, other)
-        | Self::Range(_, then, other, _) = self
+        if let Self::If(_, then, other) | Self::With(_, then, other) | Self::Range(_, then, other) =
+            self
         {
             crate::print::deeper(|| drop([take(then), take(other)]));
         }
@@ -46,7 +43,6 @@ enum Open<'a> {
     Branch {
         keyword: &'a str,
         pipe: Pipe,
-        text: String,
         /// The nodes before `else`, once that is read.
         then: Option<Vec<Node>>,
         outer_variables: usize,
@@ -97,9 +93,8 @@ pub(super) fn parse(source: &str) -> Result<Templates, String> {
 impl<'a> Parser<'a> {
     fn action(&mut self, action: &mut Action<'a>) -> Result<(), String> {
         let Some(keyword) = action.take(&Tok::Keyword) else {
-            let text = action.text();
             self.nodes
-                .push(Node::Action(action.pipe("command", &mut self.scope)?, text));
+                .push(Node::Action(action.pipe("command", &mut self.scope)?));
             return Ok(());
         };
 
@@ -142,13 +137,11 @@ impl<'a> Parser<'a> {
         is_chained: bool,
     ) -> Result<(), String> {
         let outer_variables = self.scope.len();
-        let text = action.text();
         let pipe = action.pipe(keyword, &mut self.scope)?;
 
         let block = Open::Branch {
             keyword,
             pipe,
-            text,
             then: None,
             outer_variables,
             is_chained,
@@ -162,7 +155,7 @@ impl<'a> Parser<'a> {
             return Err("unexpected {{else}}".to_owned());
         };
         if then.replace(take(&mut self.nodes)).is_some() {
-            return Err("expected end; found {{else}}".to_owned());
+            return Err("a block can have only one {{else}}".to_owned());
         }
 
         match action.take(&Tok::Keyword) {
@@ -175,7 +168,6 @@ impl<'a> Parser<'a> {
     /// Reads the call of a template. A `block` also begins its definition.
     fn call(&mut self, keyword: &str, action: &mut Action<'a>) -> Result<(), String> {
         let at = action.tokens[0].at;
-        let text = format!("{{{{template {}}}}}", action.text());
         let name = action.name(keyword)?;
         let has_data = keyword == "block" || !action.is_done();
         let data = has_data
@@ -186,7 +178,6 @@ impl<'a> Parser<'a> {
             name: name.clone(),
             data,
             at,
-            text,
         });
         if keyword == "block" {
             self.open_definition(name);
@@ -226,7 +217,6 @@ impl<'a> Parser<'a> {
             Open::Branch {
                 keyword,
                 pipe,
-                text,
                 then,
                 outer_variables,
                 is_chained,
@@ -236,7 +226,7 @@ impl<'a> Parser<'a> {
                 self.nodes.push(match keyword {
                     "if" => Node::If(pipe, then, other),
                     "with" => Node::With(pipe, then, other),
-                    _ => Node::Range(pipe, then, other, text),
+                    _ => Node::Range(pipe, then, other),
                 });
                 self.scope.truncate(outer_variables);
                 Ok(is_chained)

@@ -38,8 +38,7 @@ pub(super) enum ArgKind {
     Function(String),
     Field(Vec<String>),
     Variable(String, Vec<String>),
-    Pipe(Pipe),
-    Chain(Pipe, Vec<String>),
+    Pipe(Pipe, Vec<String>),
 }
 
 /// The tokens of an action that are not read yet. They have no spaces, and end with `}}`.
@@ -63,13 +62,6 @@ impl<'a> Action<'a> {
 
     pub(super) fn take(&mut self, kind: &Tok) -> Option<&'a str> {
         (self.tokens[0].tok == *kind).then(|| &*self.next().text)
-    }
-
-    /// Returns the text that is not read yet.
-    pub(super) fn text(&self) -> String {
-        self.source[self.tokens[0].at..self.tokens[self.tokens.len() - 1].at]
-            .trim_end()
-            .to_owned()
     }
 
     pub(super) fn end(&self, place: &str) -> Result<(), String> {
@@ -105,13 +97,13 @@ impl<'a> Action<'a> {
                     ArgKind::Dot | ArgKind::Nil | ArgKind::Constant(_)
                 )
             {
-                return Err(format!("non executable command in pipeline stage {stage}"));
+                return Err(format!("step {stage} of the pipeline is no function"));
             }
             pipe.commands.push(words);
         }
 
         if pipe.commands.is_empty() {
-            return Err(format!("missing value for {place}"));
+            return Err(format!("this {place} is empty"));
         }
         Ok(pipe)
     }
@@ -127,7 +119,7 @@ impl<'a> Action<'a> {
                 Tok::Declare | Tok::Assign,
             ] if place == "range" => 4,
             [Tok::Variable, Tok::Comma, ..] => {
-                return Err(format!("too many declarations in {place}"));
+                return Err(format!("this {place} can't set that many variables"));
             }
             _ => 0,
         };
@@ -178,8 +170,8 @@ impl<'a> Action<'a> {
             term if path.is_empty() => term,
             ArgKind::Field(first) => ArgKind::Field([first, path].concat()),
             ArgKind::Variable(name, _) => ArgKind::Variable(name, path),
-            ArgKind::Pipe(pipe) => ArgKind::Chain(pipe, path),
-            _ => return Err(format!("unexpected . after term {}", quote_go(&text))),
+            ArgKind::Pipe(pipe, _) => ArgKind::Pipe(pipe, path),
+            _ => return Err(format!("{} has no fields", quote_go(&text))),
         };
         Ok(Arg { kind, at, text })
     }
@@ -187,7 +179,7 @@ impl<'a> Action<'a> {
     fn term(&mut self, scope: &mut Vec<String>) -> Result<ArgKind, String> {
         let token = self.next();
         let text = &token.text;
-        let bad_number = || format!("bad number syntax: {}", quote_go(text));
+        let bad_number = || format!("{} is no number", quote_go(text));
 
         Ok(match token.tok {
             Tok::Dot => ArgKind::Dot,
@@ -208,7 +200,7 @@ impl<'a> Action<'a> {
             Tok::Open => {
                 let pipe = crate::print::deeper(|| self.pipe("parenthesized pipeline", scope))?;
                 self.take(&Tok::Close);
-                ArgKind::Pipe(pipe)
+                ArgKind::Pipe(pipe, Vec::new())
             }
             _ => return Err(unexpected(token, "command")),
         })

@@ -93,6 +93,35 @@ impl Value {
         }
     }
 
+    /// Returns the number of its bytes, elements or fields.
+    pub(super) fn len(&self) -> Option<usize> {
+        match self {
+            Value::Str(text) => Some(text.len()),
+            Value::Bytes(bytes) => Some(bytes.len()),
+            Value::List(items) => Some(items.len()),
+            Value::Map(fields) => Some(fields.len()),
+            _ => None,
+        }
+    }
+
+    /// Returns the key and the value of one of those.
+    pub(super) fn entry(&self, index: usize) -> Option<(Value, Value)> {
+        let byte = |bytes: &[u8]| Some(Value::Int((*bytes.get(index)?).into(), Width::Byte));
+        let value = match self {
+            Value::Str(text) => byte(text.as_bytes())?,
+            Value::Bytes(bytes) => byte(bytes)?,
+            Value::List(items) => items.get(index)?.clone(),
+            Value::Map(fields) => {
+                return fields
+                    .get(index)
+                    .cloned()
+                    .map(|(key, value)| (Value::Str(key), value));
+            }
+            _ => return None,
+        };
+        Some((Value::Int(index as i64, Width::Word), value))
+    }
+
     pub(super) fn get(&self, key: &str) -> Option<&Value> {
         match self {
             Value::Map(m) => m

@@ -44,19 +44,6 @@ fn date_of(days: i64) -> (i64, u32, u32) {
     (year + era * 400 + i64::from(month <= 2), month, day)
 }
 
-pub(super) fn is_leap(year: i64) -> bool {
-    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-}
-
-pub(super) fn days_in(month: u32, year: i64) -> u32 {
-    match month {
-        2 if is_leap(year) => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    }
-}
-
 impl Moment {
     pub(super) fn from_unix(seconds: i64, nanosecond: u32) -> Self {
         let days = seconds.div_euclid(86_400);

@@ -1,303 +1,179 @@
-//! Go's layouts: a reference time whose parts stand for those of the value.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
+//! Formats times by a layout, which shows how `Mon Jan 2 15:04:05 MST 2006` would be written.
 
 mod parse;
 
 pub(super) use parse::parse;
 
 use super::civil::Moment;
+use Field::{
+    Day, DayOfYear, HalfDay, Hour, Hour12, Minute, Month, Second, ShortYear, Weekday, Year,
+};
+use Style::{Name, Number, Offset, Zone};
 
-/// A part of a layout.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Element {
-    LongMonth,
+/// A number that a time has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Field {
+    Year,
+    ShortYear,
     Month,
-    NumMonth,
-    ZeroMonth,
-    LongWeekday,
-    Weekday,
     Day,
-    UnderDay,
-    ZeroDay,
-    UnderYearDay,
-    ZeroYearDay,
+    DayOfYear,
+    Weekday,
+    HalfDay,
     Hour,
     Hour12,
-    ZeroHour12,
     Minute,
-    ZeroMinute,
     Second,
-    ZeroSecond,
-    LongYear,
-    Year,
-    UpperPm,
-    LowerPm,
-    ZoneName,
-    /// A numeric zone: `Z` for none, colons, how many fields.
-    Zone {
-        utc: bool,
-        colon: bool,
-        fields: u8,
-    },
-    /// Fraction digits after a point or comma; nines drop trailing zeros.
-    Fraction {
-        digits: usize,
-        nines: bool,
-    },
 }
 
-const MONTHS: [&str; 12] = [
-    "January",
-    "February",
-    "March",
-    "April",
-    "May",
-    "June",
-    "July",
-    "August",
-    "September",
-    "October",
-    "November",
-    "December",
-];
-const DAYS: [&str; 7] = [
-    "Sunday",
-    "Monday",
-    "Tuesday",
-    "Wednesday",
-    "Thursday",
-    "Friday",
-    "Saturday",
-];
-
-/// Parts by their text; those that begin like another one stand before it.
-const TEXTS: &[(&str, Element)] = &[
-    ("January", Element::LongMonth),
-    ("Jan", Element::Month),
-    ("Monday", Element::LongWeekday),
-    ("Mon", Element::Weekday),
-    ("MST", Element::ZoneName),
-    ("002", Element::ZeroYearDay),
-    ("01", Element::ZeroMonth),
-    ("02", Element::ZeroDay),
-    ("03", Element::ZeroHour12),
-    ("04", Element::ZeroMinute),
-    ("05", Element::ZeroSecond),
-    ("06", Element::Year),
-    ("15", Element::Hour),
-    ("2006", Element::LongYear),
-    ("__2", Element::UnderYearDay),
-    ("_2", Element::UnderDay),
-    ("PM", Element::UpperPm),
-    ("pm", Element::LowerPm),
-    (
-        "-07:00:00",
-        Element::Zone {
-            utc: false,
-            colon: true,
-            fields: 3,
-        },
-    ),
-    (
-        "-070000",
-        Element::Zone {
-            utc: false,
-            colon: false,
-            fields: 3,
-        },
-    ),
-    (
-        "-07:00",
-        Element::Zone {
-            utc: false,
-            colon: true,
-            fields: 2,
-        },
-    ),
-    (
-        "-0700",
-        Element::Zone {
-            utc: false,
-            colon: false,
-            fields: 2,
-        },
-    ),
-    (
-        "-07",
-        Element::Zone {
-            utc: false,
-            colon: false,
-            fields: 1,
-        },
-    ),
-    (
-        "Z07:00:00",
-        Element::Zone {
-            utc: true,
-            colon: true,
-            fields: 3,
-        },
-    ),
-    (
-        "Z070000",
-        Element::Zone {
-            utc: true,
-            colon: false,
-            fields: 3,
-        },
-    ),
-    (
-        "Z07:00",
-        Element::Zone {
-            utc: true,
-            colon: true,
-            fields: 2,
-        },
-    ),
-    (
-        "Z0700",
-        Element::Zone {
-            utc: true,
-            colon: false,
-            fields: 2,
-        },
-    ),
-    (
-        "Z07",
-        Element::Zone {
-            utc: true,
-            colon: false,
-            fields: 1,
-        },
-    ),
-    ("1", Element::NumMonth),
-    ("2", Element::Day),
-    ("3", Element::Hour12),
-    ("4", Element::Minute),
-    ("5", Element::Second),
-];
-
-/// Returns the part a string starts with, and its length.
-fn part_at(text: &str) -> Option<(Element, usize)> {
-    if text.starts_with(['.', ',']) {
-        let digit = text[1..]
-            .chars()
-            .next()
-            .filter(|c| matches!(c, '0' | '9'))?;
-        let digits = text[1..].chars().take_while(|c| *c == digit).count();
-        let ends = !text[1 + digits..].starts_with(|c: char| c.is_ascii_digit());
-        let part = Element::Fraction {
-            digits,
-            nines: digit == '9',
-        };
-        return ends.then_some((part, digits + 1));
-    }
-    // `_2006` is an underscore and a year
-    if text.starts_with("_2006") {
-        return None;
-    }
-    let (word, part) = TEXTS.iter().find(|(word, _)| text.starts_with(word))?;
-    let lower_follows = text[word.len()..].starts_with(|c: char| c.is_ascii_lowercase());
-    if *word == "Jan" && lower_follows {
-        return None;
-    }
-    Some((*part, word.len()))
+/// The meaning of a word of a layout. The word itself shows its width, padding and separators.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Style {
+    Number(Field),
+    /// The names of the values from 1 on, with spaces between them.
+    Name(Field, &'static str),
+    Offset,
+    Zone,
+    Fraction,
+    Text,
 }
 
-/// Text before the next part, the part with its text, and the rest.
-fn next_part(layout: &str) -> (&str, Option<(Element, &str)>, &str) {
-    for (i, _) in layout.char_indices() {
-        if let Some((part, length)) = part_at(&layout[i..]) {
-            let end = i + length;
-            return (&layout[..i], Some((part, &layout[i..end])), &layout[end..]);
+const MONTHS: &str = "January February March April May June July August September October \
+                      November December";
+const WEEKDAYS: &str = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday";
+
+/// The words of layouts. The longest one that fits is taken.
+const WORDS: &[(&[&str], Style)] = &[
+    (&["2006"], Number(Year)),
+    (&["06"], Number(ShortYear)),
+    (&["1", "01"], Number(Month)),
+    (&["2", "02", "_2"], Number(Day)),
+    (&["002", "__2"], Number(DayOfYear)),
+    (&["15"], Number(Hour)),
+    (&["3", "03"], Number(Hour12)),
+    (&["4", "04"], Number(Minute)),
+    (&["5", "05"], Number(Second)),
+    (&["Jan", "January"], Name(Month, MONTHS)),
+    (&["Mon", "Monday"], Name(Weekday, WEEKDAYS)),
+    (&["PM"], Name(HalfDay, "AM PM")),
+    (&["pm"], Name(HalfDay, "am pm")),
+    (&["-07", "-0700", "-07:00", "-070000", "-07:00:00"], Offset),
+    (&["Z07", "Z0700", "Z07:00", "Z070000", "Z07:00:00"], Offset),
+    (&["MST"], Zone),
+];
+
+impl Field {
+    fn of(self, moment: &Moment) -> i64 {
+        match self {
+            Year => moment.year,
+            ShortYear => moment.year.rem_euclid(100),
+            Month => moment.month.into(),
+            Day => moment.day.into(),
+            DayOfYear => moment.day_of_year(),
+            Weekday => moment.weekday() as i64 + 1,
+            HalfDay => (moment.hour / 12 + 1).into(),
+            Hour => moment.hour.into(),
+            Hour12 => ((moment.hour + 11) % 12 + 1).into(),
+            Minute => moment.minute.into(),
+            Second => moment.second.into(),
         }
     }
-    (layout, None, "")
+}
+
+/// Splits a layout. Any other character is a word of its own, and so is a run of spaces.
+fn words(mut layout: &str) -> Vec<(&str, Style)> {
+    let mut words = Vec::new();
+    while let Some(first) = layout.chars().next() {
+        let spaces = layout.len() - layout.trim_start_matches(' ').len();
+        let (length, style) =
+            first_word(layout).unwrap_or((first.len_utf8().max(spaces), Style::Text));
+        words.push((&layout[..length], style));
+        layout = &layout[length..];
+    }
+    words
+}
+
+fn first_word(layout: &str) -> Option<(usize, Style)> {
+    if let Some(digits) = fraction_digits(layout) {
+        let is_uniform = ['0', '9']
+            .iter()
+            .any(|it| digits.trim_matches(*it).is_empty());
+        return is_uniform.then_some((digits.len() + 1, Style::Fraction));
+    }
+
+    let (word, style) = WORDS
+        .iter()
+        .flat_map(|(words, style)| words.iter().map(|word| (*word, *style)))
+        .filter(|(word, _)| layout.starts_with(word))
+        .max_by_key(|(word, _)| word.len())?;
+
+    // `Janet` and `Month` are plain text, and `_2006` is an underscore and a year.
+    let goes_on = layout[word.len()..].starts_with(|c: char| c.is_ascii_lowercase());
+    let is_text = matches!(word, "Jan" | "Mon") && goes_on || layout.starts_with("_2006");
+    (!is_text).then_some((word.len(), style))
+}
+
+fn leading_digits(text: &str) -> &str {
+    &text[..text.bytes().take_while(u8::is_ascii_digit).count()]
+}
+
+fn fraction_digits(text: &str) -> Option<&str> {
+    text.strip_prefix(['.', ','])
+        .map(leading_digits)
+        .filter(|it| !it.is_empty())
+}
+
+/// Returns each name with its value, abbreviated if the word is.
+fn names(all: &'static str, word: &str) -> impl Iterator<Item = (&'static str, i64)> {
+    let names = all.split(' ');
+    names
+        .map(move |name| if word.len() == 3 { &name[..3] } else { name })
+        .zip(1..)
+}
+
+/// Returns the separator and the seconds of each pair of digits in a word such as `-07:00`.
+fn offset_units(word: &str) -> impl Iterator<Item = (&'static str, i64)> {
+    let colon = if word.contains(':') { ":" } else { "" };
+    let pairs = word.bytes().filter(u8::is_ascii_digit).count() / 2;
+    [("", 3600), (colon, 60), (colon, 1)]
+        .into_iter()
+        .take(pairs)
 }
 
 /// Returns the text of a time in a layout.
-pub(super) fn format(m: &Moment, layout: &str) -> String {
-    let mut out = String::new();
-    let mut rest = layout;
-    loop {
-        let (prefix, part, after) = next_part(rest);
-        out.push_str(prefix);
-        let Some((part, text)) = part else {
-            return out;
-        };
-        push(&mut out, m, part, text);
-        rest = after;
-    }
+pub(super) fn format(moment: &Moment, layout: &str) -> String {
+    words(layout)
+        .into_iter()
+        .map(|(word, style)| format_word(moment, word, style))
+        .collect()
 }
 
-fn push(out: &mut String, m: &Moment, part: Element, text: &str) {
-    let hour12 = if m.hour.is_multiple_of(12) {
-        12
-    } else {
-        m.hour % 12
-    };
-    let short = |name: &str| name[..3].to_owned();
-    let month = MONTHS[(m.month.clamp(1, 12) - 1) as usize];
-    let shown = match part {
-        Element::LongMonth => month.to_owned(),
-        Element::Month => short(month),
-        Element::NumMonth => m.month.to_string(),
-        Element::ZeroMonth => format!("{:02}", m.month),
-        Element::LongWeekday => DAYS[m.weekday()].to_owned(),
-        Element::Weekday => short(DAYS[m.weekday()]),
-        Element::Day => m.day.to_string(),
-        Element::UnderDay => format!("{:2}", m.day),
-        Element::ZeroDay => format!("{:02}", m.day),
-        Element::UnderYearDay => format!("{:3}", m.day_of_year()),
-        Element::ZeroYearDay => format!("{:03}", m.day_of_year()),
-        Element::Hour => format!("{:02}", m.hour),
-        Element::Hour12 => hour12.to_string(),
-        Element::ZeroHour12 => format!("{hour12:02}"),
-        Element::Minute => m.minute.to_string(),
-        Element::ZeroMinute => format!("{:02}", m.minute),
-        Element::Second => m.second.to_string(),
-        Element::ZeroSecond => format!("{:02}", m.second),
-        Element::LongYear if m.year < 0 => format!("-{:04}", -m.year),
-        Element::LongYear => format!("{:04}", m.year),
-        Element::Year => format!("{:02}", m.year.rem_euclid(100)),
-        Element::UpperPm => if m.hour >= 12 { "PM" } else { "AM" }.to_owned(),
-        Element::LowerPm => if m.hour >= 12 { "pm" } else { "am" }.to_owned(),
-        Element::ZoneName if !m.zone.is_empty() => m.zone.clone(),
-        Element::ZoneName => {
-            numeric_zone(m.offset, false, if m.offset % 3600 == 0 { 1 } else { 2 })
+fn format_word(moment: &Moment, word: &str, style: Style) -> String {
+    let width = word.len();
+    match style {
+        Style::Text => word.to_owned(),
+        Number(Year) if moment.year < 0 => format!("{:05}", moment.year),
+        Number(field) if word.starts_with('_') => format!("{:width$}", field.of(moment)),
+        Number(field) => format!("{:0width$}", field.of(moment)),
+        Name(field, all) => names(all, word)
+            .filter(|it| it.1 == field.of(moment))
+            .map(|it| it.0)
+            .collect(),
+        Zone if !moment.zone.is_empty() => moment.zone.clone(),
+        Zone => format_word(moment, "-0700", Offset),
+        Offset if word.starts_with('Z') && moment.offset == 0 => "Z".to_owned(),
+        Offset => {
+            let sign = if moment.offset < 0 { "-" } else { "+" };
+            let pair = |(colon, unit)| format!("{colon}{:02}", moment.offset.abs() / unit % 60);
+            format!("{sign}{}", String::from_iter(offset_units(word).map(pair)))
         }
-        Element::Zone { utc: true, .. } if m.offset == 0 => "Z".to_owned(),
-        Element::Zone { colon, fields, .. } => numeric_zone(m.offset, colon, fields),
-        Element::Fraction { digits, nines } => {
-            let all = format!("{:09}", m.nanosecond);
-            let cut = all.get(..digits.min(9)).unwrap_or(&all);
-            let cut = if nines {
-                cut.trim_end_matches('0')
-            } else {
-                cut
-            };
-            if cut.is_empty() {
-                String::new()
-            } else {
-                format!("{}{cut}", &text[..1])
+        Style::Fraction => {
+            let mut text = format!("{}{:09}", &word[..1], moment.nanosecond);
+            text.truncate(width);
+            if word.ends_with('9') {
+                text.truncate(text.trim_end_matches(['0', '.', ',']).len());
             }
+            text
         }
-    };
-    out.push_str(&shown);
-}
-
-fn numeric_zone(offset: i64, colon: bool, fields: u8) -> String {
-    let (sign, offset) = if offset < 0 {
-        ('-', -offset)
-    } else {
-        ('+', offset)
-    };
-    let parts = [offset / 3600, offset / 60 % 60, offset % 60];
-    let texts: Vec<String> = parts
-        .iter()
-        .take(fields.into())
-        .map(|p| format!("{p:02}"))
-        .collect();
-    format!("{sign}{}", texts.join(if colon { ":" } else { "" }))
+    }
 }

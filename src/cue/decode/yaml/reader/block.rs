@@ -27,9 +27,7 @@ impl DocumentReader<'_> {
         let rest = self.cursor.rest().trim_start_matches(' ');
         if is_compact && rest.starts_with('\t') && !rest.trim_start_matches(BLANKS).starts_with('#')
         {
-            return self
-                .cursor
-                .fail("found character that cannot start any token");
+            return self.cursor.fail("no value can begin with this character");
         }
 
         self.nodes[id].kind = loop {
@@ -50,9 +48,7 @@ impl DocumentReader<'_> {
 
             let may_nest = self.cursor.is_first_on_line() || is_compact && !node.has_properties();
             if is_list && !may_nest {
-                return self
-                    .cursor
-                    .fail("block sequence entries are not allowed in this context");
+                return self.cursor.fail("a list with - must begin on a new line");
             } else if is_list {
                 break self.nested(margin, false, |it| it.block_list(is_flush))?;
             } else if may_nest && self.is_at_key() {
@@ -98,7 +94,7 @@ impl DocumentReader<'_> {
         }
 
         if !is_flush && !self.has_left(start.column()) {
-            return self.lacks_in_block(start.line, "'-' indicator");
+            return self.lacks_in_block(start.line, "'-'");
         }
         Ok(NodeKind::List(items))
     }
@@ -110,7 +106,7 @@ impl DocumentReader<'_> {
             let is_aligned = self.cursor.column() == start.column()
                 && (entries.is_empty() || self.cursor.is_first_on_line());
             if !is_aligned || self.cursor.is_at("-") || self.cursor.is_at(":") {
-                return self.lacks_in_block(start.line, "key");
+                return self.lacks_in_block(start.line, "a key");
             }
 
             let (key, value) = self.block_entry()?;
@@ -139,7 +135,7 @@ impl DocumentReader<'_> {
         if !self.skip_colon_of(key) {
             return self
                 .cursor
-                .fail_since(self.nodes[key].line, "could not find expected ':'");
+                .fail_since(self.nodes[key].line, "a key needs a : on its line");
         }
         Ok((key, self.block_node(After::Key)?))
     }
@@ -153,7 +149,7 @@ impl DocumentReader<'_> {
         if self.cursor.is_at(":") && !self.cursor.is_first_on_line() {
             return self
                 .cursor
-                .fail("mapping values are not allowed in this context");
+                .fail("a key can't begin here; check the indentation, or quote the value");
         }
         self.cursor.lacks(start, what)
     }

@@ -79,7 +79,7 @@ fn what_stands_beside_shows_as_in_the_whole() {
         (&["a: b: a\n"], &["a", "a.b"]),
         (&["t: a: b: c: {a}.b\nu: 1\n"], &["t", "t.a", "u"]),
         (
-            &["a: b & {x: 1} | {y: 1}\nb: {x: 2} | c & {z: 2}\nc: a & {y: 3} | {z: 3}\n"],
+            &["a: {port: 80} | c & {tls: true}\nb: a & {port: 443} | {}\nc: {tls: false} | b\n"],
             &["a", "b", "c"],
         ),
         (

@@ -115,7 +115,7 @@ fn merges_of_yaml() {
 #[test]
 fn depth_of_templates() {
     let text = "template.Execute(\"{{define `a`}}{{template `a`}}{{end}}{{template `a`}}\", 1)";
-    assert_fatal(text, |_| {}, "template depth");
+    assert_fatal(text, |_| {}, "templates may call each other");
 }
 
 #[test]

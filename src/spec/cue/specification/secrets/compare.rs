@@ -239,7 +239,7 @@ impl Walk<'_, '_> {
         // The name of an attribute comes from its schema, even if a secret decides that it is set.
         let is_plain_key = |view: &View, label: Label| {
             let field = view.ev.field(shadow, label);
-            has_plain_keys || field.is_some_and(|v| view.ev.arc_type(v) != ArcType::Pending)
+            has_plain_keys || field.is_some()
         };
 
         let to_come = self.sides.shadow.ev.fields_to_come(shadow, self.own);

@@ -1,411 +1,196 @@
-//! Parses a time by a layout.
-//!
-//! Contains code ported from Go (BSD-3-Clause), with changes. See `NOTICE`.
+//! Reads a time by a layout. The words fill in a table of fields, which then has to give a date.
 
-use super::super::civil::{Moment, days_in, is_leap};
-use super::{DAYS, Element, MONTHS, next_part};
+use super::super::civil::{Moment, days_of};
+use super::Field::{
+    self, Day, DayOfYear, HalfDay, Hour, Hour12, Minute, Month, Second, ShortYear, Year,
+};
+use super::{Style, fraction_digits, leading_digits, names, offset_units, words};
 use crate::text::quote::quote_go;
-use std::fmt;
+use std::collections::BTreeMap;
 
-/// The reason why a string does not match a time layout.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ParseError {
-    layout: String,
-    value: String,
-    element: String,
-    rest: String,
-    message: String,
+#[derive(Default)]
+struct Scanner<'a> {
+    rest: &'a str,
+    fields: BTreeMap<Field, i64>,
+    /// The digits of the fraction of a second.
+    fraction: &'a str,
+    offset: i64,
+    /// True after `Z` or `UTC`, which win over any offset.
+    is_utc: bool,
 }
 
-impl fmt::Display for ParseError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = quote_go(&self.value);
-        if self.message.is_empty() {
-            return write!(
-                f,
-                "parsing time {value} as {}: cannot parse {} as {}",
-                quote_go(&self.layout),
-                quote_go(&self.rest),
-                quote_go(&self.element)
-            );
-        }
-        write!(f, "parsing time {value}{}", self.message)
-    }
-}
-
-/// The fields that were read so far.
-struct Reading {
-    year: i64,
-    month: Option<u32>,
-    day: Option<u32>,
-    year_day: Option<u32>,
-    hour: u32,
-    minute: u32,
-    second: u32,
-    nanosecond: u32,
-    pm: Option<bool>,
-    offset: Option<i64>,
-    zone: Option<String>,
-}
-
-/// The reason why a part is invalid: wrong syntax, or a number out of range.
-enum Fault {
-    Text,
-    Range(&'static str),
-}
-
-/// Reads a time.
-pub(crate) fn parse(value: &str, layout: &str) -> Result<Moment, ParseError> {
-    let fail = |element: &str, rest: &str, message: String| ParseError {
-        layout: layout.to_owned(),
-        value: value.to_owned(),
-        element: element.to_owned(),
-        rest: rest.to_owned(),
-        message,
+pub(crate) fn parse(text: &str, layout: &str) -> Result<Moment, String> {
+    let mut scanner = Scanner {
+        rest: text,
+        ..Scanner::default()
     };
-    let mut r = Reading {
-        year: 0,
-        month: None,
-        day: None,
-        year_day: None,
-        hour: 0,
-        minute: 0,
-        second: 0,
-        nanosecond: 0,
-        pm: None,
-        offset: None,
-        zone: None,
-    };
-    let (mut rest, mut pattern) = (value, layout);
-    loop {
-        let (prefix, part, after) = next_part(pattern);
-        rest = match skip(rest, prefix) {
-            Ok(rest) => rest,
-            Err(rest) => return Err(fail(prefix, rest, String::new())),
-        };
-        let Some((part, element)) = part else {
-            if !rest.is_empty() {
-                let message = format!(": extra text: {}", quote_go(rest));
-                return Err(fail("", rest, message));
-            }
-            break;
-        };
-        let hold = rest;
-        let next = next_part(after).1.map(|(p, _)| p);
-        match r.part(part, rest, next) {
-            Ok(left) => rest = left,
-            Err(Fault::Text) => return Err(fail(element, hold, String::new())),
-            Err(Fault::Range(what)) => {
-                return Err(fail(element, rest, format!(": {what} out of range")));
-            }
-        }
-        pattern = after;
-    }
-    r.finish()
-        .map_err(|what| fail("", value, format!(": {what} out of range")))
-}
+    let words = words(layout);
 
-/// Returns the value without the text of the layout; spaces match any number of spaces.
-fn skip<'a>(value: &'a str, prefix: &str) -> Result<&'a str, &'a str> {
-    let (mut value, mut prefix) = (value, prefix);
-    while let Some(c) = prefix.chars().next() {
-        if c == ' ' {
-            if !value.is_empty() && !value.starts_with(' ') {
-                return Err(value);
-            }
-            prefix = prefix.trim_start_matches(' ');
-            value = value.trim_start_matches(' ');
-            continue;
-        }
-        match value.strip_prefix(c) {
-            Some(rest) => value = rest,
-            None => return Err(value),
-        }
-        prefix = &prefix[c.len_utf8()..];
-    }
-    Ok(value)
-}
+    for (index, &(word, style)) in words.iter().enumerate() {
+        let before = scanner.rest;
+        let mismatch = || format!("{} does not fit {}", quote_go(before), quote_go(word));
+        scanner.word(word, style).ok_or_else(mismatch)?;
 
-/// One or two digits, or exactly two.
-fn number(text: &str, fixed: bool) -> Result<(u32, &str), Fault> {
-    let digit = |i: usize| text.as_bytes().get(i).filter(|b| b.is_ascii_digit());
-    match (digit(0), digit(1)) {
-        (Some(a), Some(b)) => Ok((u32::from(a - b'0') * 10 + u32::from(b - b'0'), &text[2..])),
-        (Some(a), None) if !fixed => Ok((u32::from(a - b'0'), &text[1..])),
-        _ => Err(Fault::Text),
-    }
-}
-
-fn named<'a>(
-    names: &[&str],
-    length: Option<usize>,
-    text: &'a str,
-) -> Result<(usize, &'a str), Fault> {
-    for (i, name) in names.iter().enumerate() {
-        let name = length.map_or(*name, |l| &name[..l]);
-        let head = text.get(..name.len());
-        if head.is_some_and(|h| h.eq_ignore_ascii_case(name)) {
-            return Ok((i, &text[name.len()..]));
+        // Seconds may have a fraction although the layout shows none.
+        let mut later = words[index + 1..].iter().map(|it| it.1);
+        if style == Style::Number(Second)
+            && later.find(|it| *it != Style::Text) != Some(Style::Fraction)
+        {
+            scanner.word(".9", Style::Fraction);
         }
     }
-    Err(Fault::Text)
+
+    if !scanner.rest.is_empty() {
+        return Err(format!("{} is left over", quote_go(scanner.rest)));
+    }
+    scanner
+        .moment()
+        .ok_or_else(|| "there is no such day".to_owned())
 }
 
-impl Reading {
-    fn part<'a>(
-        &mut self,
-        part: Element,
-        text: &'a str,
-        next: Option<Element>,
-    ) -> Result<&'a str, Fault> {
-        let in_range = |value: u32, range: std::ops::RangeInclusive<u32>, what| {
-            if range.contains(&value) {
-                Ok(value)
-            } else {
-                Err(Fault::Range(what))
+impl<'a> Scanner<'a> {
+    fn take(&mut self, length: usize) -> Option<&'a str> {
+        let (taken, rest) = self.rest.split_at_checked(length)?;
+        self.rest = rest;
+        Some(taken)
+    }
+
+    fn eat(&mut self, text: &str) -> bool {
+        self.rest.starts_with(text) && self.take(text.len()).is_some()
+    }
+
+    fn digits(&mut self, min: usize, max: usize) -> Option<i64> {
+        let length = self
+            .rest
+            .bytes()
+            .take(max)
+            .take_while(u8::is_ascii_digit)
+            .count();
+        self.take(length).filter(|it| it.len() >= min)?.parse().ok()
+    }
+
+    fn word(&mut self, word: &str, style: Style) -> Option<()> {
+        match style {
+            Style::Text if word.starts_with(' ') && (self.rest.is_empty() || self.eat(" ")) => {
+                self.rest = self.rest.trim_start_matches(' ');
             }
-        };
-        Ok(match part {
-            Element::LongYear => {
-                let head = text
-                    .get(..4)
-                    .filter(|t| t.bytes().all(|b| b.is_ascii_digit()));
-                self.year = head.ok_or(Fault::Text)?.parse().map_err(|_| Fault::Text)?;
-                &text[4..]
-            }
-            Element::Year => {
-                let (value, rest) = number(text, true)?;
-                self.year = i64::from(value) + if value >= 69 { 1900 } else { 2000 };
-                rest
-            }
-            Element::LongMonth | Element::Month => {
-                let length = (part == Element::Month).then_some(3);
-                let (i, rest) = named(&MONTHS, length, text)?;
-                self.month = Some(i as u32 + 1);
-                rest
-            }
-            Element::NumMonth | Element::ZeroMonth => {
-                let (value, rest) = number(text, part == Element::ZeroMonth)?;
-                self.month = Some(in_range(value, 1..=12, "month")?);
-                rest
-            }
-            Element::LongWeekday => named(&DAYS, None, text)?.1,
-            Element::Weekday => named(&DAYS, Some(3), text)?.1,
-            Element::Day | Element::UnderDay | Element::ZeroDay => {
-                let text = if part == Element::UnderDay {
-                    text.strip_prefix(' ').unwrap_or(text)
+            Style::Text => self.rest = self.rest.strip_prefix(word)?,
+            Style::Number(field) => self.number(word, field)?,
+            Style::Name(field, all) => {
+                let (name, value) = names(all, word).find(|(name, _)| {
+                    let found = self.rest.get(..name.len()).unwrap_or_default();
+                    found == *name || field != HalfDay && found.eq_ignore_ascii_case(name)
+                })?;
+                self.take(name.len());
+                let known = self.fields.entry(field).or_default();
+                *known = if field == HalfDay {
+                    *known | value
                 } else {
-                    text
+                    value
                 };
-                let (value, rest) = number(text, part == Element::ZeroDay)?;
-                self.day = Some(value);
-                rest
             }
-            Element::UnderYearDay | Element::ZeroYearDay => self.read_year_day(part, text)?,
-            Element::Hour => {
-                let (value, rest) = number(text, false)?;
-                self.hour = in_range(value, 0..=23, "hour")?;
-                rest
+            Style::Fraction if word.ends_with('0') => {
+                let digits = self.take(word.len())?.strip_prefix(['.', ','])?;
+                self.fraction = digits.get(..digits.len().min(9))?;
+                self.fraction.parse::<i32>().ok().filter(|it| *it >= 0)?;
             }
-            Element::Hour12 | Element::ZeroHour12 => {
-                let (value, rest) = number(text, part == Element::ZeroHour12)?;
-                self.hour = in_range(value, 0..=12, "hour")?;
-                rest
-            }
-            Element::Minute | Element::ZeroMinute => {
-                let (value, rest) = number(text, part == Element::ZeroMinute)?;
-                self.minute = in_range(value, 0..=59, "minute")?;
-                rest
-            }
-            Element::Second | Element::ZeroSecond => self.read_second(part, text, next)?,
-            Element::UpperPm => self.read_half(text, "AM", "PM")?,
-            Element::LowerPm => self.read_half(text, "am", "pm")?,
-            Element::ZoneName => self.read_zone_name(text)?,
-            Element::Zone { utc, colon, fields } => self.read_zone(text, utc, colon, fields)?,
-            Element::Fraction { digits, nines } => self.read_fraction(text, digits, nines)?,
-        })
-    }
-
-    fn read_half<'a>(&mut self, text: &'a str, am: &str, pm: &str) -> Result<&'a str, Fault> {
-        let head = text.get(..2).ok_or(Fault::Text)?;
-        if head != am && head != pm {
-            return Err(Fault::Text);
-        }
-        self.pm = Some(head == pm);
-        Ok(&text[2..])
-    }
-
-    fn read_year_day<'a>(&mut self, part: Element, text: &'a str) -> Result<&'a str, Fault> {
-        let text = if part == Element::UnderYearDay {
-            text.trim_start_matches(' ')
-        } else {
-            text
-        };
-        let length = text.bytes().take(3).take_while(u8::is_ascii_digit).count();
-        if length == 0 || (part == Element::ZeroYearDay && length < 3) {
-            return Err(Fault::Text);
-        }
-        self.year_day = text[..length].parse().ok();
-        Ok(&text[length..])
-    }
-
-    /// Returns a fraction may follow the seconds although the layout has none.
-    fn read_second<'a>(
-        &mut self,
-        part: Element,
-        text: &'a str,
-        next: Option<Element>,
-    ) -> Result<&'a str, Fault> {
-        let (value, rest) = number(text, part == Element::ZeroSecond)?;
-        if value > 59 {
-            return Err(Fault::Range("second"));
-        }
-        self.second = value;
-        let fraction = rest.starts_with(['.', ','])
-            && rest[1..].starts_with(|c: char| c.is_ascii_digit())
-            && !matches!(next, Some(Element::Fraction { .. }));
-        if !fraction {
-            return Ok(rest);
-        }
-        let length = rest[1..].bytes().take_while(u8::is_ascii_digit).count();
-        self.nanosecond = nanos(&rest[1..=length]);
-        Ok(&rest[length + 1..])
-    }
-
-    fn read_fraction<'a>(
-        &mut self,
-        text: &'a str,
-        digits: usize,
-        nines: bool,
-    ) -> Result<&'a str, Fault> {
-        if nines {
-            let starts =
-                text.starts_with(['.', ',']) && text[1..].starts_with(|c: char| c.is_ascii_digit());
-            if !starts {
-                return Ok(text);
-            }
-            let length = text[1..].bytes().take_while(u8::is_ascii_digit).count();
-            self.nanosecond = nanos(&text[1..=length]);
-            return Ok(&text[length + 1..]);
-        }
-        let body = text.strip_prefix(['.', ',']).ok_or(Fault::Text)?;
-        let part = body
-            .get(..digits)
-            .filter(|t| t.bytes().all(|b| b.is_ascii_digit()));
-        self.nanosecond = nanos(part.ok_or(Fault::Text)?);
-        Ok(&body[digits..])
-    }
-
-    fn read_zone<'a>(
-        &mut self,
-        text: &'a str,
-        utc: bool,
-        colon: bool,
-        fields: u8,
-    ) -> Result<&'a str, Fault> {
-        if utc && let Some(rest) = text.strip_prefix('Z') {
-            self.offset = Some(0);
-            self.zone = Some("UTC".into());
-            return Ok(rest);
-        }
-        let sign = match text.as_bytes().first() {
-            Some(b'+') => 1,
-            Some(b'-') => -1,
-            _ => return Err(Fault::Text),
-        };
-        let mut rest = &text[1..];
-        let mut values = [0u32; 3];
-        for (i, value) in values.iter_mut().enumerate().take(fields.into()) {
-            if i > 0 && colon {
-                rest = rest.strip_prefix(':').ok_or(Fault::Text)?;
-            }
-            (*value, rest) = number(rest, true)?;
-        }
-        if values[0] > 24 {
-            return Err(Fault::Range("time zone offset hour"));
-        }
-        if values[1] > 60 {
-            return Err(Fault::Range("time zone offset minute"));
-        }
-        if values[2] > 60 {
-            return Err(Fault::Range("time zone offset second"));
-        }
-        let seconds =
-            i64::from(values[0]) * 3600 + i64::from(values[1]) * 60 + i64::from(values[2]);
-        self.offset = Some(sign * seconds);
-        Ok(rest)
-    }
-
-    fn read_zone_name<'a>(&mut self, text: &'a str) -> Result<&'a str, Fault> {
-        if let Some(rest) = text.strip_prefix("UTC") {
-            self.offset = Some(0);
-            self.zone = Some("UTC".into());
-            return Ok(rest);
-        }
-        if let Some(rest) = text.strip_prefix("GMT") {
-            let length = rest.strip_prefix(['+', '-']).map_or(0, |d| {
-                d.bytes().take(2).take_while(u8::is_ascii_digit).count() + 1
-            });
-            let hours: i64 = rest[..length].parse().unwrap_or(0);
-            self.offset = Some(hours * 3600);
-            self.zone = Some(text[..3 + length].to_owned());
-            return Ok(&rest[length..]);
-        }
-        let letters = text.bytes().take_while(u8::is_ascii_uppercase).count();
-        if !(3..=5).contains(&letters) {
-            return Err(Fault::Text);
-        }
-        self.zone = Some(text[..letters].to_owned());
-        Ok(&text[letters..])
-    }
-
-    fn finish(self) -> Result<Moment, &'static str> {
-        let hour = match self.pm {
-            Some(true) if self.hour < 12 => self.hour + 12,
-            Some(false) if self.hour == 12 => 0,
-            _ => self.hour,
-        };
-        let (mut month, mut day) = (self.month.unwrap_or(1), self.day.unwrap_or(1));
-        if let Some(of_year) = self.year_day {
-            if of_year < 1 || of_year > 365 + u32::from(is_leap(self.year)) {
-                return Err("day-of-year");
-            }
-            if self.month.is_none() {
-                (month, day) = (1, of_year);
-                while day > days_in(month, self.year) {
-                    day -= days_in(month, self.year);
-                    month += 1;
+            Style::Fraction => {
+                if let Some(digits) = fraction_digits(self.rest) {
+                    self.fraction = &digits[..digits.len().min(9)];
+                    self.take(digits.len() + 1);
                 }
             }
+            Style::Offset if word.starts_with('Z') && self.eat("Z") => self.is_utc = true,
+            Style::Offset => self.offset = self.numeric_offset(word)?,
+            Style::Zone if self.eat("UTC") => self.is_utc = true,
+            Style::Zone => self.rest = &self.rest[abbreviation_length(self.rest)?..],
         }
-        if day < 1 || day > days_in(month, self.year) {
-            return Err("day");
+        Some(())
+    }
+
+    fn number(&mut self, word: &str, field: Field) -> Option<()> {
+        for _ in word.matches('_') {
+            self.eat(" ");
         }
-        let offset = self.offset.unwrap_or(0);
-        let zone = match (self.zone, offset) {
-            (Some(zone), _) => zone,
-            (None, 0) => "UTC".into(),
-            (None, _) => String::new(),
+        let min = if word.starts_with('0') || field == Year {
+            word.len()
+        } else {
+            1
         };
-        Ok(Moment {
-            year: self.year,
-            month,
-            day,
-            hour,
-            minute: self.minute,
-            second: self.second,
-            nanosecond: self.nanosecond,
-            offset,
-            zone,
-        })
+        let value = match field {
+            ShortYear => self.take(2)?.parse().ok()?,
+            _ => self.digits(min, word.len().max(2))?,
+        };
+
+        match (field, value) {
+            (Month, 0 | 13..) | (Hour, 24..) | (Hour12, 13..) | (Minute | Second, 60..) => {
+                return None;
+            }
+            (ShortYear, ..69) => self.fields.insert(Year, 2000 + value),
+            (ShortYear, _) => self.fields.insert(Year, 1900 + value),
+            (Hour12, _) => self.fields.insert(Hour, value),
+            _ => self.fields.insert(field, value),
+        };
+        Some(())
+    }
+
+    fn numeric_offset(&mut self, word: &str) -> Option<i64> {
+        let sign = if self.eat("-") {
+            -1
+        } else {
+            self.eat("+").then_some(1)?
+        };
+        let mut seconds = 0;
+        for ((colon, unit), max) in offset_units(word).zip([24, 60, 60]) {
+            self.rest = self.rest.strip_prefix(colon)?;
+            seconds += unit * self.digits(2, 2).filter(|it| *it <= max)?;
+        }
+        Some(sign * seconds)
+    }
+
+    /// Counts the days that the fields give. The date exists if it has those same fields.
+    fn moment(&self) -> Option<Moment> {
+        let get = |field, default| self.fields.get(&field).copied().unwrap_or(default);
+        let days = match self.fields.get(&DayOfYear) {
+            Some(day) => days_of(get(Year, 0), 1, 1) + day - 1,
+            None => days_of(get(Year, 0), get(Month, 1) as u32, 1) + get(Day, 1) - 1,
+        };
+
+        // AM is 1 and PM is 2. A layout may have both.
+        let hour = match (get(Hour, 0), get(HalfDay, 0)) {
+            (hour @ ..12, 2 | 3) => hour + 12,
+            (12, 1 | 3) => 0,
+            (hour, _) => hour,
+        };
+        let seconds = ((days * 24 + hour) * 60 + get(Minute, 0)) * 60 + get(Second, 0);
+        let nanosecond = format!("{:0<9}", self.fraction).parse::<i32>().ok()?;
+
+        let mut moment = Moment::from_unix(seconds, nanosecond.unsigned_abs());
+        if !self.is_utc && self.offset != 0 {
+            moment.offset = self.offset;
+            moment.zone.clear();
+        }
+        let agrees = |field: &Field| {
+            self.fields
+                .get(field)
+                .is_none_or(|it| *it == field.of(&moment))
+        };
+        [Month, Day, DayOfYear].iter().all(agrees).then_some(moment)
     }
 }
 
-/// Nanoseconds of fraction digits; those beyond the ninth count for nothing.
-fn nanos(digits: &str) -> u32 {
-    let mut out = 0;
-    for i in 0..9 {
-        out = out * 10 + digits.as_bytes().get(i).map_or(0, |b| u32::from(b - b'0'));
+/// Returns the length of a zone such as `CEST`, `GMT+3` or `-03`. It does not move the time.
+fn abbreviation_length(text: &str) -> Option<usize> {
+    let signed_hours = |text: &str| {
+        let digits = leading_digits(text.strip_prefix(['+', '-'])?);
+        (digits.parse::<u8>().ok()? < 24).then_some(digits.len() + 1)
+    };
+
+    match &text[..text.bytes().take_while(u8::is_ascii_uppercase).count()] {
+        "" if text.len() > 2 => signed_hours(text),
+        name if name.starts_with("GMT") => Some(3 + signed_hours(&text[3..]).unwrap_or(0)),
+        name if name.len() == 3 || name == "WITA" => Some(name.len()),
+        name if matches!(name.len(), 4 | 5) && name.ends_with('T') => Some(name.len()),
+        _ => matches!(text.get(..4), Some("ChST" | "MeST")).then_some(4),
     }
-    out
 }
