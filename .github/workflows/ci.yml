@@ -7,6 +7,7 @@ on:
   schedule:
     # New advisories appear without a commit.
     - cron: "23 4 * * 1"
+  workflow_call:
 
 permissions:
   contents: read
@@ -17,15 +18,42 @@ concurrency:
 
 jobs:
   linux:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lints, tests, stores, clients]
     runs-on: ubuntu-latest
-    # .ci/run takes about 70 minutes on two cores, without a cache.
-    timeout-minutes: 120
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
+      with:
+          key: ${{ matrix.part }}
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
+
+  rust-version:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - name: Select the oldest supported compiler
+        run: rustup default "$(awk -F '"' '/^rust-version =/ { print $2 }' Cargo.toml)"
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo check --workspace --locked
+
+  doc:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install stable --profile minimal
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo doc --workspace --lib --no-deps --locked
+        env:
+          RUSTDOCFLAGS: -D warnings
 
   macos:
     runs-on: macos-latest

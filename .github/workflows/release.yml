@@ -8,6 +8,8 @@ permissions:
   contents: read
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
   archive:
     strategy:
       matrix:
@@ -39,7 +41,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: archive
+    needs: [ci, archive]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:
