@@ -147,7 +147,7 @@ fn the_guide_on_reviews_can_be_followed_with_conftest() {
 
 #[test]
 fn the_guide_on_backends_can_be_followed() {
-    check("docs/guides/backends.md");
+    check("docs/guides/state.md");
 }
 
 #[test]
@@ -205,16 +205,25 @@ fn the_tutorial_can_be_followed() {
 }
 
 #[test]
-fn the_way_in_from_terraform_can_be_followed() {
-    let page = read("docs/start/terraform.md");
-    let (without_tofu, _) = page.split_once("## One root at a time").unwrap();
-    follow(&World::new("manual"), without_tofu);
+#[ignore = "needs tofu"]
+fn the_way_in_from_terraform_can_be_followed_with_opentofu() {
+    check("docs/start/terraform.md");
 }
 
 #[test]
 #[ignore = "needs tofu"]
-fn one_root_of_three_takes_turns_with_opentofu() {
-    check("docs/start/terraform.md");
+fn the_example_workflow_compares_with_opentofu() {
+    let world = World::new("compare");
+    world.write("infra/main.tf", r#"resource "terraform_data" "a" {}"#);
+
+    let workflow = read("docs/examples/ci/github/pravo-compare.yml");
+    let commands = workflow
+        .lines()
+        .filter_map(|it| it.trim().strip_prefix("- run: "));
+    let printed = printed_together(&world, &Vec::from_iter(commands).join(" && "));
+
+    crate::world::has(&printed, "1 of 1 change");
+    assert!(!world.dir.join("infra/pravo.state").exists());
 }
 
 #[test]

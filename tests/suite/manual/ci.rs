@@ -1,7 +1,6 @@
-//! Runs the commands of the workflows in `docs/guides/ci.md` on a repository with several branches.
+//! Runs the commands of the workflows in `docs/examples/ci` on a repository with several branches.
 
-use super::blocks;
-use crate::world::{KEYS, World, has, text};
+use crate::world::{World, has, text};
 use pravo_test_bucket::{BUCKET, Server};
 use serde_json::Value;
 
@@ -59,12 +58,18 @@ fn main_file(endpoint: &str) -> String {
     backend + &String::from_iter((0..RESOURCES).map(resource)) + PACKED
 }
 
-/// Reads a workflow of a page. That of a trunk on GitHub gets the job `plan` from its second file.
-fn read_workflow(world: &World, page: &str, name: &str) -> Value {
-    let mut workflow = super::yaml_in(world, page, name);
-    if name.ends_with("pravo.yml") {
+/// Reads an example workflow. That of a trunk on GitHub gets the job `plan` from its second file.
+fn read_workflow(world: &World, name: &str) -> Value {
+    world.write(
+        "workflow.yml",
+        super::read(&format!("docs/examples/ci/{name}")),
+    );
+    let mut workflow: Value =
+        serde_json::from_str(&world.ok(&["cue", "export", "workflow.yml"])).unwrap();
+
+    if name == "github/pravo.yml" {
         workflow["jobs"]["plan"] =
-            super::yaml_in(world, page, "pravo-plan.yml")["jobs"]["plan"].take();
+            read_workflow(world, "github/pravo-plan.yml")["jobs"]["plan"].take();
     }
     workflow
 }
@@ -72,15 +77,10 @@ fn read_workflow(world: &World, page: &str, name: &str) -> Value {
 impl Project {
     fn new(workflow: &str) -> Self {
         let (world, server) = (World::new("ci"), Server::start(&[]));
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/ci.md");
-        for block in blocks(&std::fs::read_to_string(page).unwrap()) {
-            let name = block.text.lines().next().unwrap().strip_prefix("# ");
-            world.write(&format!("repo/{}", name.unwrap()), &block.text);
-        }
         world.write("repo/infra/main.tf", main_file(&server.endpoint()));
 
         let project = Self {
-            workflow: read_workflow(&world, "docs/guides/ci.md", workflow),
+            workflow: read_workflow(&world, workflow),
             world,
             _server: server,
         };
@@ -158,8 +158,6 @@ impl Project {
     fn github_job(&self, job: &Value) -> Job {
         let expand = |value: &Value| match value.as_str().unwrap() {
             "${{ secrets.PRAVO_IDENTITY }}" => self.world.read("ci/identity.txt"),
-            "${{ secrets.AWS_ACCESS_KEY_ID }}" => KEYS.0.to_owned(),
-            "${{ secrets.AWS_SECRET_ACCESS_KEY }}" => KEYS.1.to_owned(),
             "${{ github.event.pull_request.user.login }}" => "Bob".into(),
             "${{ github.event.pull_request.html_url }}" => "request 7".to_owned(),
             plain => plain.to_owned(),
@@ -250,20 +248,22 @@ fn apply_a_trunk(workflow: &str) {
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn a_trunk_on_github_ends_at_its_newest_commit() {
-    apply_a_trunk(".github/workflows/pravo.yml");
+    apply_a_trunk("github/pravo.yml");
 }
 
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn a_trunk_on_gitlab_ends_at_its_newest_commit() {
-    apply_a_trunk(".gitlab-ci.yml");
+    apply_a_trunk("gitlab/trunk.yml");
 }
 
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn many_roots_end_at_their_newest_commit() {
-    let mut project = Project::new(".github/workflows/pravo.yml");
-    project.workflow = read_workflow(&project.world, "docs/guides/roots.md", "pravo.yml");
+    let mut project = Project::new("github/pravo.yml");
+    let read = |name| super::yaml_in(&project.world, "docs/guides/roots.md", name);
+    project.workflow = read("pravo.yml");
+    project.workflow["jobs"]["plan"] = read("pravo-plan.yml")["jobs"]["plan"].take();
     let text = project.world.read("repo/infra/main.tf");
     let (backend, _) = text.split_once("resource").unwrap();
     let (_, config) = backend.split_once("\"s3\" ").unwrap();
@@ -315,7 +315,7 @@ fn many_roots_end_at_their_newest_commit() {
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn atlantis_applies_branches_that_are_behind() {
-    let project = Project::new(".github/workflows/pravo.yml");
+    let project = Project::new("github/pravo.yml");
     let workflows = super::yaml_in(&project.world, "docs/guides/tofu.md", "repos.yaml");
     let branches = [1, 2].map(|number| project.edit_resource(number, "main"));
     let stage = |name: &str, branch: &str| {
@@ -408,11 +408,11 @@ fn apply_branches(workflow: &str, count: usize) {
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn sixteen_pull_requests_of_one_file_land_with_one_approval_each() {
-    apply_branches(".github/workflows/pravo-branches.yml", RESOURCES);
+    apply_branches("github/pravo-branches.yml", RESOURCES);
 }
 
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn merge_requests_on_gitlab_land_with_one_approval_each() {
-    apply_branches(".gitlab-ci-branches.yml", 4);
+    apply_branches("gitlab/branches.yml", 4);
 }

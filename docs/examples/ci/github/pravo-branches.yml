@@ -1,0 +1,58 @@
+# Plans and applies each pull request from its branch. docs/guides/ci.md explains it.
+name: pravo
+on:
+  pull_request:
+    types: [opened, synchronize, reopened, labeled]
+  push:
+    branches: [main]
+permissions:
+  contents: read
+  id-token: write
+env:
+  PRAVO_IDENTITY: ${{ secrets.PRAVO_IDENTITY }}
+  PRAVO_ACTOR: ${{ github.event.pull_request.user.login }}
+  PRAVO_REASON: ${{ github.event.pull_request.html_url }}
+jobs:
+  plan:
+    if: github.event.action != 'labeled' && github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    permissions: {contents: read, id-token: write, pull-requests: write}
+    steps:
+      - uses: actions/checkout@v7
+        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: pravo -C infra plan -base origin/main -store -format markdown > plan.md
+      - run: test ! -s plan.md || gh pr comment "$PRAVO_REASON" --body-file plan.md
+        if: ${{ !cancelled() }}
+        env: {GH_TOKEN: "${{ github.token }}"}
+  apply:
+    if: github.event.label.name == 'apply' && github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    steps:
+      - uses: actions/checkout@v7
+        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: pravo -C infra plan -base origin/main -read-only
+      - run: exec pravo -C infra apply -stored -lock-timeout 10m
+  report:
+    if: github.event_name == 'push'
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: pravo -C infra plan -read-only -detailed-exitcode

@@ -1,0 +1,20 @@
+# Applies each merge. docs/guides/ci.md explains it.
+name: apply
+on:
+  push:
+    branches: [main]
+permissions:
+  contents: read
+  id-token: write
+jobs:
+  apply:
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/cache@v5
+        with: {path: "~/.cache/pravo/schemas\ninfra/.pravo/providers", key: "pravo-${{ hashFiles('infra/*.lock.hcl') }}"}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
+      - run: pravo -C infra init
+      - run: exec pravo -C infra apply -auto-approve -sequence "$GITHUB_RUN_NUMBER" -lock-timeout 1h
