@@ -16,7 +16,7 @@ pub use written::Written;
 use crate::codes;
 use crate::evaluator::state::Match;
 use crate::run::RunError;
-use crate::trunk::given_way;
+use crate::trunk::job_order_error;
 use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Record, Spelling};
@@ -26,7 +26,7 @@ use std::sync::Arc;
 use text::Node;
 
 /// The maximum number of nodes that a message names.
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 /// The commits and files in which a branch differs from its base, as git reports them.
 #[derive(Clone, Debug)]
@@ -165,7 +165,7 @@ impl Branch {
         nodes: &[&Address],
         mut records: impl Iterator<Item = &'a Record>,
     ) -> RunError {
-        let names = self.spelling.few(nodes.iter().copied(), MOST_NAMED);
+        let names = self.spelling.few(nodes.iter().copied(), MAX_NAMED);
         let commit = records.find_map(|it| it.extras.commit.as_deref());
         let by = commit.map(|it| format!(" (last by commit {})", short_hash(it)));
         let (by, base) = (by.unwrap_or_default(), &self.reference);
@@ -182,12 +182,12 @@ impl Branch {
                 "this branch needs {names}, which others have changed{by}; rebase it on {base}"
             ))
         };
-        given_way(error, codes::NEEDS_REBASE)
+        job_order_error(error, codes::NEEDS_REBASE)
     }
 
     /// Returns a warning that names the work of others.
     pub(crate) fn warning(&self) -> Option<String> {
-        let names = self.spelling.few(self.foreign.keys(), MOST_NAMED);
+        let names = self.spelling.few(self.foreign.keys(), MAX_NAMED);
         (!self.foreign.is_empty()).then(|| {
             format!("left as they are, because others have changed them and this branch has not: {names}")
         })

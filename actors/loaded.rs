@@ -67,10 +67,10 @@ impl LocksAndOutputs {
     }
 
     async fn read_locks(locker: &Locker) -> Result<Self, Error> {
-        let survey = locker.survey().await?;
+        let listing = locker.lock_listing().await?;
         Ok(Self {
-            running: locker.running_applies(&survey).await,
-            locks: survey.read.into_whole()?,
+            running: locker.running_applies(&listing).await,
+            locks: listing.read.into_whole()?,
             ..Self::default()
         })
     }

@@ -236,8 +236,8 @@ impl<'a> Replay<'a> {
                 .push((commit.to_string(), text.open.clone()));
         }
         // A job records its policies at its end.
-        let is_at_work = self.running.iter().any(|it| commit_of(it) == Some(commit));
-        for (address, rule) in text.rules.iter().filter(|_| !text.has_run || is_at_work) {
+        let is_running = self.running.iter().any(|it| commit_of(it) == Some(commit));
+        for (address, rule) in text.rules.iter().filter(|_| !text.has_run || is_running) {
             let name = format!("{address} of the skipped commit {}", short_hash(commit));
             result.rules.push((name, rule.clone()));
         }

@@ -1,7 +1,22 @@
-//! Tells which of two jobs on one state is the newer, by their commits or else by their numbers.
+//! Keeps the CI jobs of different commits in order when they apply to one state.
 //!
-//! Read next: `planner/plan_run/others.rs` and `planner/apply_run/turn.rs` act on the answer, and
-//! `docs/internals/decisions/0016-jobs-of-a-trunk.md` says why that is enough.
+//! Two jobs are ordered by git's ancestry. Their `-sequence` numbers decide only where git can't.
+//! The state keeps a *mark*, [`Newest`], with the newest job that has started and the last one
+//! that has finished. A job uses it in three steps:
+//!
+//! 1. [`Rank::give_way`] stops the job if the mark names a newer one.
+//! 2. [`Rank::mark`] names this job in the mark, so that older jobs stop.
+//! 3. [`Rank::finish`] records that its whole commit is applied. The next job finds the commits
+//!    that it skips from there.
+//!
+//! # Invariants
+//!
+//! - An unattended job never undoes a newer commit, unless it has `-allow-older`.
+//! - A job is superseded, and exits with 0, only if the other job's commit may contain its own.
+//! - A job that finishes late never replaces a newer one as the last finished job.
+//!
+//! This module only computes. `planner/plan_run/others.rs` and `planner/apply_run/turn.rs` read
+//! and write the mark. `docs/internals/decisions/0016-jobs-of-a-trunk.md` has the reasons.
 
 mod stretch;
 
@@ -19,7 +34,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The place of another commit in the history of this job's own.
+/// How another commit relates to the commit of this job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Relation {
     /// It is the same commit.
@@ -39,7 +54,7 @@ pub trait Ancestry: fmt::Debug + Send + Sync {
     /// Returns the relation of each of the `others` to the commit `own`, in their order.
     fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation>;
 
-    /// Returns what the commit `own` says of itself, which even a shallow clone knows.
+    /// Returns the parents and the time of the commit `own`, which even a shallow clone knows.
     fn header(&self, own: &str) -> CommitHeader;
 }
 
@@ -52,21 +67,21 @@ pub struct CommitHeader {
     pub time: Option<Time>,
 }
 
-/// The way in which a plan and its apply get along with the jobs of other commits.
+/// The options for ordering a job among those of other commits.
 #[derive(Clone, Debug)]
 pub struct Trunk {
     /// The history.
     pub ancestry: Arc<dyn Ancestry>,
-    /// True if nobody reads the plan. It then never undoes a newer commit, and the caller plans
+    /// True with `-auto-approve`. The job then never undoes a newer commit, and the caller plans
     /// again whenever [`crate::Applied::plans_again`] asks for that.
     pub is_unattended: bool,
-    /// True if this job counts as the newest, whatever has come before it.
+    /// `-allow-older`: this job counts as the newest.
     pub allows_older: bool,
-    /// True if a change needs no proof that a queue of the skipped commits would make it too.
+    /// `-allow-skipped`: a conflict with a skipped commit is only a warning.
     pub allows_skipped: bool,
 }
 
-/// The place of this job among the others.
+/// Compares this job with others.
 #[derive(Clone, Copy)]
 pub(crate) struct Rank<'a> {
     pub(crate) trunk: &'a Trunk,
@@ -83,8 +98,8 @@ impl<'a> Rank<'a> {
         self.holder.sequence.is_some()
     }
 
-    /// Returns true if the job applies what is free, and waits for the rest.
-    pub(crate) fn splits(self, lock_timeout: Duration) -> bool {
+    /// Returns true if the job applies the changes that no older job blocks before it waits.
+    pub(crate) fn applies_in_parts(self, lock_timeout: Duration) -> bool {
         self.trunk.is_unattended && !lock_timeout.is_zero()
     }
 
@@ -157,10 +172,10 @@ impl<'a> Rank<'a> {
     /// Returns true if the mark names this job as the newest.
     pub(crate) fn is_marked(self, newest: &Newest) -> bool {
         newest.commit.as_deref() == self.commit()
-            && (!self.has_number() || newest.sequence.as_ref().is_some_and(|it| self.has(it)))
+            && (!self.has_number() || newest.sequence.as_ref().is_some_and(|it| self.is_own(it)))
     }
 
-    fn has(self, sequence: &Sequence) -> bool {
+    fn is_own(self, sequence: &Sequence) -> bool {
         self.holder.sequence == Some(sequence.number) && sequence.commit.as_deref() == self.commit()
     }
 
@@ -227,18 +242,21 @@ impl<'a> Rank<'a> {
         let of_commit = commit.map(|it| format!(" of commit {it}"));
         let other = format!("job {}{}", newer.number, of_commit.unwrap_or_default());
 
-        // To give way would lose this commit and all that follow, while every job succeeds.
-        if let Some(doubt) = self.why_not_contained(newer) {
-            let summary = format!("job {own} has a lower number than {other}, but {doubt}");
+        // If this job exited with 0 here, no job would ever apply its commit.
+        if let Some(reason) = self.why_not_contained(newer) {
+            let summary = format!("job {own} has a lower number than {other}, but {reason}");
             let help = "if that number was too high, run the newest job once with -allow-older";
-            return Err(given_way(
+            return Err(job_order_error(
                 Diagnostic::error(summary).with_help(help),
                 codes::OLDER_COMMIT,
             ));
         }
 
         let summary = format!("job {own} is superseded by {other}, which takes over its work");
-        Err(given_way(Diagnostic::error(summary), codes::SUPERSEDED))
+        Err(job_order_error(
+            Diagnostic::error(summary),
+            codes::SUPERSEDED,
+        ))
     }
 
     /// Says why the commit of another job can't contain that of this one, if that is certain.
@@ -256,19 +274,19 @@ impl<'a> Rank<'a> {
         }
     }
 
-    /// Fails if a newer job has come, for a job that is about to change something.
+    /// Fails if a newer job has started. It is called before any change.
     pub(crate) fn give_way(self, newest: &Newest) -> Result<(), RunError> {
         if self.trunk.allows_older {
             return Ok(());
         }
         self.refuse_if_superseded(newest)?;
         match self.behind(newest) {
-            Some(sentence) if self.refuses_older() => Err(older_commit(sentence)),
+            Some(summary) if self.refuses_older() => Err(older_commit(summary)),
             _ => Ok(()),
         }
     }
 
-    /// Returns a sentence about the commit of the mark, if that is newer than this job's.
+    /// Returns a warning if the mark has a newer commit than this job.
     pub(crate) fn behind(self, newest: &Newest) -> Option<String> {
         let commit = newest.commit.as_deref()?;
         (self.relation(Some(commit)) == Relation::Newer).then(|| {
@@ -279,10 +297,10 @@ impl<'a> Rank<'a> {
 }
 
 /// Returns the error for an apply that would undo a newer commit.
-pub fn older_commit(sentence: String) -> RunError {
+pub fn older_commit(summary: String) -> RunError {
     let help = "apply the newest commit; to go back on purpose, pass -allow-older";
-    given_way(
-        Diagnostic::error(sentence).with_help(help),
+    job_order_error(
+        Diagnostic::error(summary).with_help(help),
         codes::OLDER_COMMIT,
     )
 }
@@ -295,14 +313,14 @@ pub fn beyond_saved_plan(reasons: &[String]) -> RunError {
     for reason in reasons {
         diagnostic.add_cause("- ", Diagnostic::error(reason));
     }
-    given_way(
+    job_order_error(
         diagnostic.with_help("run this job again, from its plan on"),
         codes::BEYOND_SAVED_PLAN,
     )
 }
 
-/// Returns the error of a job that gives way to the work of another. No new plan would mend it.
-pub(crate) fn given_way(diagnostic: Diagnostic, code: &'static str) -> RunError {
+/// Returns the error of a job that has to stop for another. Planning again would not help.
+pub(crate) fn job_order_error(diagnostic: Diagnostic, code: &'static str) -> RunError {
     RunError {
         error_kind: ErrorKind::Stale,
         diagnostics: vec![diagnostic.with_code(code)],

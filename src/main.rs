@@ -4,5 +4,5 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    std::process::ExitCode::from(pravo_cli::main())
+    std::process::ExitCode::from(pravo_cli::main(option_env!("SOURCE_COMMIT")))
 }

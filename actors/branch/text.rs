@@ -3,7 +3,7 @@
 use super::Files;
 use crate::evaluator::state::{Description, EvalState, Match, PlanInput};
 use crate::graph::{Installed, ResourceGraph};
-use crate::known::Known;
+use crate::record_index::Known;
 use crate::run::RunError;
 use pravo_model::policy::{Policies, PolicyChange, Rules};
 use pravo_model::{Address, Mode, Output, Outputs, Spelling, Time, json};

@@ -20,8 +20,8 @@ mod unused;
 
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
-use crate::known::Known;
 use crate::named_files::NamedFiles;
+use crate::record_index::Known;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
 use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Revision, Term, Time};
@@ -475,7 +475,7 @@ impl EvalState {
                 .spec
                 .language()?
                 .fill(&node.decl.address, schema, &object);
-            self.discreet(filled)?;
+            self.redact_errors(filled)?;
             self.note_answer(index, &object);
         }
         self.nodes[index].filled = true;
@@ -498,7 +498,8 @@ impl EvalState {
             .spec
             .language()?
             .evaluate_config(&node.decl.address, &node.typed.schema);
-        let seen = pravo_plan::ignored::waiting(&object, &self.discreet(config)?, &node.ignored);
+        let seen =
+            pravo_plan::ignored::waiting(&object, &self.redact_errors(config)?, &node.ignored);
         self.nodes[index].waits = seen != *object;
         Ok(Arc::new(seen))
     }
@@ -548,7 +549,7 @@ impl EvalState {
             .spec
             .language()?
             .evaluate_config(&node.decl.address, &node.typed.schema);
-        let config = self.discreet(config)?;
+        let config = self.redact_errors(config)?;
         self.note_config(index, &config)?;
         self.nodes[index].has_open_constraints = self
             .spec
@@ -580,7 +581,7 @@ impl EvalState {
             Err(SpecErrors::at(text, decl.position.as_ref()))
         };
         let id = self.spec.language()?.import(address);
-        let id = self.discreet(id)?;
+        let id = self.redact_errors(id)?;
         let id = match (id.is_wholly_known(), id) {
             (true, Data::String(id)) => ImportKey::Id(id),
             (true, Data::Map(identity)) => ImportKey::Identity(identity),
@@ -592,7 +593,7 @@ impl EvalState {
         match imported.flatten() {
             None => Ok(Some(id)),
             Some(was) if was.is_empty() || was == id.to_string() => Ok(None),
-            Some(was) => self.discreet(wrong(format!(
+            Some(was) => self.redact_errors(wrong(format!(
                 "the object {was:?} was imported here already; to import another one, run {} first",
                 graph.command(&format!("state rm {}", graph.spelling.argument(address)))
             ))),
@@ -629,7 +630,7 @@ impl EvalState {
     fn output(&mut self, decl: &OutputDecl, name: &str) -> Result<OutputValue, SpecErrors> {
         self.fill_addresses(&decl.dependencies)?;
         let output = self.spec.language()?.output(name);
-        let output = self.discreet(output)?;
+        let output = self.redact_errors(output)?;
         let output = OutputValue {
             value: output.value,
             sensitive: output.sensitive,

@@ -15,10 +15,10 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The maximum number of conflicts in a refusal.
-const MOST_LINES: usize = 10;
+const MAX_LINES: usize = 10;
 
 /// The maximum number of characters shown of each.
-const MOST_CHARACTERS: usize = 300;
+const MAX_CHARACTERS: usize = 300;
 
 /// Checks one plan against a set of rules.
 #[derive(Debug)]
@@ -312,17 +312,17 @@ fn refusal(name: &str, rule: &Rule, lines: &[String], secrets: &Secrets) -> Diag
     let mut error = Diagnostic::error(one_line(summary.trim_end())).with_code(crate::codes::POLICY);
     let mut lines = Vec::from_iter(lines);
     lines.dedup();
-    for line in lines.iter().take(MOST_LINES) {
+    for line in lines.iter().take(MAX_LINES) {
         let mut line = secrets.mask(line);
-        if let Some((end, _)) = line.char_indices().nth(MOST_CHARACTERS) {
+        if let Some((end, _)) = line.char_indices().nth(MAX_CHARACTERS) {
             line.replace_range(end.., "…");
         }
         error.add_cause("", Diagnostic::error(line));
     }
-    if lines.len() > MOST_LINES {
+    if lines.len() > MAX_LINES {
         error
             .detail
-            .push_str(&format!("\n  and {} more", lines.len() - MOST_LINES));
+            .push_str(&format!("\n  and {} more", lines.len() - MAX_LINES));
     }
     error
 }

@@ -11,11 +11,11 @@
 //! `node/apply.rs` for one step.
 
 mod confirm;
-mod doubt;
 mod free;
 mod guard;
-mod job;
 mod locks;
+mod mark_for_refresh;
+mod node_task;
 mod order;
 mod outputs;
 mod policies;
@@ -30,18 +30,18 @@ use crate::evaluator::rounds::BeginApply;
 use crate::evaluator::state::{PlanInput, PublishedValue};
 use crate::evaluator::{Load, Restore};
 use crate::graph::policy::PolicyChecker;
-use crate::known::Known;
 use crate::loaded::Reading;
 use crate::lock::Lock;
 use crate::node::apply::Outcome;
 use crate::node::messages::ActorId;
 use crate::options::{ApplyOptions, LastCheck};
 use crate::planner::context::RunContext;
+use crate::record_index::Known;
 use crate::run::{Applied, RunError};
 use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
-use doubt::Neighbours;
-use job::{Job, take_jobs};
+use mark_for_refresh::Neighbours;
+use node_task::{Job, take_jobs};
 use pravo_model::transaction::Renewal;
 use pravo_model::{
     Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
@@ -268,9 +268,9 @@ impl ApplyRun<'_> {
         };
 
         // From here on objects change, so an error no longer ends the function.
-        self.doubt_before_steps().await;
+        self.mark_before_steps().await;
         self.run_steps(&order).await;
-        self.doubt_after_steps().await;
+        self.mark_after_steps().await;
 
         let mut applied = self.count_results();
         self.finish_transaction(&mut applied).await;

@@ -4,8 +4,8 @@ mod by_index;
 
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
-use crate::known::Known;
 use crate::node::plan::{Entry, Planned, WorkReport};
+use crate::record_index::Known;
 use crate::run::RunError;
 use by_index::ByIndex;
 use pravo_model::{Address, Data, Lock, Mode, Outputs, Rare, Time};

@@ -11,7 +11,7 @@
 //! objects.
 
 use crate::graph::ResourceGraph;
-use crate::known::Known;
+use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};

@@ -158,10 +158,10 @@ impl Work {
         in_flight: usize,
     ) -> Plan {
         let graph = &*context.graph;
-        let splits = context
+        let applies_in_parts = context
             .rank()
-            .is_some_and(|rank| rank.splits(options.lock_timeout));
-        let needs = (options.save || splits).then(|| needs::find(graph, findings, &self));
+            .is_some_and(|rank| rank.applies_in_parts(options.lock_timeout));
+        let needs = (options.save || applies_in_parts).then(|| needs::find(graph, findings, &self));
 
         let awaiting = &self.postponed.awaiting_provider;
         let left_alone = options

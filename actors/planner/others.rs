@@ -15,7 +15,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The maximum number of nodes that one sentence names.
-pub(super) const MOST_NAMED: usize = 5;
+pub(super) const MAX_NAMED: usize = 5;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 
@@ -124,7 +124,7 @@ pub(super) fn digest<'a>(
 
 /// Says who is at work on what.
 pub(super) fn at_work(apply: &RunningApply, spelling: &Spelling) -> String {
-    let nodes = spelling.few(&apply.nodes, MOST_NAMED);
+    let nodes = spelling.few(&apply.nodes, MAX_NAMED);
     format!("{apply}, which is at work on {nodes}")
 }
 

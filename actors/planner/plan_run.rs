@@ -41,13 +41,13 @@ use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
 use crate::evaluator::{Configure, Load};
 use crate::graph::ephemerals::Reader;
-use crate::known::Known;
 use crate::loaded::{Loaded, LocksAndOutputs, Reading};
 use crate::node::instance;
 use crate::node::plan::{NodeInput, Planned};
 use crate::node::visit::Finding;
 use crate::options::{Goal, Options};
 use crate::planner::context::RunContext;
+use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
@@ -65,7 +65,7 @@ use std::sync::Arc;
 const LAST: usize = usize::MAX;
 
 /// The maximum number of nodes that are named with the same error of a broken plugin.
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 /// Makes a plan, writes back what it read, and logs that.
 pub(super) async fn make_plan(
@@ -570,7 +570,7 @@ impl<'a> PlanRun<'a> {
             let text = diagnostic.message();
             let count = self.losses.entry(text.to_owned()).or_default();
             *count += 1;
-            if *count > MOST_NAMED {
+            if *count > MAX_NAMED {
                 diagnostic.summary = format!("further resources were not planned: {text}");
             }
         }

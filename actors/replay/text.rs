@@ -4,7 +4,7 @@ use crate::evaluator::state::{Configured, EvalState, PlanInput};
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
 use crate::graph::skipped::{Arguments, Course, Doubt, Trace};
-use crate::known::Known;
+use crate::record_index::Known;
 use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};

@@ -64,7 +64,7 @@ pub(crate) struct Inner {
     /// The bytes that a plugin keeps of each thing; `None` if its memory can't be measured.
     pub(crate) leak: Option<u64>,
     pub(crate) at_work: usize,
-    pub(crate) most_at_work: usize,
+    pub(crate) peak_running: usize,
     /// The plugin was asked to stop.
     stopped: bool,
     /// The endpoint through which each thing was deleted, by its name.
@@ -233,7 +233,7 @@ impl CloudPlugin {
             let mut inner = self.cloud.lock();
             inner.calls.push(format!("{call} {}", name_of(thing)));
             inner.at_work += 1;
-            inner.most_at_work = inner.most_at_work.max(inner.at_work);
+            inner.peak_running = inner.peak_running.max(inner.at_work);
             inner.serial += 1;
             inner.serial.wrapping_mul(2_654_435_761) % 7
         };

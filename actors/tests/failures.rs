@@ -259,7 +259,7 @@ fn no_more_calls_at_once_than_allowed() {
         world.parallelism = parallelism;
         let sketch = Sketch::new((0..20).map(|n| Sketched::thing(format!("n{n}"))));
         world.apply(&sketch).unwrap();
-        let most = world.cloud.lock().most_at_work;
+        let most = world.cloud.lock().peak_running;
         assert!(most <= parallelism && most > 0, "{most}");
     }
 }

@@ -26,7 +26,7 @@ const COMMITS: usize = 6;
 const RUNNERS: usize = 4;
 
 /// More turns than any history needs whose jobs all come to an end.
-const MOST_TURNS: usize = 5000;
+const MAX_TURNS: usize = 5000;
 
 /// A way in which a history breaks the promise.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -123,7 +123,7 @@ impl History {
     }
 
     fn run(&mut self) -> Result<(), Fault> {
-        for _ in 0..MOST_TURNS {
+        for _ in 0..MAX_TURNS {
             let may_start = !self.waiting.is_empty() && self.running.len() < RUNNERS;
             if self.running.is_empty() {
                 self.check_newest()?;

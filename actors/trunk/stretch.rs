@@ -26,7 +26,7 @@ pub enum Role {
     /// Its job has run. Any move or forget that is left of it is followed, but it needs no proof.
     Attempted,
     /// It had no job, or one whose plan has failed.
-    PassedOver,
+    Ignored,
 }
 
 impl Stretch {
@@ -42,9 +42,9 @@ impl Stretch {
             .rposition(|it| attempt(it).is_some_and(|it| it.is_next));
 
         let role = |(index, commit): (usize, &&str)| match attempt(commit) {
-            Some(attempt) if attempt.is_broken => Role::PassedOver,
+            Some(attempt) if attempt.is_broken => Role::Ignored,
             Some(_) => Role::Attempted,
-            None if self.is_next || Some(index) < last_in_turn => Role::PassedOver,
+            None if self.is_next || Some(index) < last_in_turn => Role::Ignored,
             None => Role::Skipped,
         };
         commits.iter().enumerate().map(role).collect()

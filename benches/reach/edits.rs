@@ -10,7 +10,7 @@ use std::time::Instant;
 const REACHES: [usize; 5] = [1, 10, 100, 1000, 10_000];
 
 /// The largest estate that other programs are run on.
-const MOST_FOR_OTHERS: usize = 10_000;
+const MAX_FOR_OTHERS: usize = 10_000;
 
 /// A plan is repeated up to five times, until its runs have taken this many seconds.
 const SECONDS_FOR_RUNS: f64 = 6.0;
@@ -19,7 +19,7 @@ pub fn run(sizes: &[usize]) -> Result<Panel> {
     let mut series = Vec::new();
     for (colour, size) in sizes.iter().copied().enumerate() {
         let mut programs = vec![("pravo", PRAVO)];
-        if size <= MOST_FOR_OTHERS {
+        if size <= MAX_FOR_OTHERS {
             programs.extend(peer().map(|peer| ("OpenTofu", peer)));
             if let Some(earlier) = earlier() {
                 measure("the earlier build", &earlier, size)?;

@@ -11,7 +11,7 @@ use pravo_test_bucket::Server;
 const RESOURCES: usize = 64;
 
 /// OpenTofu's jobs pause for longer and longer, so more of them take over a quarter of an hour.
-const MOST_JOBS_OF_PEER: usize = 16;
+const MAX_JOBS_OF_PEER: usize = 16;
 
 /// The time at which a job starts.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub fn run(counts: &[usize]) -> Result<Panel> {
     let mut series = vec![measure("pravo", PRAVO, Start::AtOnce, counts)?];
     if let Some(peer) = peer() {
         let mut counts = counts.to_vec();
-        counts.retain(|count| *count <= MOST_JOBS_OF_PEER);
+        counts.retain(|count| *count <= MAX_JOBS_OF_PEER);
         for (name, start) in [
             ("OpenTofu", Start::AtOnce),
             ("… in a full queue", Start::InFullQueue),

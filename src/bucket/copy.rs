@@ -5,7 +5,7 @@
 //! which only the bucket holds: nobody can read or forge a copy who can't read the state.
 //!
 //! A folder that publishes its state rewrites `meta.json` in every apply. Such a write changes only
-//! the link to Terraform's file, so it passes the secret on, as the start of its own nonce.
+//! the sync record for Terraform's file, so it passes the secret on, as the start of its own nonce.
 
 use crate::service::{Fetched, Tag};
 use pravo_model::Meta;

@@ -22,7 +22,7 @@ const FREE_TAG: &str = "c2c0521bb3b7d04f3822ee37c0f37f0e";
 const ROUNDS: u32 = 8;
 
 /// The maximum number of objects that one request deletes.
-const MOST_IN_BULK: usize = 1000;
+const MAX_IN_BULK: usize = 1000;
 
 impl Fetched {
     pub(crate) fn is_free(&self) -> bool {
@@ -188,7 +188,7 @@ impl Store {
         let quoted = self.support().await?.quoted;
 
         let mut results = Vec::with_capacity(objects.len());
-        for batch in objects.chunks(MOST_IN_BULK) {
+        for batch in objects.chunks(MAX_IN_BULK) {
             let tagged =
                 Vec::from_iter(batch.iter().filter_map(|(key, version)| {
                     Some((key.as_str(), Tag::new(version.as_str())?))

@@ -12,7 +12,7 @@ mod state;
 mod terraform;
 pub(crate) mod test;
 
-use crate::voice::Voice;
+use crate::compat_mode::Voice;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use folder::{Metadata, Providers, ProvidersLock, Refresh, Workspace};
 pub(crate) use keys::{Id, Protect};
@@ -96,13 +96,13 @@ pub(crate) struct Global {
     pub(crate) folder: FolderFlags,
     /// The program whose manners the command has.
     #[arg(skip)]
-    pub(crate) voice: Voice,
+    pub(crate) compat_mode: Voice,
 }
 
 impl Global {
     /// Returns true if results have OpenTofu's forms. Only those can show sensitive values.
     pub(crate) fn prints_as_opentofu(&self) -> bool {
-        self.voice == Voice::OpenTofu || self.folder.shows_secrets
+        self.compat_mode == Voice::OpenTofu || self.folder.shows_secrets
     }
 }
 
@@ -459,11 +459,11 @@ pub(crate) fn whole_grammar() -> clap::Command {
     terraform::flags::declare(Cli::command().mut_args(|arg| arg.hide(false)), "")
 }
 
-/// Returns the voice that a command line gets if this one is asked for.
-pub(crate) fn voice(arguments: &[String], wanted: Voice) -> Voice {
+/// Returns the mode that a command line gets if this one is asked for.
+pub(crate) fn compat_mode(arguments: &[String], wanted: Voice) -> Voice {
     match wanted {
         Voice::Pravo => wanted,
-        Voice::OpenTofu => terraform::voice(&built_grammar(), arguments, wanted),
+        Voice::OpenTofu => terraform::compat_mode(&built_grammar(), arguments, wanted),
     }
 }
 
@@ -489,9 +489,10 @@ fn built_grammar() -> clap::Command {
 ///
 /// # Errors
 /// Returns the help text if that was requested, or the usage error.
-pub(crate) fn parse(arguments: &[String], voice: Voice) -> Result<Parsed, EarlyExit> {
+pub(crate) fn parse(arguments: &[String], compat_mode: Voice) -> Result<Parsed, EarlyExit> {
     let mut grammar = built_grammar();
-    let translated = terraform::translate(&grammar, arguments, voice).map_err(EarlyExit::Usage)?;
+    let translated =
+        terraform::translate(&grammar, arguments, compat_mode).map_err(EarlyExit::Usage)?;
     let arguments = translated.as_ref().map_or(arguments, |it| &it.words);
 
     let mut line = spelling::read(&grammar, arguments, translated.is_some());
@@ -537,7 +538,7 @@ pub(crate) fn parse(arguments: &[String], voice: Voice) -> Result<Parsed, EarlyE
         cli.global.folder.read(&matches).map_err(EarlyExit::Usage)?;
     }
     cli.global.is_terraform = line.is_terraform;
-    cli.global.voice = voice;
+    cli.global.compat_mode = compat_mode;
 
     refusal::missing_in_cue(&cli)?;
     refusal::unfit_for_json(&cli)?;

@@ -34,9 +34,9 @@ mod why;
 mod workspace;
 
 use crate::args::{Command, Metadata, Plugin, Policy, Providers};
+use crate::compat_mode::Voice;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
-use crate::voice::Voice;
 
 /// Runs a command that needs a root.
 ///
@@ -45,7 +45,7 @@ use crate::voice::Voice;
 pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> {
     if !matches!(
         command,
-        Command::Version | Command::Show(_) | Command::Cue(_) | Command::Plugin(_)
+        Command::Show(_) | Command::Cue(_) | Command::Plugin(_)
     ) {
         warn_of_names(context);
     }
@@ -54,7 +54,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     }
 
     dispatch(context, command).map_err(|failure| match failure.code {
-        Code::Locked if context.global.voice == Voice::OpenTofu => {
+        Code::Locked if context.global.compat_mode == Voice::OpenTofu => {
             unlock::with_id(context, failure)
         }
         _ => failure,
@@ -108,8 +108,8 @@ fn dispatch(context: &Context, command: Command) -> Result<Code, Failure> {
         Command::Output(arguments) => output::run(context, &arguments),
         Command::State(command) => state::run(context, command),
         Command::Workspace(command) => workspace::run(context, command),
-        Command::Version => version::run(context),
-        Command::Completions { .. }
+        Command::Version
+        | Command::Completions { .. }
         | Command::Manual { .. }
         | Command::Fmt(_)
         | Command::Cue(_)

@@ -5,10 +5,10 @@ use crate::exit::Failure;
 use crate::interrupt::Interrupts;
 use pravo_render::Spelling;
 
+use crate::compat_mode::Voice;
 use crate::report::Reporter;
 use crate::system;
 use crate::ui::Ui;
-use crate::voice::Voice;
 use pravo_engine::{
     Address, CancelToken, Diagnostic, Error, Event, Listener, LogMask, Project, ProjectOptions,
 };
@@ -58,7 +58,7 @@ impl Context {
         options.variables = global.folder.variables.clone();
         options.workspace = global.folder.workspace.clone();
         options.state_file = global.folder.state_file.clone();
-        options.shares_lock_file = global.voice == Voice::OpenTofu;
+        options.shares_lock_file = global.compat_mode == Voice::OpenTofu;
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;

@@ -1,6 +1,6 @@
 //! The exit codes, and the failures that lead to them.
 
-use crate::voice::Voice;
+use crate::compat_mode::Voice;
 use pravo_engine::Diagnostic;
 use pravo_render::text::pretty_json;
 
@@ -46,8 +46,8 @@ impl Failure {
 impl Code {
     /// Returns the code that ends the process. Clients of OpenTofu take any code but 1 for a
     /// success.
-    pub(crate) fn in_voice(self, voice: Voice) -> Self {
-        match (self, voice) {
+    pub(crate) fn in_mode(self, compat_mode: Voice) -> Self {
+        match (self, compat_mode) {
             (Self::Done | Self::Changes, _) | (_, Voice::Pravo) => self,
             (_, Voice::OpenTofu) => Self::Error,
         }

@@ -7,12 +7,13 @@
 //! Whatever fails, `--json` still prints its one document, and a stream of events still has its
 //! end.
 //!
-//! Under the name `tofu` it speaks as OpenTofu; see `voice.rs`.
+//! Under the name `tofu` it behaves like OpenTofu; see `compat_mode.rs`.
 //!
 //! Read next: `command.rs` has one file for each command, and `context.rs` opens the project.
 
 mod args;
 mod command;
+mod compat_mode;
 mod context;
 mod exit;
 mod interrupt;
@@ -22,28 +23,28 @@ mod progress;
 mod report;
 mod system;
 mod ui;
-mod voice;
 
 use args::{Command, EarlyExit, Global, Parsed, Plugin};
+use compat_mode::Voice;
 use context::Context;
 use exit::{Code, Failure};
 use pravo_engine::LogMask;
 use std::sync::Arc;
 use ui::Ui;
-use voice::Voice;
 
-/// Runs the command line of this process and returns its exit code.
-pub fn main() -> u8 {
+/// Runs the command line of this process and returns its exit code. `commit` is the one that the
+/// binary was built from.
+pub fn main(commit: Option<&str>) -> u8 {
     let ui = Ui::default();
 
     let code = match system::arguments() {
-        Ok(arguments) => dispatch(ui, &arguments),
+        Ok(arguments) => dispatch(ui, &arguments, commit),
         Err(problem) => fail(ui, &Failure::new(problem)) as u8,
     };
     ui.end(code)
 }
 
-fn dispatch(ui: Ui, arguments: &[String]) -> u8 {
+fn dispatch(ui: Ui, arguments: &[String], commit: Option<&str>) -> u8 {
     let program = arguments.first().map_or("", String::as_str);
     let words = arguments.get(1..).unwrap_or_default();
 
@@ -56,15 +57,27 @@ fn dispatch(ui: Ui, arguments: &[String]) -> u8 {
 
     let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start()?)));
     match started {
-        Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask),
+        Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask, commit),
         // "tofu -install-autocomplete" makes the shell start the program for each Tab.
         Ok(_) if system::variable("COMP_LINE").is_some() => Code::Done as u8,
-        Ok((wanted, log_mask)) => run(ui, &args::with_version_command(words), wanted, log_mask),
+        Ok((wanted, log_mask)) => run(
+            ui,
+            &args::with_version_command(words),
+            wanted,
+            log_mask,
+            commit,
+        ),
         Err(problem) => fail(ui, &Failure::new(problem)) as u8,
     }
 }
 
-fn run(ui: Ui, words: &[String], wanted: Voice, log_mask: Option<LogMask>) -> u8 {
+fn run(
+    ui: Ui,
+    words: &[String],
+    wanted: Voice,
+    log_mask: Option<LogMask>,
+    commit: Option<&str>,
+) -> u8 {
     if let [first, rest @ ..] = words
         && first == "cue"
         && !args::asks_for_help(rest)
@@ -72,10 +85,10 @@ fn run(ui: Ui, words: &[String], wanted: Voice, log_mask: Option<LogMask>) -> u8
         return run_cue(ui, rest);
     }
 
-    let voice = args::voice(words, wanted);
-    let Parsed { cli, recorded } = match args::parse(words, voice) {
+    let compat_mode = args::compat_mode(words, wanted);
+    let Parsed { cli, recorded } = match args::parse(words, compat_mode) {
         Ok(parsed) => parsed,
-        Err(early) => return exit_early(ui, early, words, voice) as u8,
+        Err(early) => return exit_early(ui, early, words, compat_mode) as u8,
     };
 
     match cli.command {
@@ -93,13 +106,17 @@ fn run(ui: Ui, words: &[String], wanted: Voice, log_mask: Option<LogMask>) -> u8
             Err(failure) => fail(ui, &failure) as u8,
         },
         Command::Version if wanted == Voice::OpenTofu => {
-            command::version::as_opentofu(ui, &cli.global);
+            command::version::as_opentofu(ui, &cli.global, commit);
+            Code::Done as u8
+        }
+        Command::Version => {
+            command::version::print(ui, &cli.global, commit);
             Code::Done as u8
         }
         Command::Fmt(ref arguments) => {
             command::fmt::run(Ui::new(&cli.global, &cli.command), &cli.global, arguments)
         }
-        command => run_in_root(cli.global, recorded, command, log_mask).in_voice(voice) as u8,
+        command => run_in_root(cli.global, recorded, command, log_mask).in_mode(compat_mode) as u8,
     }
 }
 
@@ -135,7 +152,7 @@ fn run_in_root(
 }
 
 /// Prints the help, or the mistake in the command line.
-fn exit_early(ui: Ui, early: EarlyExit, words: &[String], voice: Voice) -> Code {
+fn exit_early(ui: Ui, early: EarlyExit, words: &[String], compat_mode: Voice) -> Code {
     match early {
         EarlyExit::Help(text) => {
             ui.result(&text);
@@ -144,7 +161,7 @@ fn exit_early(ui: Ui, early: EarlyExit, words: &[String], voice: Voice) -> Code 
         EarlyExit::Usage(text) => {
             // The flags did not parse, but a script still expects JSON.
             let json = words.iter().any(|word| word == "--json" || word == "-json");
-            report::plain(ui, json && voice == Voice::Pravo).failure(&Failure::new(text))
+            report::plain(ui, json && compat_mode == Voice::Pravo).failure(&Failure::new(text))
         }
     }
 }

@@ -193,8 +193,8 @@ fn refuse_outdated_file(context: &Context, options: &AdoptOptions) -> Result<(),
         return Ok(());
     };
 
-    match crate::kind::folder::take_over::link(&state) {
-        Some(link) if link.has_changes && (link.exported.is_none() || options.state.is_none()) => {
+    match crate::kind::folder::take_over::sync_of(&state) {
+        Some(sync) if sync.has_changes && (sync.exported.is_none() || options.state.is_none()) => {
             Err(Error::failed(format!(
                 "pravo has applied in this folder; run {}, and adopt with -state FILE",
                 context.command("state export-tfstate FILE")

@@ -22,7 +22,7 @@ pub(crate) use plugins::RunPlugins;
 pub(crate) use state_edit::StateEdit;
 pub(crate) use upstream::{Upstream, name_of};
 
-use crate::backend::hold::Hold;
+use crate::backend::lock_share::Hold;
 use crate::error::Error;
 use crate::invocation::Invocation;
 use crate::other_roots::OtherRoots;
@@ -56,7 +56,7 @@ pub(crate) struct Context {
     pub(crate) folder_facts: Arc<FolderFacts>,
 
     /// The share in Terraform's lock, from the first change until the state is published.
-    pub(crate) hold: Arc<Mutex<Option<Hold>>>,
+    pub(crate) lock_share: Arc<Mutex<Option<Hold>>>,
     /// The system variables of `-T`, the same for the whole operation.
     system: Option<Vec<(String, String)>>,
     /// The variables of a saved plan or a quiet run, which override those of the process.
@@ -146,7 +146,7 @@ impl ContextGuard {
             run_plugins: None,
             snapshots: Arc::default(),
             folder_facts: Arc::default(),
-            hold: Arc::default(),
+            lock_share: Arc::default(),
             pinned_variables: Arc::default(),
             upstream: Arc::default(),
             other_roots: project.other_roots.clone(),
@@ -184,13 +184,13 @@ impl Deref for ContextGuard {
 
 impl Drop for ContextGuard {
     fn drop(&mut self) {
-        if let Some(hold) = self
-            .hold
+        if let Some(lock_share) = self
+            .lock_share
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .take()
         {
-            self.warn(&hold.give_up(&self.storage));
+            self.warn(&lock_share.give_up(&self.storage));
         }
         self.storage.leave_seals();
         self.storage.leave_buckets();

@@ -11,6 +11,7 @@ use crate::kind::Opened;
 use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
 use crate::state::StateFile;
+use crate::state::publish_after;
 use pravo_actors::Options;
 use pravo_model::{Address, Spelling, Step, TransactionId};
 use pravo_plan::Action;
@@ -114,7 +115,7 @@ impl Project {
 
         let imported = match state_file {
             Some(edited) => imported.and_then(|it| edited.write(context).map(|()| it))?,
-            None => context.publish_after(imported)?,
+            None => publish_after(context.folder(), imported)?,
         };
         if let Some(file) = file {
             let (schema, config) = imported

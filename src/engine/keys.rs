@@ -2,7 +2,7 @@
 
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::project::Project;
 use crate::schemas::Schemas;
 use crate::storage::Storage;
@@ -84,7 +84,7 @@ impl Keys {
             context.storage.access(&location)?,
             context.storage.open_as_stored(&location)?,
         );
-        if work == Work::Init && link(&stored).is_some_and(|it| it.published.is_some()) {
+        if work == Work::Init && sync_of(&stored).is_some_and(|it| it.published.is_some()) {
             context.warn(
                 "pravo has published this state to Terraform's file, which keeps those secrets in \
                  the clear; take publish_tfstate out, and delete that file with its old versions",

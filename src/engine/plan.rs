@@ -16,7 +16,7 @@ mod successor;
 
 pub use keep::SaveOptions;
 pub use options::{PlanOptions, Purpose};
-pub(crate) use rounds::{Earlier, MOST_ROUNDS};
+pub(crate) use rounds::{Earlier, MAX_ROUNDS};
 
 use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
@@ -26,6 +26,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
+use crate::state::{publish_after, publish_after_apply};
 use crate::{search, stored};
 use pravo_actors::{ApplyOptions, Writes};
 use pravo_model::Event;
@@ -258,11 +259,10 @@ impl Planned {
             successor::note_failure(&self.context, &self.options, error);
         }
 
-        let publish = |result| {
-            self.context
-                .publish_after_apply(result, self.options.lock_timeout)
-        };
-        let mut outcome = outcome.or_else(|error| self.context.publish_after(Err(error)))?;
+        let publish =
+            |result| publish_after_apply(self.context.folder(), result, self.options.lock_timeout);
+        let mut outcome =
+            outcome.or_else(|error| publish_after(self.context.folder(), Err(error)))?;
 
         let done = std::mem::take(&mut outcome.done);
         changes.retain(|change| done.contains_key(&change.address));

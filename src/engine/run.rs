@@ -26,7 +26,7 @@ use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::kind::{Access, Opened};
 use crate::retry::{self, Attempt};
 use crate::validate;
@@ -315,7 +315,7 @@ impl Run {
     fn last_check(&self, is_saved: bool, will_change: bool) -> Option<LastCheck> {
         let state = self.locker.state().clone();
         let is_published = self.backend.as_ref().is_some_and(|it| it.is_published)
-            || link(&state).is_some_and(|it| it.published.is_some());
+            || sync_of(&state).is_some_and(|it| it.published.is_some());
 
         // While this apply waited for its locks, other roots may have changed. And another job may
         // have published the state as complete, or even released Terraform's lock.

@@ -26,6 +26,7 @@ use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
+use crate::state::publish_after_apply;
 use pravo_actors::{Applied as Outcome, ErrorKind, Options, Trunk, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
@@ -212,7 +213,7 @@ impl Request {
     }
 
     fn publish(&self, context: &Context, result: Result<Applied, Error>) -> Result<Applied, Error> {
-        context.publish_after_apply(result, self.publish_timeout)
+        publish_after_apply(context.folder(), result, self.publish_timeout)
     }
 
     fn already_applied(&self, context: &Context, name: &str) -> Applied {

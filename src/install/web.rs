@@ -214,11 +214,11 @@ impl<'a> Web<'a> {
             }
             Ok((url, headers, bytes))
         };
-        let mut patience = Patience::default();
+        let mut retries = Patience::default();
         loop {
             match read() {
                 Ok(found) => return Ok(found),
-                Err(fault) => self.wait(&mut patience, fault)?,
+                Err(fault) => self.wait(&mut retries, fault)?,
             }
         }
     }
@@ -232,7 +232,7 @@ impl<'a> Web<'a> {
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
     ) -> Result<(), Fault> {
-        let mut patience = Patience::default();
+        let mut retries = Patience::default();
         loop {
             let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
@@ -240,9 +240,9 @@ impl<'a> Web<'a> {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
-                patience = Patience::default();
+                retries = Patience::default();
             }
-            self.wait(&mut patience, fault)?;
+            self.wait(&mut retries, fault)?;
         }
     }
 
@@ -344,8 +344,8 @@ impl<'a> Web<'a> {
     }
 
     /// Waits before the next try, or gives the fault back where there should be none.
-    fn wait(&self, patience: &mut Patience, fault: Fault) -> Result<(), Fault> {
-        let doubled = self.pause * 2u32.pow(patience.tries.min(TRIES.1));
+    fn wait(&self, retries: &mut Patience, fault: Fault) -> Result<(), Fault> {
+        let doubled = self.pause * 2u32.pow(retries.tries.min(TRIES.1));
         let (tries, pause) = match fault.again {
             Again::Never => return Err(fault),
             Again::Broken => (TRIES.0, doubled),
@@ -355,10 +355,10 @@ impl<'a> Web<'a> {
             let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
             return Err(Fault { problem, ..fault });
         }
-        if patience.tries >= patience.most.unwrap_or(tries) {
+        if retries.tries >= retries.most.unwrap_or(tries) {
             return Err(fault);
         }
-        patience.tries += 1;
+        retries.tries += 1;
         self.emit(Event::Waiting {
             why: &fault.to_string(),
             pause,

@@ -13,7 +13,7 @@ const MIN_BYTES: usize = 1000;
 const SPARE_BYTES: usize = 150;
 
 /// The maximum number of warnings in an answer.
-const MOST_WARNINGS: usize = 5;
+const MAX_WARNINGS: usize = 5;
 
 /// The part of an answer that the agent wants. Every tool takes these arguments.
 #[derive(Clone, Debug)]
@@ -91,9 +91,9 @@ impl Answer {
     }
 
     pub(crate) fn add_warnings(&mut self, mut warnings: Vec<String>) {
-        if warnings.len() > MOST_WARNINGS {
-            self.fields["more_warnings"] = (warnings.len() - MOST_WARNINGS).into();
-            warnings.truncate(MOST_WARNINGS);
+        if warnings.len() > MAX_WARNINGS {
+            self.fields["more_warnings"] = (warnings.len() - MAX_WARNINGS).into();
+            warnings.truncate(MAX_WARNINGS);
         }
         if !warnings.is_empty() {
             self.fields["warnings"] = warnings.into();

@@ -202,7 +202,7 @@ pub enum Standing {
 
 /// Returns the status of a claim. If its process can't be checked, it is stale after ten minutes
 /// without renewal.
-pub fn standing(renewed_at: Option<Time>, liveness: Liveness, now: Time) -> Standing {
+pub fn lease_status(renewed_at: Option<Time>, liveness: Liveness, now: Time) -> Standing {
     let renewed_at = match (liveness, renewed_at) {
         (Liveness::Alive, _) => return Standing::Live,
         (Liveness::Unknown, Some(renewed_at)) => renewed_at,

@@ -1,6 +1,6 @@
 //! Locks and reservations, which are stored as `locks/ADDRESS.lock`.
 
-use crate::holder::{Holder, Host, Liveness, Standing, standing};
+use crate::holder::{Holder, Host, Liveness, Standing, lease_status};
 use crate::json::{Fields, Writer};
 use crate::transaction::Commit;
 use crate::{Address, Spelling, Time, TransactionId};
@@ -78,9 +78,11 @@ impl Lock {
 
     /// Returns the status of the lock. A reservation only ends when it expires. A lock is stale if
     /// its process is gone or, if that can't be checked, after ten minutes without renewal.
-    pub fn standing(&self, liveness: Liveness, now: Time) -> Standing {
+    pub fn lease_status(&self, liveness: Liveness, now: Time) -> Standing {
         match (self.kind, self.expires) {
-            (LockKind::Lock, _) => standing(self.renewed_at.or(Some(self.since)), liveness, now),
+            (LockKind::Lock, _) => {
+                lease_status(self.renewed_at.or(Some(self.since)), liveness, now)
+            }
             (LockKind::Reservation, Some(expires)) if now < expires => Standing::Live,
             (LockKind::Reservation, _) => Standing::Stale,
         }

@@ -3,17 +3,17 @@
 mod backends;
 mod cloud;
 mod dialect;
-mod link;
 mod location;
+mod tfstate_sync;
 
 pub use backends::{Purpose, Setting, SettingKind, settings_of};
 pub use cloud::{Cloud, CloudSettings};
 pub use dialect::Dialect;
-pub use link::{Publication, TakeOver};
 pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
 };
+pub use tfstate_sync::{Publication, TakeOver};
 
 use crate::json::{Fields, Writer};
 use crate::{ClockAndRng, OutputNames, Time, holder};
@@ -42,7 +42,7 @@ pub struct Meta {
     pub created: Time,
     /// True if the state is sealed.
     pub sealed: bool,
-    /// The link to Terraform's state, if this is the state of a Terraform folder.
+    /// The sync record for Terraform's state, if this is the state of a Terraform folder.
     pub terraform: Option<TakeOver>,
     /// The outputs of other states that its objects may hold.
     pub reads: StatesRead,

@@ -6,7 +6,7 @@ mod scope;
 pub use authorship::{Authorship, Commit, short_hash};
 pub use scope::{Renewal, Scope};
 
-use crate::holder::{Holder, Host, Liveness, Standing, standing};
+use crate::holder::{Holder, Host, Liveness, Standing, lease_status};
 use crate::json::{Fields, Writer};
 use crate::policy::Approval;
 use crate::{Address, Time, TransactionId};
@@ -289,7 +289,7 @@ impl Transaction {
     /// heartbeat. A live lock of the run overrides this.
     pub fn is_interrupted(&self, liveness: Liveness, now: Time) -> bool {
         let renewed_at = self.renewed_at.or(Some(self.started));
-        self.status == Status::Running && standing(renewed_at, liveness, now) == Standing::Stale
+        self.status == Status::Running && lease_status(renewed_at, liveness, now) == Standing::Stale
     }
 
     /// Returns the canonical text of the transaction.

@@ -26,7 +26,7 @@ const NOTE_BYTES: usize = 500;
 const LONGEST_SPAN: usize = 500;
 
 /// The maximum number of nodes of the graph.
-const MOST_NODES: usize = 30;
+const MAX_NODES: usize = 30;
 
 /// The facts about a plan that are not in the plan itself.
 #[derive(Clone, Debug, Default)]
@@ -170,7 +170,7 @@ pub fn markdown(plan: &Plan, report: &PlanFacts, style: Style, max_bytes: usize)
         }
         None => page
             .left_out
-            .push(format!("the graph, which has over {MOST_NODES} resources")),
+            .push(format!("the graph, which has over {MAX_NODES} resources")),
     }
     page.finish("`pravo view` shows the whole plan", unnamed_destroys)
 }
@@ -293,7 +293,7 @@ fn reach<'a>(
             format!("{} {}", it.action.as_str(), spelling.of(&it.address)),
         )
     }));
-    if labels.len() > MOST_NODES {
+    if labels.len() > MAX_NODES {
         return None;
     }
     let index = |address: &Address| labels.keys().position(|other| *other == address);

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 const GROWTH: u32 = 6;
 
 /// The longest pause, as a multiple of one attempt and as a time.
-const MOST_ATTEMPTS: u32 = 72;
+const MAX_ATTEMPTS: u32 = 72;
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
 /// The pauses between the attempts at one write.
@@ -33,7 +33,7 @@ impl Backoff {
             .to_le_bytes();
         tokio::time::sleep(longest * random.into() / u8::MAX.into()).await;
 
-        self.attempts = (self.attempts * GROWTH).min(MOST_ATTEMPTS);
+        self.attempts = (self.attempts * GROWTH).min(MAX_ATTEMPTS);
         self.attempt_began = Instant::now();
     }
 }

@@ -1,14 +1,25 @@
 //! Takes, renews, releases and reclaims locks and reservations.
 //!
-//! Each command that writes has one [`Locker`]. An apply locks all its nodes with it, while a plan
-//! or a `state` command locks a node for the time of one write.
+//! Each resource has one lock object. A command that writes has one [`Locker`]. A plan or a
+//! `state` command locks a resource for a single write. An apply goes through these steps:
 //!
-//! A lock is an object with a random nonce. It is created only if none exists, and is taken over,
-//! renewed and released only if it is unchanged since it was read. So exactly one of several racing
-//! commands wins, and a former holder can't change it. The lock of an apply that stopped is the
-//! trace of its unfinished work: whoever takes it over and does nothing puts it back.
+//! 1. It takes the locks of all resources that it will write, or none (`locks/all.rs`).
+//! 2. It checks that no other apply destroys what it uses, or the reverse (`locks/intent.rs`).
+//! 3. It renews each lock every [`RENEW_EVERY`] (`locks/one.rs`), and marks a lock just before it
+//!    creates the object (`locks/marks.rs`).
+//! 4. It releases the locks.
 //!
-//! Read next: `locks/one.rs` for the life of one lock, and `locks/all.rs` for those of an apply.
+//! A lock is *stale* if its process is gone or has stopped renewing it. Any command may then take
+//! it over. A *reservation* is a lock without a process, which lasts until a fixed time.
+//!
+//! # Invariants
+//!
+//! - A lock has a random nonce, and every write to it is conditional. So exactly one of several
+//!   racing commands wins, and a former holder can't change it.
+//! - The stale lock of an apply is the only evidence of its unfinished work. A command that takes
+//!   it over and leaves the resource alone puts it back.
+//!
+//! Terraform's lock on its state file is another matter; see `locks/shared.rs`.
 
 mod all;
 mod by_hand;
@@ -16,22 +27,22 @@ mod conflicts;
 mod error;
 mod intent;
 mod legacy;
+mod listing;
 mod marks;
 mod of_plan;
 mod one;
 mod read;
 mod running;
 mod shared;
-mod survey;
 #[cfg(test)]
 mod tests;
 
 pub use by_hand::{Released, Unlocked};
 pub use error::{LockError, LockLost};
 pub use intent::Intent;
+pub use listing::Survey;
 pub use running::RunningApply;
 pub use shared::{Entry, SharedLock, StoppedJobs};
-pub use survey::Survey;
 
 use crate::{Processes, State, Version, Versioned, mutex};
 use pravo_model::{
@@ -101,11 +112,11 @@ impl Locker {
     }
 
     /// Returns the status of a lock, checking its process if that is on this machine.
-    pub fn standing(&self, lock: &Lock) -> Standing {
+    pub fn lease_status(&self, lock: &Lock) -> Standing {
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
             return Standing::Stale;
         }
-        lock.standing(self.liveness(&lock.holder), self.clock.now())
+        lock.lease_status(self.liveness(&lock.holder), self.clock.now())
     }
 
     /// Fails if a held lock blocks an operation on the whole state.
@@ -124,7 +135,7 @@ impl Locker {
     ) -> Result<(), LockError> {
         let mut live = locks
             .into_iter()
-            .filter(|lock| blocks(lock) && self.standing(lock) != Standing::Stale);
+            .filter(|lock| blocks(lock) && self.lease_status(lock) != Standing::Stale);
 
         match live.next() {
             Some(lock) => Err(LockError::Held {
@@ -150,7 +161,7 @@ impl Locker {
     pub fn is_reserved_by_other(&self, lock: &Lock) -> bool {
         lock.kind == LockKind::Reservation
             && !lock.is_reserved_by(self.holder.who())
-            && self.standing(lock) != Standing::Stale
+            && self.lease_status(lock) != Standing::Stale
     }
 
     /// Returns true if a transaction is recorded as running, but has neither a live lock in `locks`
@@ -167,7 +178,7 @@ impl Locker {
         let mut own_locks = locks
             .iter()
             .filter(|lock| lock.txn.as_ref() == Some(&transaction.id));
-        if own_locks.any(|lock| self.standing(lock) != Standing::Stale) {
+        if own_locks.any(|lock| self.lease_status(lock) != Standing::Stale) {
             return false;
         }
 
@@ -179,8 +190,12 @@ impl Locker {
     /// its lock over.
     pub fn stopped_apply_of<'a>(&self, lock: &'a Lock) -> Option<&'a TransactionId> {
         let is_left_behind =
-            lock.kind == LockKind::Reservation || self.standing(lock) == Standing::Stale;
-        lock.txn.as_ref().filter(|_| is_left_behind)
+            lock.kind == LockKind::Reservation || self.lease_status(lock) == Standing::Stale;
+        if is_left_behind {
+            lock.txn.as_ref()
+        } else {
+            None
+        }
     }
 
     /// Returns a new random nonce.

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 
 /// The maximum number of groups whose pictures are included. The outermost come first.
-const MOST_PICTURES: usize = 100;
+const MAX_PICTURES: usize = 100;
 
 /// Renders a plan as one HTML file, without its sensitive values.
 pub fn export(project: &Project, plan: PlanDocument) -> String {
@@ -42,7 +42,7 @@ pub fn export(project: &Project, plan: PlanDocument) -> String {
         );
     }
     let mut groups = vec![whole.clone()];
-    for at in 0..MOST_PICTURES {
+    for at in 0..MAX_PICTURES {
         let Some(outer) = groups.get(at).cloned() else {
             break;
         };

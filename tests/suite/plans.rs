@@ -45,7 +45,7 @@ pub(crate) fn fresh(short: &str) -> Estate {
 }
 
 /// An estate that is applied.
-pub(crate) fn standing(short: &str) -> Estate {
+pub(crate) fn lease_status(short: &str) -> Estate {
     let estate = fresh(short);
     estate.apply();
     estate.forget();

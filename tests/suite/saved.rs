@@ -170,7 +170,7 @@ fn copy(from: &std::path::Path, to: &std::path::Path) {
 #[cfg(target_os = "linux")]
 fn a_plan_from_the_index_sees_a_record_that_was_edited_by_hand() {
     use crate::world::has;
-    let estate = crate::plans::standing(&crate::plans::things(300, 1));
+    let estate = crate::plans::lease_status(&crate::plans::things(300, 1));
     let plan = || {
         let output = estate
             .command(&["plan"])

@@ -26,7 +26,7 @@ impl EvalState {
                 &graph.nodes[index].typed.schema,
                 object,
             );
-            self.discreet(filled)?;
+            self.redact_errors(filled)?;
             self.note_answer(index, object);
         }
 
@@ -40,6 +40,6 @@ impl EvalState {
             object,
             sensitive: &change.extras.sensitive_before,
         });
-        self.discreet(commands)
+        self.redact_errors(commands)
     }
 }

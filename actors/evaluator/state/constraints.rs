@@ -29,7 +29,7 @@ impl EvalState {
             .spec
             .language()?
             .check_answer(address, &node.typed.schema, &object);
-        self.discreet(checked)
+        self.redact_errors(checked)
     }
 
     /// Checks the conditions of a Terraform folder with the values of these nodes. Returns the
@@ -44,7 +44,7 @@ impl EvalState {
             .evaluated()
             .map_or(Ok(Vec::new()), |root| root.check());
 
-        let mut warnings = self.discreet(checked)?;
+        let mut warnings = self.redact_errors(checked)?;
         for warning in &mut warnings {
             let secrets = self.secrets();
             warning.map_texts(&|text| secrets.mask(text));

@@ -83,7 +83,7 @@ impl EvalState {
             .spec
             .language()?
             .evaluate_config(ephemeral.address(), &typed.schema);
-        let config = self.discreet(config)?;
+        let config = self.redact_errors(config)?;
         self.note_ephemeral_config(ephemeral.address(), &typed.block, &config)?;
         let provider = key.map(|key| self.provider(key)).transpose()?;
         let is_known = provider.as_ref().is_none_or(ProviderNow::is_known);
@@ -159,7 +159,7 @@ impl EvalState {
                 .spec
                 .language()?
                 .fill(ephemeral.address(), &typed.schema, value);
-            self.discreet(filled)?;
+            self.redact_errors(filled)?;
             // A provider instance that reads it now has another configuration.
             self.providers
                 .retain(|key, _| !graph.ephemerals.configure(key));
@@ -199,7 +199,10 @@ impl EvalState {
     }
 
     /// Masks the known secrets in the errors of a result.
-    pub(super) fn discreet<T>(&mut self, answer: Result<T, SpecErrors>) -> Result<T, SpecErrors> {
+    pub(super) fn redact_errors<T>(
+        &mut self,
+        answer: Result<T, SpecErrors>,
+    ) -> Result<T, SpecErrors> {
         answer.map_err(|errors| self.secrets().mask_errors(errors))
     }
 }

@@ -88,7 +88,7 @@ impl EvalState {
     ) -> Result<Opinion, RunError> {
         let answers = (0..self.nodes.len()).filter_map(|index| self.answer(index));
         let plain = self.spec.plain_evaluation(answers.collect(), focus);
-        let Some(mut plain) = self.discreet(plain)? else {
+        let Some(mut plain) = self.redact_errors(plain)? else {
             return Ok(Opinion::default());
         };
         let mut opinion = self.compare(plain.as_mut(), claims);
@@ -133,7 +133,7 @@ impl EvalState {
             Some(answer)
         });
         let plain = self.spec.plain_evaluation(answers.collect(), None);
-        let Some(mut plain) = self.discreet(plain)? else {
+        let Some(mut plain) = self.redact_errors(plain)? else {
             return Ok(false);
         };
         let is_settled = (1..MAX_PASSES).any(|_| !plain.refine());

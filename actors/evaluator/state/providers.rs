@@ -115,7 +115,7 @@ impl EvalState {
                     .spec
                     .language()?
                     .fill(&node.decl.address, schema, &object);
-                self.discreet(filled)?;
+                self.redact_errors(filled)?;
                 self.nodes[*index].filled = false;
             }
         }
@@ -129,7 +129,7 @@ impl EvalState {
         let key = &instance.decl.key;
         let schema = &instance.config.schema;
         let config = self.spec.language()?.provider_config(key, schema);
-        let config = self.discreet(config)?;
+        let config = self.redact_errors(config)?;
         self.note_provider_config(key, &schema.block, &config)?;
 
         let summary = self.summary_of(key, &schema.block, &config)?;

@@ -2,7 +2,7 @@
 
 use super::{EphemeralStatus, EvalState, PublishedValue};
 use crate::graph::ResourceGraph;
-use crate::known::Known;
+use crate::record_index::Known;
 use crate::run::RunError;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl EvalState {
         }
         self.forget_ephemerals();
         let found = self.spec.discover_again();
-        self.discreet(found)?;
+        self.redact_errors(found)?;
         let (before, nodes) = (Arc::clone(&self.graph), self.nodes.clone());
         let graph = self.take_stock(true)?;
 
@@ -65,7 +65,7 @@ impl EvalState {
     /// Goes back to the nodes that exist without any values.
     pub(crate) fn start_over(&mut self) -> Result<Discovered, RunError> {
         let loaded = self.spec.reload();
-        self.discreet(loaded)?;
+        self.redact_errors(loaded)?;
         let graph = self.take_stock(false)?;
         Ok(Discovered {
             planned: vec![None; graph.nodes.len()],

@@ -104,7 +104,7 @@ impl EvalState {
                 .know(&node.decl.address, &node.typed.schema);
         }
         let checked = self.spec.language()?.check_labels(nodes);
-        self.discreet(checked)
+        self.redact_errors(checked)
     }
 
     fn has_secrets(&self) -> bool {

@@ -28,7 +28,7 @@ impl EvalState {
         self.fill(graph.graph.upstream(index))?;
         let mut values = Vec::new();
         let triggers = self.spec.language()?.triggers(graph.graph.address(index));
-        for (name, value) in names.iter().zip(self.discreet(triggers)?) {
+        for (name, value) in names.iter().zip(self.redact_errors(triggers)?) {
             let trigger = match value {
                 Some(value) => Trigger::Value(value),
                 None => Trigger::Nodes(self.nodes_in(name)?),

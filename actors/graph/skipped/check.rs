@@ -9,7 +9,7 @@ use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
-use crate::trunk::{Rank, given_way};
+use crate::trunk::{Rank, job_order_error};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
@@ -17,7 +17,7 @@ use pravo_plan::{Action, Change, Plan};
 use std::collections::BTreeMap;
 
 /// The maximum number of resources that a refusal names.
-const MOST_NAMED: usize = 10;
+const MAX_NAMED: usize = 10;
 
 impl ResourceGraph {
     /// Returns warnings about the commits that were passed over, or for which no proof is needed.
@@ -51,10 +51,7 @@ impl ResourceGraph {
             objections.extend(check.objections_to_saved_plan().filter(|_| !is_allowed));
         }
 
-        let errors = objections
-            .into_iter()
-            .take(MOST_NAMED)
-            .map(Skipped::refusal);
+        let errors = objections.into_iter().take(MAX_NAMED).map(Skipped::refusal);
         RunError::all(errors.collect()).map_or(Ok(warnings), Err)
     }
 }
@@ -74,7 +71,7 @@ impl Skipped {
     /// Returns the error with which a job stops for want of a proof.
     pub fn refusal(objection: Diagnostic) -> RunError {
         let help = "if the skipped commits will never be applied, pass -allow-skipped";
-        given_way(objection.with_help(help), codes::SKIPPED_COMMIT)
+        job_order_error(objection.with_help(help), codes::SKIPPED_COMMIT)
     }
 }
 
@@ -228,7 +225,7 @@ impl Check<'_> {
         let (verb, nodes) = [("keep", lost), ("import", created)]
             .into_iter()
             .find(|(_, nodes)| !nodes.is_empty())?;
-        let names = self.graph.spelling.few(nodes, MOST_NAMED);
+        let names = self.graph.spelling.few(nodes, MAX_NAMED);
 
         let error = Diagnostic::error(format!("a queue may {verb} {names}, and {}", gap.summary));
         Some(error.with_causes(&gap.causes).with_help(&gap.help))

@@ -4,9 +4,9 @@
 //! while any destroy waits or is at work. A removal, a move or an import waits for all those
 //! applies. Any other change waits only for what the graph ties it to.
 
-use crate::known::Known;
 use crate::planner::context::RunContext;
 use crate::planner::others;
+use crate::record_index::Known;
 use crate::run::RunError;
 use pravo_model::transaction::Scope;
 use pravo_model::{Address, Event, Mode};

@@ -1,10 +1,10 @@
 //! Takes every delete of an apply through the [`Gate`] again, with the records as they are now.
 
 use super::ApplyRun;
-use super::doubt::loses_object;
-use crate::known::Known;
+use super::mark_for_refresh::loses_object;
 use crate::node::apply::Subject;
 use crate::planner::gate::Gate;
+use crate::record_index::Known;
 use pravo_model::{Address, Mode, Record};
 use pravo_plan::Change;
 use pravo_plan::stale::new_dependents;

@@ -119,20 +119,20 @@ pub(super) async fn take(
     let is_whole =
         plan.seen.is_whole && !plan.is_destroy() && later.is_none_or(<[Address]>::is_empty);
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
-    let splits = rank.splits(lock_timeout);
-    if !may_have_missed && !splits {
+    let applies_in_parts = rank.applies_in_parts(lock_timeout);
+    if !may_have_missed && !applies_in_parts {
         return Ok(Turn::Whole);
     }
 
     // The locks come first, so that an apply which ends in between shows in the records.
-    let survey = context.locker.survey().await?;
-    let running = context.locker.running_applies(&survey).await;
-    let (older, awaited) = find_awaited(context, rank, plan, running, splits);
+    let listing = context.locker.lock_listing().await?;
+    let running = context.locker.running_applies(&listing).await;
+    let (older, awaited) = find_awaited(context, rank, plan, running, applies_in_parts);
     let awaited = context.locker.once_begun(awaited).await?;
     let is_overtaken = plan.seen.has_older_applies
         || older > 0
         || may_have_missed
-            && has_missed(&context.locker, &context.graph.rules, plan, survey).await?;
+            && has_missed(&context.locker, &context.graph.rules, plan, listing).await?;
     tracing::debug!(
         older,
         awaited = awaited.len(),
@@ -143,7 +143,7 @@ pub(super) async fn take(
         return Ok(Turn::Whole);
     }
 
-    if !splits && let Some(first) = awaited.first() {
+    if !applies_in_parts && let Some(first) = awaited.first() {
         if lock_timeout.is_zero() {
             return Err(others::refusal(first, &context.graph.spelling));
         }
@@ -222,7 +222,7 @@ fn find_awaited(
     rank: Rank<'_>,
     plan: &Plan,
     mut running: Vec<RunningApply>,
-    splits: bool,
+    applies_in_parts: bool,
 ) -> (usize, Vec<RunningApply>) {
     running.retain(|it| !plan.seen.harmless.contains(&it.txn));
     if !plan.seen.is_whole {
@@ -230,7 +230,7 @@ fn find_awaited(
     }
     let (mut awaited, rest) = rank.split_older(running);
     let older = awaited.len();
-    if !splits {
+    if !applies_in_parts {
         return (older, awaited);
     }
 
@@ -249,9 +249,9 @@ async fn has_missed(
     locker: &Locker,
     rules: &Rules,
     plan: &Plan,
-    survey: Survey,
+    listing: Survey,
 ) -> Result<bool, RunError> {
-    let locks = survey.read.into_whole()?;
+    let locks = listing.read.into_whole()?;
     let mut stopped = locks.iter().filter_map(|it| locker.stopped_apply_of(it));
     if stopped.any(|txn| !plan.stopped.contains(txn)) {
         return Ok(true);

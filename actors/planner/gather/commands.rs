@@ -3,8 +3,8 @@
 
 use super::Entries;
 use crate::evaluator::EvaluateCommands;
-use crate::known::Known;
 use crate::planner::context::RunContext;
+use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::command::{ActionTrigger, When};
 use pravo_model::{Diagnostic, Spelling};

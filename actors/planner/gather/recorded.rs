@@ -1,8 +1,8 @@
 //! The edges that the state records. Most are the declared ones, so only the others are collected.
 
 use crate::graph::ResourceGraph;
-use crate::known::Known;
 use crate::planner::findings::Findings;
+use crate::record_index::Known;
 use pravo_model::{Address, Groups};
 use pravo_plan::Change;
 use std::collections::{HashMap, HashSet};

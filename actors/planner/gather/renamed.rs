@@ -12,7 +12,7 @@ use pravo_plan::{Action, Change, PlannedState};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of addresses in one warning.
-const MOST_NAMED: usize = 5;
+const MAX_NAMED: usize = 5;
 
 /// Notes which destroyed objects have a successor. Returns warnings about those that `state mv`
 /// would keep.
@@ -224,9 +224,9 @@ fn perhaps_renamed(pairs: &[Pair<'_>], spelling: &Spelling) -> Option<String> {
     Some(format!(
         "{} {}, and {} {} with the same configuration: if that is a new name, run {} before the \
          apply to keep the object",
-        spelling.few(old.iter().copied(), MOST_NAMED),
+        spelling.few(old.iter().copied(), MAX_NAMED),
         if old.len() == 1 { "goes" } else { "go" },
-        spelling.few(new.iter().copied(), MOST_NAMED),
+        spelling.few(new.iter().copied(), MAX_NAMED),
         if new.len() == 1 { "comes" } else { "come" },
         spelling.commands.quote("state mv OLD NEW")
     ))

@@ -1,8 +1,8 @@
 //! Marks the parts of a plan that are sensitive although their schemas do not say so.
 
 use crate::evaluator::{CheckLabels, FindSecrets, KnownSecrets};
-use crate::known::Known;
 use crate::planner::context::RunContext;
+use crate::record_index::Known;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, Secrets, recorded_paths};
 use pravo_model::Record;

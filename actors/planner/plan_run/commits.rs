@@ -4,7 +4,7 @@ use super::PlanRun;
 use super::others::Running;
 use crate::options::Goal;
 use crate::planner::gather::Work;
-use crate::planner::others::{self, MOST_NAMED};
+use crate::planner::others::{self, MAX_NAMED};
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
 use pravo_model::transaction::short_hash;
@@ -183,7 +183,7 @@ impl PlanRun<'_> {
 
 impl Touched<'_> {
     fn sentence(&self, ending: &str, spelling: &Spelling) -> String {
-        let nodes = spelling.few(self.nodes.iter().copied(), MOST_NAMED);
+        let nodes = spelling.few(self.nodes.iter().copied(), MAX_NAMED);
         let first = short_hash(self.commits.first().unwrap_or(&""));
         let others = if self.commits.len() > 1 {
             "among others "

@@ -2,10 +2,10 @@
 
 use super::PlanRun;
 use crate::graph::{ResourceGraph, is_foreign};
-use crate::known::Known;
 use crate::node::convert::{convert, is_of_fork};
 use crate::planner::others;
 use crate::plugin::Problem;
+use crate::record_index::Known;
 use crate::run::RunError;
 use crate::transaction;
 use pravo_model::record::Moves;
@@ -105,7 +105,13 @@ impl PlanRun<'_> {
             &self.context.graph,
             self.context.locker.state().records().await?,
         );
-        self.findings.locks = self.context.locker.survey().await?.read.into_whole()?;
+        self.findings.locks = self
+            .context
+            .locker
+            .lock_listing()
+            .await?
+            .read
+            .into_whole()?;
         Ok(())
     }
 

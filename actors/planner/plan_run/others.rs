@@ -4,7 +4,7 @@ use super::PlanRun;
 use crate::node::plan::Entry;
 use crate::options::Goal;
 use crate::planner::gather::Work;
-use crate::planner::others::{self, MOST_NAMED};
+use crate::planner::others::{self, MAX_NAMED};
 use crate::run::RunError;
 use crate::trunk::Rank;
 use pravo_model::Address;
@@ -15,7 +15,7 @@ use pravo_store::RunningApply;
 use std::collections::BTreeSet;
 
 /// The maximum number of applies that get a warning of their own.
-const MOST_WARNINGS: usize = 3;
+const MAX_WARNINGS: usize = 3;
 
 /// The running applies that concern a plan.
 #[derive(Default)]
@@ -90,7 +90,7 @@ impl PlanRun<'_> {
     /// Returns the running applies of older jobs, if this job plans again after them.
     pub(super) fn awaited_applies(&self) -> Vec<RunningApply> {
         match self.context.rank() {
-            Some(rank) if rank.splits(self.options.lock_timeout) => {
+            Some(rank) if rank.applies_in_parts(self.options.lock_timeout) => {
                 rank.split_older(self.running.clone()).0
             }
             _ => Vec::new(),
@@ -133,15 +133,16 @@ impl PlanRun<'_> {
         let in_flight = all.iter().flat_map(|apply| self.unfinished(apply)).count();
 
         let rank = self.context.rank().filter(|_| self.options.apply_follows);
-        let splits = rank.is_some_and(|rank| rank.splits(self.options.lock_timeout));
+        let applies_in_parts =
+            rank.is_some_and(|rank| rank.applies_in_parts(self.options.lock_timeout));
         let (older, rest) = match rank {
             Some(rank) => rank.split_older(all),
             None => (Vec::new(), all),
         };
         Running {
             in_flight,
-            has_awaited: splits && !older.is_empty(),
-            older: if splits { Vec::new() } else { older },
+            has_awaited: applies_in_parts && !older.is_empty(),
+            older: if applies_in_parts { Vec::new() } else { older },
             rest,
         }
     }
@@ -203,8 +204,8 @@ impl PlanRun<'_> {
         let mut found = Vec::from_iter(applies.iter().map(|it| (it.to_string(), nodes_of(it))));
         found.retain(|(_, nodes)| !nodes.is_empty());
 
-        if found.len() > MOST_WARNINGS {
-            let more = found.split_off(MOST_WARNINGS - 1);
+        if found.len() > MAX_WARNINGS {
+            let more = found.split_off(MAX_WARNINGS - 1);
             let name = format!("one of {} more applies", more.len());
             found.push((
                 name,
@@ -213,7 +214,7 @@ impl PlanRun<'_> {
         }
 
         let warning = |(name, nodes)| {
-            let nodes = self.context.graph.spelling.few(nodes, MOST_NAMED);
+            let nodes = self.context.graph.spelling.few(nodes, MAX_NAMED);
             format!("{name} is at work on {nodes}; this plan does not know the result")
         };
         found.into_iter().map(warning).collect()

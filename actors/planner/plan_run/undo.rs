@@ -5,7 +5,7 @@
 
 use super::PlanRun;
 use super::moves::Move;
-use crate::known::Known;
+use crate::record_index::Known;
 use crate::run::RunError;
 use crate::transaction::UndoImport;
 use pravo_model::{Address, Record, Term};

@@ -335,7 +335,7 @@ impl Command {
         let mut last = None;
         for (commit, role) in (first..own).zip(roles) {
             let content = match (last.take(), role) {
-                (Some(before), Role::PassedOver) => before,
+                (Some(before), Role::Ignored) => before,
                 _ if self.unread.contains(&commit) && role != Role::Attempted => Rc::new(
                     Content::Unread(Gap::of_commit(&hash_of(commit), &[], false).into()),
                 ),

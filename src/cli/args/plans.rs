@@ -26,7 +26,7 @@ const OUTPUT: &str = "Output";
 /// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
 pub(crate) struct Planning {
-    /// Read old records that the plan looks at (age), all old ones (expired), all, or none (false)
+    /// What to refresh: all, false, expired (past their refresh age), or age (as -minimal-refresh)
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
     pub(crate) refresh: Option<Refresh>,
     /// Read only what the changes need; the same as -refresh=age

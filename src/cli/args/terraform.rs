@@ -15,8 +15,8 @@ mod tests;
 mod words;
 
 use super::plans::between_commas;
+use crate::compat_mode::Voice;
 use crate::system;
-use crate::voice::Voice;
 use clap::Command;
 use flags::FolderFlags;
 use pravo_engine::{parse_duration, parse_terraform_address};
@@ -48,8 +48,8 @@ pub(super) struct Translated {
     pub(super) flags: FolderFlags,
 }
 
-/// Returns the voice of a command line. `-all` and a root in CUE have only pravo's own.
-pub(super) fn voice(grammar: &Command, arguments: &[String], wanted: Voice) -> Voice {
+/// Returns the mode of a command line. `-all` and a root in CUE have only pravo's own.
+pub(super) fn compat_mode(grammar: &Command, arguments: &[String], wanted: Voice) -> Voice {
     let words = split(grammar, arguments);
     match system::plain_project(root_of(&words)) {
         _ if all::is_given(&words) => Voice::Pravo,
@@ -67,7 +67,7 @@ pub(super) fn has_command(grammar: &Command, arguments: &[String]) -> bool {
 pub(super) fn translate(
     grammar: &Command,
     arguments: &[String],
-    voice: Voice,
+    compat_mode: Voice,
 ) -> Result<Option<Translated>, String> {
     let words = split(grammar, arguments);
     let command = command_of(&words);
@@ -78,7 +78,7 @@ pub(super) fn translate(
     let has_opentofu_flags = match command.as_str() {
         "adopt" | "cue" => false,
         "fmt" => true,
-        _ if voice == Voice::OpenTofu || all::is_given(&words) => true,
+        _ if compat_mode == Voice::OpenTofu || all::is_given(&words) => true,
         _ => system::plain_project(&root).is_some_and(|it| {
             it.is_terraform() || (names_file || command == "console") && !it.is_cue()
         }),
@@ -97,7 +97,7 @@ pub(super) fn translate(
     let mut translator = Translator {
         command: &command,
         root: &root,
-        voice,
+        compat_mode,
         has_saved_plan: command == "apply"
             && words.iter().any(|it| matches!(it, Word::Argument(_))),
         folder_words: Vec::new(),
@@ -135,7 +135,7 @@ pub(super) fn translate(
 struct Translator<'a> {
     command: &'a str,
     root: &'a Path,
-    voice: Voice,
+    compat_mode: Voice,
     has_saved_plan: bool,
     folder_words: Vec<String>,
     flags: FolderFlags,
@@ -176,7 +176,7 @@ impl Translator<'_> {
             (Some((_, Form::Value)), Some(text), _) => self.rewritten(name, text).map(Some),
 
             // pravo's own value may follow as the next word.
-            (_, None, _) if name == "refresh" && self.voice == Voice::Pravo => {
+            (_, None, _) if name == "refresh" && self.compat_mode == Voice::Pravo => {
                 Ok(Some(flag.into()))
             }
             (Some((_, Form::Switch)), _, Some(is_on)) => Ok(self.switch(name, is_on)),
@@ -188,7 +188,7 @@ impl Translator<'_> {
         match (name, is_on) {
             ("refresh" | "minimal-refresh", _) if self.has_saved_plan => None,
             // Clients write out this default, which must not overrule the settings of the folder.
-            ("refresh", true) if self.voice == Voice::OpenTofu => None,
+            ("refresh", true) if self.compat_mode == Voice::OpenTofu => None,
             ("refresh", true) => Some("--refresh=all".to_owned()),
             ("refresh", false) => Some("--refresh=false".to_owned()),
             ("list" | "write", false) => Some(format!("--no-{name}")),

@@ -12,7 +12,7 @@ fn take(line: &str) -> Result<Parsed, String> {
 }
 
 fn take_words(arguments: &[String]) -> Result<Parsed, String> {
-    parse(arguments, crate::voice::Voice::Pravo).map_err(|refusal| match refusal {
+    parse(arguments, crate::compat_mode::Voice::Pravo).map_err(|refusal| match refusal {
         EarlyExit::Help(text) => format!("help: {text}"),
         EarlyExit::Usage(text) => text,
     })
@@ -55,7 +55,7 @@ fn long_flags_take_one_dash_or_two_and_are_recorded_with_two() {
 fn arguments_are_quoted_as_a_shell_needs() {
     let arguments = ["state", "show", "a[\"b c\"]'"].map(str::to_owned);
     assert_eq!(
-        parse(&arguments, crate::voice::Voice::Pravo)
+        parse(&arguments, crate::compat_mode::Voice::Pravo)
             .unwrap()
             .recorded,
         "pravo state show 'a[\"b c\"]'\\'''"

@@ -8,10 +8,10 @@
 
 use super::job::{Extent, Job};
 use crate::args;
+use crate::compat_mode::Voice;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
-use crate::voice::Voice;
 use pravo_engine::{
     Applied, ApplyOptions, Error, PlanOptions, PlanRef, Planned, Purpose, Selection,
 };
@@ -158,7 +158,7 @@ fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
     let Some(name) = FETCH_VARIABLES.into_iter().find(is_on) else {
         return Ok(());
     };
-    if context.global.voice != Voice::OpenTofu || context.project.publishes_tfstate() {
+    if context.global.compat_mode != Voice::OpenTofu || context.project.publishes_tfstate() {
         return Ok(());
     }
 
@@ -177,7 +177,7 @@ pub(super) fn prepare(
     refuse_mock_outputs(context)?;
 
     // OpenTofu takes the answer from a pipe too.
-    let can_ask = system::stdin_is_terminal() || context.global.voice == Voice::OpenTofu;
+    let can_ask = system::stdin_is_terminal() || context.global.compat_mode == Voice::OpenTofu;
     if !arguments.auto_approve && !can_ask {
         let command = if options.destroy { "destroy" } else { "apply" };
         return Err(Failure::new(format!(
@@ -194,7 +194,7 @@ pub(super) fn prepare(
         Purpose::Confirm
     };
     options.unattended = arguments.auto_approve;
-    options.until_done = context.global.voice == Voice::OpenTofu;
+    options.until_done = context.global.compat_mode == Voice::OpenTofu;
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
     Ok(options)
@@ -209,7 +209,7 @@ fn plan_and_apply(
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
         Ok(Some(applied)) => Ok(Ending::Applied(applied.into())),
-        Ok(None) if context.global.voice == Voice::OpenTofu => {
+        Ok(None) if context.global.compat_mode == Voice::OpenTofu => {
             Err(Failure::new("the apply is cancelled; nothing was changed"))
         }
         Ok(None) => {
@@ -230,14 +230,14 @@ fn succeeded(
 ) -> Result<Code, Failure> {
     // Terragrunt goes on to read the outputs, so those have to be the newer job's.
     if let Some(own) = job.number.filter(|_| applied.superseded.is_some())
-        && context.global.voice == Voice::OpenTofu
+        && context.global.compat_mode == Voice::OpenTofu
     {
         context
             .project
             .wait_for_newer_job(own, timeout, &context.cancel)?;
     }
 
-    let must_be_done = job.is_whole || context.global.voice == Voice::OpenTofu;
+    let must_be_done = job.is_whole || context.global.compat_mode == Voice::OpenTofu;
     if must_be_done && applied.needs_another_apply {
         let names = applied.left.as_ref().map(|names| format!(": {names}"));
         let mut failure = Failure::new(format!(

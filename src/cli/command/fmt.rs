@@ -4,9 +4,9 @@ mod stray;
 
 use super::cue;
 use crate::args::{Fmt, Global};
+use crate::compat_mode::Voice;
 use crate::exit::Code;
 use crate::ui::{self, Ui};
-use crate::voice::Voice;
 use pravo_cue_load::path::{clean, relative};
 use pravo_engine::{Diagnostic, Position};
 use std::fs;
@@ -40,7 +40,7 @@ pub(crate) fn run(ui: Ui, global: &Global, arguments: &Fmt) -> u8 {
             .root
             .canonicalize()
             .unwrap_or_else(|_| global.root.clone()),
-        takes_cue: global.voice == Voice::Pravo,
+        takes_cue: global.compat_mode == Voice::Pravo,
         has_stray_bytes: false,
         has_changes: false,
         has_failed: false,

@@ -1,8 +1,6 @@
-//! `pravo version`, in both voices.
+//! `pravo version`, in its own form and in OpenTofu's.
 
 use crate::args::Global;
-use crate::context::Context;
-use crate::exit::{Code, Failure};
 use crate::system;
 use crate::ui::Ui;
 use pravo_render::terraform_json::TERRAFORM_VERSION;
@@ -12,14 +10,20 @@ use std::env::consts::{ARCH, OS};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-pub(super) fn run(context: &Context) -> Result<Code, Failure> {
-    context.report(&format!("pravo {VERSION}\n"), &json!({"version": VERSION}));
-    Ok(Code::Done)
+pub(crate) fn print(ui: Ui, global: &Global, commit: Option<&str>) {
+    if global.json {
+        return ui.result(&pretty_json(&json!({"version": VERSION, "commit": commit})));
+    }
+
+    ui.result(&format!("pravo {VERSION}\n"));
+    if global.verbose > 0 {
+        ui.result(&format!("commit {}\n", commit.unwrap_or("unknown")));
+    }
 }
 
 /// Prints the release of OpenTofu that pravo stands in for, and its own. Clients ask this first and
 /// in any directory, so nothing can make it fail.
-pub(crate) fn as_opentofu(ui: Ui, global: &Global) {
+pub(crate) fn as_opentofu(ui: Ui, global: &Global, commit: Option<&str>) {
     let project = system::plain_project(&global.root).filter(|it| !it.is_cue());
     let project = project.map(|it| it.with_options(|options| options.shares_lock_file = true));
     let providers = project.and_then(|it| it.locked_providers().ok());
@@ -31,6 +35,7 @@ pub(crate) fn as_opentofu(ui: Ui, global: &Global) {
             "platform": platform(),
             "provider_selections": providers,
             "pravo_version": VERSION,
+            "pravo_commit": commit,
         })));
     }
 

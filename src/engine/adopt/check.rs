@@ -13,7 +13,7 @@ use std::collections::HashSet;
 use std::path::Path;
 
 /// The maximum number of changes that an error names.
-const MOST_NAMED: usize = 30;
+const MAX_NAMED: usize = 30;
 
 /// Returns the addresses that a plan of Terraform changes.
 pub(super) fn changes_in(context: &Context, path: &Path) -> Result<HashSet<String>, Error> {
@@ -130,8 +130,8 @@ fn explain(
 }
 
 fn unexplained_changes(mut lines: Vec<String>) -> Error {
-    if lines.len() > MOST_NAMED {
-        let more = lines.split_off(MOST_NAMED).len();
+    if lines.len() > MAX_NAMED {
+        let more = lines.split_off(MAX_NAMED).len();
         lines.push(format!("  and {more} more"));
     }
     let summary = "the translation would change these resources. If Terraform would too, give its \

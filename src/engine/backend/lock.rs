@@ -1,6 +1,6 @@
 //! Looks at, takes and releases Terraform's lock, in each form that the backends give it.
 //!
-//! Read next: `hold.rs` says when a job does so.
+//! Read next: `lock_share.rs` says when a job does so.
 
 use super::local_file::LockedFile;
 use super::server;

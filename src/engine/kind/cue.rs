@@ -3,7 +3,7 @@
 mod describe;
 mod init;
 
-use super::folder::take_over::link;
+use super::folder::take_over::sync_of;
 use super::folder::{installation::Installed, remote_state};
 use super::{Access, Opened, RootKind, Variables};
 use crate::context::Context;
@@ -162,7 +162,7 @@ pub(super) fn refuse_other_language(
         }
         return Ok(opened);
     }
-    if link(&opened.state).is_none() {
+    if sync_of(&opened.state).is_none() {
         return Ok(opened);
     }
 

@@ -29,7 +29,7 @@ pub(crate) use dialect::dialect_for_export;
 pub use lock::ProviderLockOptions;
 
 use super::{RootKind, Variables};
-use crate::backend::hold::Hold;
+use crate::backend::lock_share::Hold;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
@@ -204,8 +204,10 @@ impl<'a> Folder<'a> {
     }
 
     /// Returns the operation's share in Terraform's lock, if it has one.
-    pub(crate) fn hold(&self) -> MutexGuard<'_, Option<Hold>> {
-        self.hold.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn lock_share(&self) -> MutexGuard<'_, Option<Hold>> {
+        self.lock_share
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Reads the text of the root, without its modules.

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 /// The maximum number of applies of one command that each leave work for another.
-pub(crate) const MOST_ROUNDS: usize = 10;
+pub(crate) const MAX_ROUNDS: usize = 10;
 
 /// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
 /// judge all of it together.
@@ -124,7 +124,7 @@ impl Project {
                 Next::PlanAfterWait => {}
                 Next::PlanOfRest(rest) if options.leaves_no_work() => {
                     rounds += 1;
-                    if !has_worked || rounds == MOST_ROUNDS {
+                    if !has_worked || rounds == MAX_ROUNDS {
                         let error = unfinished(&rest, &Context::begin(self).commands());
                         return total.followed_by(Err(error)).map(Some);
                     }

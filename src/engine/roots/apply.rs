@@ -16,7 +16,7 @@ use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::other_roots::NextOutputs;
 use crate::parallel::{self, Ending};
-use crate::plan::{Earlier, MOST_ROUNDS, PlanOptions, Planned, Purpose};
+use crate::plan::{Earlier, MAX_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
 use pravo_model::Published;
 use pravo_plan::cover::{self, Unshown};
@@ -58,7 +58,7 @@ impl Previews<'_> {
                 ),
                 progress: &progress,
                 approve: &approve,
-                is_last_round: round == MOST_ROUNDS,
+                is_last_round: round == MAX_ROUNDS,
                 wants_round: AtomicBool::new(false),
             };
             let mut report = applier.run_all();
@@ -183,7 +183,7 @@ impl Applier<'_> {
                 "interrupted; the states record what was done",
             ))
         } else {
-            roots.refuse_circles(edges).err()
+            roots.refuse_cycles(edges).err()
         };
         report
     }
@@ -206,9 +206,9 @@ impl Applier<'_> {
         }
         // An earlier command may have failed to write Terraform's file.
         let Previews { roots, options, .. } = self.previews;
-        let patience = roots.plan_options(index, options).lock_timeout;
+        let timeout = roots.plan_options(index, options).lock_timeout;
         let context = Context::begin(&roots.members[index].project);
-        if let Some(Err(error)) = context.folder().map(|folder| folder.publish(patience)) {
+        if let Some(Err(error)) = context.folder().map(|folder| folder.publish(timeout)) {
             return self.stop(index, error);
         }
 

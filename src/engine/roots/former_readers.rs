@@ -48,7 +48,7 @@ impl Previews<'_> {
                 }
             }
         }
-        self.roots.refuse_circles(&self.edges)
+        self.roots.refuse_cycles(&self.edges)
     }
 
     fn recorded_read(&self, reader: usize, state: &Written) -> Option<&OutputNames> {
@@ -95,11 +95,7 @@ impl Previews<'_> {
     /// that, so a job must not skip the first.
     fn put_reader_first(&mut self, reader: usize, writer: usize, output: &str) {
         self.letting_go[writer].insert(reader);
-        if self
-            .roots
-            .refuse_circles(&self.awaited(&self.edges))
-            .is_ok()
-        {
+        if self.roots.refuse_cycles(&self.awaited(&self.edges)).is_ok() {
             return;
         }
         self.letting_go[writer].remove(&reader);

@@ -128,61 +128,67 @@ impl Objects {
         const ALONE: &str = "if the object is to go, apply this root first, with -only";
 
         let mut names = CreatedByName::new();
-        let conflict = |doomed: &Object| {
-            let (reason, help) = if let Some(importer) = other.importer_of(doomed) {
+        let conflict = |destroyed: &Object| {
+            let (reason, help) = if let Some(importer) = other.importer_of(destroyed) {
                 (format!("imports its object as {importer}"), &[forget][..])
-            } else if other.may_import_later(doomed) {
+            } else if other.may_import_later(destroyed) {
                 (
                     "has an import that waits, and may mean its object".into(),
                     &[forget, ALONE][..],
                 )
             } else {
-                let namesake = other.namesake_of(doomed, &mut names)?;
+                let namesake = other.namesake_of(destroyed, &mut names)?;
                 (
                     format!("creates {namesake} with the same name"),
                     &[forget, ALONE][..],
                 )
             };
 
-            let summary = format!("{}: would be destroyed, but {dir} {reason}", doomed.address);
+            let summary = format!(
+                "{}: would be destroyed, but {dir} {reason}",
+                destroyed.address
+            );
             let error = Diagnostic::error(summary).with_code(codes::PROTECTED);
             Some(help.iter().fold(error, |error, it| error.with_help(*it)))
         };
         self.destroyed.iter().filter_map(conflict).collect()
     }
 
-    fn may_import_later(&self, doomed: &Object) -> bool {
+    fn may_import_later(&self, destroyed: &Object) -> bool {
         let imports = pravo_actors::WaitingImports::new(&self.waiting_imports);
-        let record = doomed.record.as_ref().filter(|_| doomed.is_deleted);
-        record.is_some_and(|it| imports.may_name(it, Some(&doomed.schema)))
+        let record = destroyed.record.as_ref().filter(|_| destroyed.is_deleted);
+        record.is_some_and(|it| imports.may_name(it, Some(&destroyed.schema)))
     }
 
     /// Returns the resource that gets the name of an object, unless it lies in another account.
     fn namesake_of<'a>(
         &'a self,
-        doomed: &Object,
+        destroyed: &Object,
         names: &mut CreatedByName<'a>,
     ) -> Option<&'a String> {
-        let of_type = self.created.get(&doomed.type_name)?.iter();
-        let attributes = NameAttributes::of(&doomed.schema, &doomed.values)?;
+        let of_type = self.created.get(&destroyed.type_name)?.iter();
+        let attributes = NameAttributes::of(&destroyed.schema, &destroyed.values)?;
         let named = of_type.filter_map(|it| Some((attributes.name_of(&it.values)?, it)));
         let by_name = names
-            .entry((doomed.type_name.clone(), attributes.clone()))
+            .entry((destroyed.type_name.clone(), attributes.clone()))
             .or_insert_with(|| named.collect());
-        let created = *by_name.get(&attributes.name_of(&doomed.values)?)?;
+        let created = *by_name.get(&attributes.name_of(&destroyed.values)?)?;
 
-        let configs = created.provider_config.as_ref().zip(doomed.record.as_ref());
+        let configs = created
+            .provider_config
+            .as_ref()
+            .zip(destroyed.record.as_ref());
         let is_elsewhere =
             configs.is_some_and(|(new, old)| new.digest != old.extras.provider_config.digest);
-        (doomed.is_deleted && !is_elsewhere).then_some(&created.address)
+        (destroyed.is_deleted && !is_elsewhere).then_some(&created.address)
     }
 
-    fn importer_of(&self, doomed: &Object) -> Option<String> {
-        if let Some(new) = self.new_imports.iter().find(|it| doomed.may_be(it)) {
+    fn importer_of(&self, destroyed: &Object) -> Option<String> {
+        if let Some(new) = self.new_imports.iter().find(|it| destroyed.may_be(it)) {
             return Some(new.address.clone());
         }
 
-        let record = doomed.record.as_ref()?;
+        let record = destroyed.record.as_ref()?;
         let twin = self
             .earlier_imports
             .get(&same::key(record))?
@@ -190,7 +196,7 @@ impl Objects {
             .find(|it| {
                 it.origin.type_name == record.origin.type_name
                     && same::has_same_provider_name(record, it)
-                    && same::is_held_twice(&doomed.schema, record, it)
+                    && same::is_held_twice(&destroyed.schema, record, it)
             })?;
         Some(
             self.syntax

@@ -76,7 +76,7 @@ impl Roots {
                 .zip(&surveyed)
                 .map(|(own, it)| it.roots(&writers, own)),
         );
-        self.refuse_circles(&edges)?;
+        self.refuse_cycles(&edges)?;
         if options.destroy {
             // These previews use the recorded outputs, so none waits for another.
             edges.fill(BTreeSet::new());
@@ -199,7 +199,7 @@ impl Previews<'_> {
         for (index, preview) in self.all.iter().enumerate() {
             self.edges[index].extend(preview.reads.roots(&self.writers, index));
         }
-        self.roots.refuse_circles(&self.edges)
+        self.roots.refuse_cycles(&self.edges)
     }
 
     /// Gives the readers of superseded roots their status.

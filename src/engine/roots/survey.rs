@@ -126,11 +126,11 @@ impl Roots {
     }
 
     /// Fails if some roots read each other in a circle.
-    pub(super) fn refuse_circles(&self, edges: &Edges) -> Result<(), Error> {
+    pub(super) fn refuse_cycles(&self, edges: &Edges) -> Result<(), Error> {
         let lists = Vec::from_iter(edges.iter().map(|it| it.iter().copied().collect()));
-        let describe = |circle: Vec<usize>| {
-            let steps = circle.iter().flat_map(|reader| {
-                let writers = edges[*reader].iter().filter(|it| circle.contains(it));
+        let describe = |cycle: Vec<usize>| {
+            let steps = cycle.iter().flat_map(|reader| {
+                let writers = edges[*reader].iter().filter(|it| cycle.contains(it));
                 writers.map(|writer| format!("{} reads {}", self.dir(*reader), self.dir(*writer)))
             });
             Diagnostic::error(format!(

@@ -5,7 +5,7 @@ use super::start::Start;
 use super::{late_states, load};
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::providers::{installer, sources};
 use pravo_actors::{Installed, RunError};
 use pravo_plan::Plan;
@@ -129,7 +129,7 @@ fn why_stale(
     });
 
     // Terraform's work has no revisions, so nothing tells which part of the plan it has done.
-    let imported = link(state).and_then(|it| it.tfstate.as_ref());
+    let imported = sync_of(state).and_then(|it| it.tfstate.as_ref());
     if imported
         .zip(plan.seen.imported_tfstate.as_ref())
         .is_some_and(|(now, then)| now.sha256 != *then)

@@ -120,15 +120,15 @@ impl AtRisk {
             ));
         }
 
-        let unjudged = readers
+        let unchecked = readers
             .iter()
             .filter(|(_, reads)| self.may_be_read_by(own, reads));
-        let unjudged = Vec::from_iter(unjudged.map(|(dir, _)| dir.as_str()));
-        if !unjudged.is_empty() {
+        let unchecked = Vec::from_iter(unchecked.map(|(dir, _)| dir.as_str()));
+        if !unchecked.is_empty() {
             warnings.push(format!(
                 "the plan takes outputs away, and {} could not be checked for reading them: {}",
-                counted(unjudged.len(), "root"),
-                some_of(&unjudged)
+                counted(unchecked.len(), "root"),
+                some_of(&unchecked)
             ));
         }
         warnings

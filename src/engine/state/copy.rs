@@ -4,7 +4,8 @@ use super::StateEditor;
 use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
+use crate::state::publish_after;
 use crate::storage::Storage;
 use pravo_model::meta::TakeOver;
 use pravo_model::{Standing, StateLocation};
@@ -105,7 +106,10 @@ impl StateEditor {
             }
             Ok(copied)
         };
-        context.publish_after(copied.and_then(|it| report(context, &source, &target, it)))
+        publish_after(
+            context.folder(),
+            copied.and_then(|it| report(context, &source, &target, it)),
+        )
     }
 }
 
@@ -123,16 +127,16 @@ fn push_into(
     }
 
     let before = context.storage.open(&settings.state)?;
-    let publisher = link(&before).filter(|it| it.published.is_some());
+    let publisher = sync_of(&before).filter(|it| it.published.is_some());
     let locker = context.storage.writer(state)?;
     let copied = context.wait(locker.push(source, overwrite))?;
-    let Some(theirs) = link(source) else {
+    let Some(theirs) = sync_of(source) else {
         return Ok(copied);
     };
 
     // The records now stand in the same relation to Terraform's state as those of the copy. But a
     // state that publishes has read the present file, which may be newer than the copy.
-    context.wait(locker.state().change_link(|own| {
+    context.wait(locker.state().change_sync(|own| {
         *own = TakeOver {
             place: own.place.clone().or(theirs.place.clone()),
             dialect: theirs.dialect,
@@ -189,7 +193,7 @@ fn report(
         .iter()
         .filter(|lock| lock.txn.is_some())
     {
-        let how = if locker.standing(lock) == Standing::Stale {
+        let how = if locker.lease_status(lock) == Standing::Stale {
             "stopped"
         } else {
             "is at work"

@@ -4,8 +4,9 @@ use super::exchange::records_for_file;
 use super::{RecordedResource, StateFile, no_record};
 use crate::context::{Context, ContextGuard, StateEdit};
 use crate::error::Error;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::project::Project;
+use crate::state::publish_after;
 use pravo_actors::plugins::Source;
 use pravo_model::record::Moves;
 use pravo_model::{Address, Mode, Record, Spelling};
@@ -246,13 +247,13 @@ impl StateEditor {
                 revision: found.count,
             },
         };
-        if link(locker.state()).is_some() {
-            context.wait(locker.state().change_link(|link| {
-                link.note_changes();
+        if sync_of(locker.state()).is_some() {
+            context.wait(locker.state().change_sync(|sync| {
+                sync.note_changes();
                 true
             }))?;
         }
-        let results = context.publish_after(context.wait(locker.recover(&recovery)))?;
+        let results = publish_after(context.folder(), context.wait(locker.recover(&recovery)))?;
         Ok(results
             .into_iter()
             .map(|(address, it)| (address, outcome(it)))

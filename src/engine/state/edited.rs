@@ -5,6 +5,7 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Access;
+use crate::state::publish_after;
 use crate::storage::Storage;
 use pravo_store::{Locker, State, moves};
 
@@ -37,16 +38,19 @@ impl Context {
         let result = edit(&edited);
 
         match edited.home {
-            Home::Stored => self.publish_after(result),
+            Home::Stored => publish_after(self.folder(), result),
             Home::File(file) => result.and_then(|it| file.write(self).map(|()| it)),
             Home::Trial => {
                 result?;
                 let opened = self.open_root(&self.settings()?, Access::Write, None)?;
-                self.publish_after(edit(&Edited {
-                    context: self,
-                    state: opened.state,
-                    home: Home::Stored,
-                }))
+                publish_after(
+                    self.folder(),
+                    edit(&Edited {
+                        context: self,
+                        state: opened.state,
+                        home: Home::Stored,
+                    }),
+                )
             }
         }
     }
@@ -116,7 +120,7 @@ impl Edited<'_> {
             let finished = self
                 .locker()
                 .and_then(|it| self.context.wait(it.finish_moves(&records)));
-            self.context.publish_after(finished)?;
+            publish_after(self.context.folder(), finished)?;
         }
         Ok(())
     }

@@ -8,6 +8,8 @@ mod transfer;
 
 pub use export::TfstateExport;
 
+pub(crate) use publish::{publish_after, publish_after_apply};
+
 use super::{Prefer, StateEditor};
 pub(super) use export::{lacks_type, records_for_file};
 
@@ -70,7 +72,7 @@ impl StateEditor {
         if dry_run {
             return Ok(count);
         }
-        context.publish_after(Ok(count))
+        publish_after(context.folder(), Ok(count))
     }
 
     /// Imports the resources and outputs of a state file. Nothing that is recorded is overwritten.

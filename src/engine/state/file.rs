@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::compare::read_text;
 use crate::kind::folder::stored_file::StoredFile;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::tfstate::{self, Restored, Whole};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TakeOver;
@@ -46,7 +46,7 @@ impl StateFile {
             None => empty(context),
         };
         let beside = context.storage.open_as_stored(&settings.state)?;
-        if link(&beside).is_some_and(|it| !it.is_superseded_by(&file.stamp)) {
+        if sync_of(&beside).is_some_and(|it| !it.is_superseded_by(&file.stamp)) {
             context.warn_once(format!(
                 "pravo has applied beside {place}, so that file is out of date and stays as it \
                  is; the records are in {}",
@@ -57,7 +57,7 @@ impl StateFile {
 
         refuse_if_locked(&context.storage, Some(&place), None)?;
         folder.decide_dialect(&mut file);
-        file.link(&HashMap::new());
+        file.add_edges(&HashMap::new());
         Ok(Some(Self {
             state: folder.in_memory(Some(&file))?,
             place,
@@ -71,7 +71,7 @@ impl StateFile {
 
     /// Lets the file spell providers as another one does, from which it gets records.
     pub(super) fn spell_like(&mut self, other: &State) {
-        let stamp = link(other).and_then(|it| it.tfstate.as_ref());
+        let stamp = sync_of(other).and_then(|it| it.tfstate.as_ref());
         for (source, spelt) in stamp.into_iter().flat_map(|it| &it.sources) {
             let own = self.restored.stamp.sources.entry(source.clone());
             own.or_insert_with(|| spelt.clone());

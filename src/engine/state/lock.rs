@@ -4,6 +4,7 @@ use super::{Caller, Listing, State, StateEditor};
 use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
+use crate::state::publish_after;
 use pravo_model::{
     Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
     TransactionId, TransactionKind,
@@ -14,7 +15,7 @@ use pravo_store::{Locker, Released, Unlocked, Versioned};
 #[derive(Clone)]
 pub struct Lock {
     lock: pravo_model::Lock,
-    standing: Standing,
+    lease_status: Standing,
 }
 
 /// A lock that [`StateEditor::unlock`] has released.
@@ -37,8 +38,8 @@ pub struct TfstateLock {
 }
 
 impl Lock {
-    pub(super) fn new(lock: pravo_model::Lock, standing: Standing) -> Self {
-        Self { lock, standing }
+    pub(super) fn new(lock: pravo_model::Lock, lease_status: Standing) -> Self {
+        Self { lock, lease_status }
     }
 
     /// Returns the address of the resource.
@@ -73,12 +74,12 @@ impl Lock {
 
     /// Returns true if its command is gone or it has expired, so that anybody may take it over.
     pub fn is_stale(&self) -> bool {
-        self.standing == Standing::Stale
+        self.lease_status == Standing::Stale
     }
 
     /// Returns true if it was renewed at a time in the future, so that it won't become stale.
     pub fn is_clock_ahead(&self) -> bool {
-        self.standing == Standing::ClockAhead
+        self.lease_status == Standing::ClockAhead
     }
 
     /// Returns true if its content was lost in a power cut, so that its holder is not known.
@@ -118,8 +119,8 @@ impl State {
         locks: pravo_store::Listing<Versioned<pravo_model::Lock>>,
     ) -> Listing<Lock> {
         Listing::of(locks, |stored| {
-            let standing = self.locker().standing(&stored);
-            Lock::new(stored.value, standing)
+            let lease_status = self.locker().lease_status(&stored);
+            Lock::new(stored.value, lease_status)
         })
     }
 }
@@ -147,11 +148,10 @@ impl StateEditor {
 
         context.wait(locker.give_up_all_entries())?;
         backend.is_published = true;
-        context.publish_after(folder.keep_terraform_out(
-            &backend,
-            locker.state(),
-            &CancelToken::default(),
-        ))
+        publish_after(
+            context.folder(),
+            folder.keep_terraform_out(&backend, locker.state(), &CancelToken::default()),
+        )
     }
     /// Releases one lock, or without an address every stale one, and logs that.
     ///

@@ -11,7 +11,7 @@ use pravo_store::{LogCursor, Versioned};
 use std::collections::HashMap;
 
 /// The maximum number of transactions in an [`Activity`].
-const MOST_TRANSACTIONS: usize = 1000;
+const MAX_TRANSACTIONS: usize = 1000;
 
 /// The newest transactions and the locks, as they were at one moment.
 #[derive(Default)]
@@ -67,7 +67,7 @@ impl State {
     /// # Errors
     /// Fails if the log or the locks can't be listed.
     pub fn activity(&self, last: &Activity) -> Result<Activity, Error> {
-        let survey = self.context.wait(self.locker().survey())?;
+        let survey = self.context.wait(self.locker().lock_listing())?;
         let (ids, older) = self.newest_ids(last)?;
 
         let ended: HashMap<&str, &Transaction> = last
@@ -107,7 +107,7 @@ impl State {
             let mut cursor = LogCursor::new(self.now());
             let ids = self
                 .context
-                .wait(cursor.next_ids(&self.state, MOST_TRANSACTIONS))?;
+                .wait(cursor.next_ids(&self.state, MAX_TRANSACTIONS))?;
             return Ok((ids, cursor.older()));
         };
 
@@ -117,8 +117,8 @@ impl State {
             ""
         };
         let mut ids = self.context.wait(self.state.transaction_ids_after(start))?;
-        let older = last.older + ids.len().saturating_sub(MOST_TRANSACTIONS);
-        ids.truncate(MOST_TRANSACTIONS);
+        let older = last.older + ids.len().saturating_sub(MAX_TRANSACTIONS);
+        ids.truncate(MAX_TRANSACTIONS);
         Ok((ids, older))
     }
 
@@ -134,7 +134,7 @@ impl State {
 
         let mut surveyed = Vec::new();
         if locks.is_none() && log.found.iter().any(|it| it.status == Status::Running) {
-            surveyed = self.context.wait(self.locker().survey())?.read.found;
+            surveyed = self.context.wait(self.locker().lock_listing())?.read.found;
         }
         let locks = locks.unwrap_or(&surveyed);
 

@@ -237,7 +237,7 @@ impl Storage {
     pub(crate) fn running_apply(&self, locker: &Locker) -> Result<Option<Lock>, Error> {
         Ok(self
             .locks_of_applies(locker.state())?
-            .find(|lock| locker.standing(lock) != Standing::Stale))
+            .find(|lock| locker.lease_status(lock) != Standing::Stale))
     }
 
     /// Fails if an apply holds a lock. `after_kill` is the command that helps if it was cut off.

@@ -17,7 +17,7 @@ use std::time::Duration;
 const DEFAULT_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// The maximum number of old plans that are removed when one is stored.
-const MOST_COLLECTED: usize = 5;
+const MAX_COLLECTED: usize = 5;
 
 /// A plan that is ready to be stored.
 pub(crate) struct Draft {
@@ -66,7 +66,7 @@ impl PlanStore {
         context.wait(self.state().store_plan(summary, draft.text.clone()))?;
         let collection = PlanGc {
             dry_run: false,
-            limit: Some(MOST_COLLECTED),
+            limit: Some(MAX_COLLECTED),
             spare: Some(&summary.id),
         };
         if let Err(error) = context.wait(collection.run(&self.locker, baseline)) {

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 /// The file says how often to iterate. OpenTofu's default is 600,000, which takes half a second.
-const MOST_ITERATIONS: u32 = 20_000_000;
+const MAX_ITERATIONS: u32 = 20_000_000;
 
 /// The lengths of the keys of AES, in bytes.
 const KEY_LENGTHS: [usize; 3] = [16, 24, 32];
@@ -47,9 +47,9 @@ impl Envelope {
     /// Derives the key that the provider with this name has made from a passphrase.
     pub(crate) fn derive_key(&self, provider: &str, passphrase: &str) -> Result<Vec<u8>, String> {
         let how: Derivation = self.meta(provider)?;
-        if how.iterations.get() > MOST_ITERATIONS {
+        if how.iterations.get() > MAX_ITERATIONS {
             return Err(format!(
-                "the file asks for more than {MOST_ITERATIONS} iterations"
+                "the file asks for more than {MAX_ITERATIONS} iterations"
             ));
         }
         if !KEY_LENGTHS.contains(&how.key_length) {

@@ -249,7 +249,7 @@ impl Whole {
     /// The file names only blocks, and two large ones would have an edge for each pair of
     /// instances. So between nodes that are in `declared`, a large block counts as far as their
     /// edges there say.
-    pub(crate) fn link(&mut self, declared: &HashMap<Address, Vec<Address>>) {
+    pub(crate) fn add_edges(&mut self, declared: &HashMap<Address, Vec<Address>>) {
         let mut undeclared = HashMap::<&String, Vec<&Address>>::new();
         let mut block_of = HashMap::new();
         for (block, instances) in &self.instances {

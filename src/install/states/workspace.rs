@@ -22,7 +22,7 @@ use url::Url;
 const SERVICE: &str = "tfe.v2";
 
 /// The maximum number of pages of one list.
-const MOST_PAGES: u64 = 1000;
+const MAX_PAGES: u64 = 1000;
 
 /// The number of pauses for which a release waits while the server still reads the new version.
 /// They add up to ten minutes.
@@ -401,7 +401,7 @@ impl Api {
         };
 
         let mut all = Vec::new();
-        for number in 1..=MOST_PAGES {
+        for number in 1..=MAX_PAGES {
             let mut url = self.url(segments);
             url.query_pairs_mut()
                 .append_pair("page[number]", &number.to_string());

@@ -49,14 +49,14 @@ impl Web<'_> {
     /// Makes a call, and repeats it after a failure that may pass. A `GET` follows any redirect,
     /// and another call only those that keep its method.
     pub(crate) fn exchange(&self, call: &Call<'_>) -> Result<Reply, Fault> {
-        let mut patience = Patience {
+        let mut retries = Patience {
             tries: 0,
             most: call.retries,
         };
         loop {
             match self.exchange_once(call) {
                 Ok(reply) => return Ok(reply),
-                Err(fault) => self.wait(&mut patience, fault)?,
+                Err(fault) => self.wait(&mut retries, fault)?,
             }
         }
     }

@@ -49,7 +49,7 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
 fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_renewal() {
     let lock = Lock::parse(LOCK.as_bytes()).unwrap();
     use Liveness::{Alive, Gone, Unknown};
-    for (liveness, minute, standing) in [
+    for (liveness, minute, lease_status) in [
         (Alive, 12, Standing::Live),
         (Alive, 13, Standing::Live),
         (Unknown, 12, Standing::Live),
@@ -57,24 +57,24 @@ fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_r
         (Gone, 0, Standing::Stale),
     ] {
         assert_eq!(
-            lock.standing(liveness, at(minute)),
-            standing,
+            lock.lease_status(liveness, at(minute)),
+            lease_status,
             "{liveness:?} {minute}"
         );
     }
     let mut ahead = lock;
     ahead.renewed_at = Some(at(60));
-    assert_eq!(ahead.standing(Unknown, at(51)), Standing::Live);
-    assert_eq!(ahead.standing(Unknown, at(10)), Standing::ClockAhead);
-    assert_eq!(ahead.standing(Gone, at(10)), Standing::Stale);
-    assert_eq!(ahead.standing(Alive, at(10)), Standing::Live);
+    assert_eq!(ahead.lease_status(Unknown, at(51)), Standing::Live);
+    assert_eq!(ahead.lease_status(Unknown, at(10)), Standing::ClockAhead);
+    assert_eq!(ahead.lease_status(Gone, at(10)), Standing::Stale);
+    assert_eq!(ahead.lease_status(Alive, at(10)), Standing::Live);
 }
 
 #[test]
 fn a_reservation_ends_by_its_expiry_alone() {
     let lock = Lock::parse(RESERVATION.as_bytes()).unwrap();
-    assert_eq!(lock.standing(Liveness::Gone, at(14)), Standing::Live);
-    assert_eq!(lock.standing(Liveness::Alive, at(15)), Standing::Stale);
+    assert_eq!(lock.lease_status(Liveness::Gone, at(14)), Standing::Live);
+    assert_eq!(lock.lease_status(Liveness::Alive, at(15)), Standing::Stale);
     assert!(lock.is_reserved_by("ci") && !lock.is_reserved_by("u"));
 }
 

@@ -68,7 +68,7 @@ impl InstanceName {
             .filter(|pair| pair.iter().all(|it| is(it, "module")));
         if !is(first, "module")
             || !is_identifier(call)
-            || steps.len() > MOST_STEPS
+            || steps.len() > MAX_STEPS
             || doubtful.count() > 20
         {
             return None;
@@ -185,7 +185,7 @@ pub fn module_calls(mut rest: &str) -> Option<Vec<(String, Option<Step>)>> {
 }
 
 /// The maximum number of steps of an address in a module.
-const MOST_STEPS: usize = 140;
+const MAX_STEPS: usize = 140;
 
 /// A step that says that the step before it is the key of a module. No name can be this.
 pub(crate) const END_OF_KEY: &str = "$";

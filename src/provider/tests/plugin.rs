@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::ffi::OsString;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const KIND: &str = "fake_thing";
 
@@ -530,11 +530,12 @@ async fn errors_and_objects_come_together() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stubborn_plugin_is_killed() {
+async fn only_a_plugin_that_ignores_the_shutdown_is_killed() {
+    let client = start("", "5").await;
+    assert_eq!(client.close().await.status, "exited with status 0");
+
     let client = start("stubborn", "5").await;
-    let begun = Instant::now();
     assert_eq!(client.close().await.status, "was ended by signal 9");
-    assert!(begun.elapsed() >= Duration::from_secs(2));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

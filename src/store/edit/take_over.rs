@@ -1,4 +1,4 @@
-//! Makes a state equal to a state file of Terraform, and keeps the link between the two in
+//! Makes a state equal to a state file of Terraform, and keeps the sync record in
 //! `meta.json`.
 
 use super::Edit;
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// The number of records that are written at once.
 const AT_ONCE: usize = 32;
 /// The time to wait for another command that is importing the same file.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The contents of a state file, which replace those of a state.
 #[derive(Clone, Copy)]
@@ -34,12 +34,12 @@ pub struct TakenOver<'a> {
 }
 
 impl State {
-    /// Changes the link to Terraform's state. `change` gets the stored link, and returns false to
-    /// leave it. Returns the last result of `change`.
+    /// Changes the sync record for Terraform's state. `change` gets the stored sync record, and
+    /// returns false to leave it. Returns the last result of `change`.
     ///
     /// # Errors
     /// Fails if the state can't be read or written.
-    pub async fn change_link(
+    pub async fn change_sync(
         &self,
         mut change: impl FnMut(&mut TakeOver) -> bool,
     ) -> Result<bool, Error> {
@@ -49,10 +49,11 @@ impl State {
 }
 
 impl Locker {
-    /// Replaces all records and outputs by those of a state file. `is_due` gets the stored link
-    /// under a lock, since another command may have been faster. Returns false if it said no.
+    /// Replaces all records and outputs by those of a state file. `is_due` gets the stored sync
+    /// record under a lock, since another command may have been faster. Returns false if it said
+    /// no.
     ///
-    /// The link gets the file's digest last, so an import that is killed is done again.
+    /// The sync record gets the file's digest last, so an import that is killed is done again.
     ///
     /// # Errors
     /// Fails if the state can't be written.
@@ -63,17 +64,17 @@ impl Locker {
     ) -> Result<bool, LockError> {
         let lock = Address::from_steps(&[Step::Field("$tfstate".to_owned())]);
         let txn = TransactionId::make(self.clock.as_ref());
-        let mut edit = Edit::hold(self, &[lock.clone()].into(), txn.clone(), PATIENCE).await?;
+        let mut edit = Edit::hold(self, &[lock.clone()].into(), txn.clone(), TIMEOUT).await?;
         edit.done.insert(lock);
 
         let begun = async {
-            let has_begun = self.state().change_link(|link| {
-                let is_due = is_due(link);
-                *link = TakeOver {
-                    workspace: link.workspace.clone(),
-                    place: link.place.clone(),
-                    publishes: link.publishes,
-                    dialect: file.dialect.or(link.dialect),
+            let has_begun = self.state().change_sync(|sync| {
+                let is_due = is_due(sync);
+                *sync = TakeOver {
+                    workspace: sync.workspace.clone(),
+                    place: sync.place.clone(),
+                    publishes: sync.publishes,
+                    dialect: file.dialect.or(sync.dialect),
                     tfstate: Some(Stamp::default()),
                     ..TakeOver::default()
                 };
@@ -145,10 +146,10 @@ impl Edit {
             .await?;
 
         state
-            .change_link(|link| {
-                link.tfstate = Some(file.stamp.clone());
-                link.newer_after = Some(self.txn.clone());
-                link.may_lack_file = file.is_from_elsewhere;
+            .change_sync(|sync| {
+                sync.tfstate = Some(file.stamp.clone());
+                sync.newer_after = Some(self.txn.clone());
+                sync.may_lack_file = file.is_from_elsewhere;
                 true
             })
             .await?;

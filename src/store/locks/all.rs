@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 /// The time that an apply waits for a lock whose holder has not begun to apply. That holder may
 /// still be taking its locks, and may give them up.
-pub(super) const LOOK: Duration = Duration::from_secs(3);
+pub(super) const LOCK_GRACE_PERIOD: Duration = Duration::from_secs(3);
 
 /// The first pause between two attempts. Each later one is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
@@ -72,7 +72,7 @@ impl Locker {
             let limit = match &refusal {
                 _ if purpose.is_stopped() => return Err(LockError::State(Error::Stopped)),
                 LockError::Held { lock, .. } if !self.has_begun(lock).await => {
-                    purpose.timeout.max(LOOK)
+                    purpose.timeout.max(LOCK_GRACE_PERIOD)
                 }
                 LockError::Held { lock, .. } => {
                     if let Some(on_wait) = on_wait.take_if(|_| waited < purpose.timeout) {
@@ -141,16 +141,16 @@ impl Locker {
     /// Completes an error with the smallest locked address and the number of others. If the state
     /// does not respond, the error is unchanged.
     async fn count_others(&self, addrs: &BTreeSet<Address>, refusal: LockError) -> LockError {
-        let Ok(survey) = self.survey().await else {
+        let Ok(listing) = self.lock_listing().await else {
             return refusal;
         };
-        let mut locks = survey.skipped;
-        locks.extend(survey.read.found.into_iter().map(|stored| stored.value));
+        let mut locks = listing.skipped;
+        locks.extend(listing.read.found.into_iter().map(|stored| stored.value));
         locks.sort_by(|a, b| a.addr.cmp(&b.addr));
 
         let mut held = locks.into_iter().filter(|lock| {
             let own = lock.is_reserved_for(&self.holder);
-            addrs.contains(&lock.addr) && !own && self.standing(lock) != Standing::Stale
+            addrs.contains(&lock.addr) && !own && self.lease_status(lock) != Standing::Stale
         });
         match held.next() {
             Some(first) => LockError::Held {
@@ -161,7 +161,7 @@ impl Locker {
         }
     }
 
-    /// Returns a pause of about this length, so that commands which wait fall out of step.
+    /// Returns a pause of about this length, so that waiting commands do not retry together.
     pub fn jittered(&self, pause: Duration) -> Duration {
         let [byte, ..] = self.clock.random();
         pause.mul_f64(0.5 + f64::from(byte) / 255.0)

@@ -41,7 +41,7 @@ impl Locker {
         let Some(found) = found else {
             return Ok(Unlocked::Free);
         };
-        let live = found.kind == LockKind::Lock && self.standing(&found) == Standing::Live;
+        let live = found.kind == LockKind::Lock && self.lease_status(&found) == Standing::Live;
         if live && !force {
             return Ok(Unlocked::Live(Box::new(found.value)));
         }
@@ -68,7 +68,7 @@ impl Locker {
             }
         }
         for found in locks.found {
-            if self.standing(&found) == Standing::Stale {
+            if self.lease_status(&found) == Standing::Stale {
                 released.extend(self.drop_lock(&found).await?);
             }
         }

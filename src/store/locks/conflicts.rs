@@ -1,6 +1,6 @@
 //! Finds the running applies that conflict with an [`Intent`].
 
-use super::all::LOOK;
+use super::all::LOCK_GRACE_PERIOD;
 use super::{Intent, LockError, Locker, lock_key};
 use pravo_model::transaction::Scope;
 use pravo_model::{Address, Lock, Standing, Status, TransactionId};
@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The pause between two looks for the transaction of an apply that is still taking its locks.
+/// The pause between two attempts to read the transaction of an apply that is still taking its
+/// locks.
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Locker {
@@ -21,14 +22,15 @@ impl Locker {
         intent: &Intent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
-        self.refuse_conflicts_within(LOOK, intent, own).await
+        self.refuse_conflicts_within(LOCK_GRACE_PERIOD, intent, own)
+            .await
     }
 
     /// Like [`Locker::refuse_conflicts`]. An apply that builds on too many records to name them in
     /// its locks gets some time to begin, and to list them in its transaction.
     pub(super) async fn refuse_conflicts_within(
         &self,
-        patience: Duration,
+        timeout: Duration,
         intent: &Intent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
@@ -42,19 +44,22 @@ impl Locker {
                 .iter()
                 .filter_map(|addr| keys.take(&lock_key(addr))),
         );
-        let survey = self.survey_of(keys).await;
+        let listing = self.lock_listing_of(keys).await;
 
         let mut others = self.state.read_locks(&used).await;
-        others.append(survey.read);
+        others.append(listing.read);
         let mut suspects = others.into_whole()?;
-        suspects
-            .retain(|lock| intent.conflicts_with(lock) && self.standing(lock) != Standing::Stale);
+        suspects.retain(|lock| {
+            intent.conflicts_with(lock) && self.lease_status(lock) != Standing::Stale
+        });
         suspects.sort_by(|a, b| a.addr.cmp(&b.addr));
 
-        let mut scopes = survey.scopes;
-        let deadline = Instant::now() + patience;
-        let vague = suspects.iter().filter(|lock| Intent::is_vague(lock));
-        for txn in BTreeSet::from_iter(vague.filter_map(|lock| lock.txn.as_ref())) {
+        let mut scopes = listing.scopes;
+        let deadline = Instant::now() + timeout;
+        let wildcards = suspects
+            .iter()
+            .filter(|lock| Intent::has_wildcard_scope(lock));
+        for txn in BTreeSet::from_iter(wildcards.filter_map(|lock| lock.txn.as_ref())) {
             if !scopes.contains_key(txn)
                 && let Some(scope) = self.wait_for_scope(txn, deadline).await
             {

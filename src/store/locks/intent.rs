@@ -14,7 +14,7 @@ const USES: &str = "uses";
 const DESTROYS: &str = "destroys";
 
 /// The maximum number of addresses in a lock. With more, it stores `true`, which means any address.
-const MOST_LISTED: usize = 50;
+const MAX_LISTED: usize = 50;
 
 /// The part of an apply's plan that concerns other applies.
 #[derive(Clone, Debug, Default)]
@@ -36,7 +36,7 @@ impl Intent {
         for (field, addresses) in [(USES, &self.uses), (DESTROYS, &self.destroys)] {
             let value = match addresses.len() {
                 0 => continue,
-                1..=MOST_LISTED => addresses.iter().map(Address::as_str).collect(),
+                1..=MAX_LISTED => addresses.iter().map(Address::as_str).collect(),
                 _ => Value::Bool(true),
             };
             Arc::make_mut(&mut lock.rest).insert(field.to_owned(), value);
@@ -65,7 +65,7 @@ impl Intent {
     }
 
     /// Returns true if a lock stands for any address, because its apply has too many to list.
-    pub(super) fn is_vague(lock: &Lock) -> bool {
+    pub(super) fn has_wildcard_scope(lock: &Lock) -> bool {
         [USES, DESTROYS]
             .iter()
             .any(|field| lock.rest.get(*field).is_some_and(Value::is_boolean))
@@ -84,7 +84,7 @@ impl Intent {
 
 #[cfg(test)]
 mod tests {
-    use super::{Intent, MOST_LISTED};
+    use super::{Intent, MAX_LISTED};
     use pravo_model::{Address, Lock};
 
     fn intent(uses: &[&str], destroys: &[&str]) -> Intent {
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn a_list_that_is_too_long_for_a_lock_still_conflicts() {
-        let names = Vec::from_iter((0..=MOST_LISTED).map(|n| format!("n{n}")));
+        let names = Vec::from_iter((0..=MAX_LISTED).map(|n| format!("n{n}")));
         let names = Vec::from_iter(names.iter().map(String::as_str));
         let (creates, deletes) = (intent(&names, &[]), intent(&[], &names));
         assert!(intent(&[], &["n7"]).conflicts_with(&lock("web", &creates)));

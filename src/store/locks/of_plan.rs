@@ -24,7 +24,7 @@ impl Locker {
     /// # Errors
     /// A state that can't be read or written.
     pub async fn end_reservations(&self, id: &str) -> Result<(), Error> {
-        for mut stored in self.survey().await?.read.found {
+        for mut stored in self.lock_listing().await?.read.found {
             if stored.kind != LockKind::Reservation || stored.holder.plan.as_deref() != Some(id) {
                 continue;
             }

@@ -1,6 +1,6 @@
 //! Finds the applies that are running, and waits for them.
 
-use super::all::LOOK;
+use super::all::LOCK_GRACE_PERIOD;
 use super::{Locker, Survey, lock_key};
 use crate::Error;
 use pravo_model::text::one_line;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The pause between two looks at an apply that is still taking its locks.
+/// The pause between two checks of an apply that is still taking its locks.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// An apply that holds locks.
@@ -41,11 +41,11 @@ impl fmt::Display for RunningApply {
 }
 
 impl Locker {
-    /// Returns the applies that hold the live locks of a survey, the oldest first.
-    pub async fn running_applies(&self, survey: &Survey) -> Vec<RunningApply> {
-        let read = survey.read.found.iter().map(|stored| &stored.value);
+    /// Returns the applies that hold the live locks of a listing, the oldest first.
+    pub async fn running_applies(&self, listing: &Survey) -> Vec<RunningApply> {
+        let read = listing.read.found.iter().map(|stored| &stored.value);
         let mut by_txn = BTreeMap::new();
-        for lock in read.chain(&survey.skipped) {
+        for lock in read.chain(&listing.skipped) {
             let Some(txn) = lock.txn.as_ref().filter(|_| lock.kind == LockKind::Lock) else {
                 continue;
             };
@@ -61,7 +61,7 @@ impl Locker {
         }
 
         let mut applies = Vec::from_iter(by_txn.into_values());
-        applies.retain(|it| self.standing(&it.lock) != Standing::Stale);
+        applies.retain(|it| self.lease_status(&it.lock) != Standing::Stale);
         if self.holder.commit.is_some() {
             self.complete_commits(&mut applies).await;
         }
@@ -110,7 +110,7 @@ impl Locker {
         let locks = self.state.read_locks(&keys).await.into_whole()?;
         let live = locks
             .iter()
-            .filter(|it| self.standing(it) != Standing::Stale);
+            .filter(|it| self.lease_status(it) != Standing::Stale);
         let nonces = BTreeSet::from_iter(live.map(|it| &it.nonce));
 
         let running = applies.iter().filter(|it| nonces.contains(&it.lock.nonce));
@@ -123,7 +123,7 @@ impl Locker {
     /// # Errors
     /// Fails if a lock can't be read.
     pub async fn once_begun(&self, applies: Vec<RunningApply>) -> Result<Vec<RunningApply>, Error> {
-        let deadline = Instant::now() + LOOK;
+        let deadline = Instant::now() + LOCK_GRACE_PERIOD;
         let mut running = Vec::new();
         for apply in applies {
             let mut left = vec![apply];

@@ -1,10 +1,16 @@
-//! The list of the jobs that rely on Terraform's lock. The engine takes and releases that lock, and
-//! this list says when. Decision 18 has the steps.
+//! Lets several jobs share Terraform's single lock, through a list of jobs in the state.
+//!
+//! A job enters the list before the engine takes Terraform's lock, and all jobs of the list use
+//! the same lock ID. It leaves once it has published its changes. The last job closes the list,
+//! releases the lock and deletes the list.
+//!
+//! No job joins a closed list while its last job runs. A killed job stays in the list, and so keeps
+//! Terraform out, until another job has published its changes. Decision 18 has the reasons.
 
 use super::{Locker, RENEW_EVERY};
 use crate::backoff::Backoff;
 use crate::{Error, State, Version, Written};
-use pravo_model::holder::{random_id, standing};
+use pravo_model::holder::{lease_status, random_id};
 use pravo_model::{Holder, Host, LockKind, Standing, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -145,13 +151,13 @@ impl Locker {
                 .processes
                 .liveness(&job.host, job.pid, job.pid_start.as_deref());
             job.entered_at.is_none()
-                || standing(job.entered_at, liveness, self.clock.now()) == Standing::Stale
+                || lease_status(job.entered_at, liveness, self.clock.now()) == Standing::Stale
         });
 
         // A long apply renews the locks of its nodes, and not its entry.
         if !jobs.is_empty() {
             for lock in self.state.list_locks().await?.found {
-                if lock.kind == LockKind::Lock && self.standing(&lock) != Standing::Stale {
+                if lock.kind == LockKind::Lock && self.lease_status(&lock) != Standing::Stale {
                     jobs.retain(|_, job| {
                         job.entered_at.is_none() || !job.is_process_of(&lock.holder)
                     });

@@ -67,7 +67,7 @@ impl PlanGc<'_> {
         let summary = &plan.summary;
         let now = locker.clock.now();
         if plan.progress.is_none() && !self.dry_run && now.since(summary.created) > GRACE {
-            mend_progress(locker, &summary.id).await?;
+            repair_progress(locker, &summary.id).await?;
         }
 
         let is_due = |stored: &Stored| match stored.status {
@@ -163,7 +163,7 @@ async fn delete_rest(locker: &Locker, id: &str) -> Result<(), Error> {
 
 /// Resets a progress object that is missing or damaged. Revisions still prevent a change from being
 /// applied twice.
-async fn mend_progress(locker: &Locker, id: &str) -> Result<(), Error> {
+async fn repair_progress(locker: &Locker, id: &str) -> Result<(), Error> {
     let (state, key) = (locker.state(), key(id, PROGRESS));
     let found = state.objects().get(&key).await?;
     if found

@@ -3,7 +3,7 @@
 use super::{Baseline, Claim, Done, Entry, ListedPlan, Progress, Summary};
 use crate::moves::{Expected, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
-use pravo_model::holder::standing;
+use pravo_model::holder::lease_status;
 use pravo_model::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -166,7 +166,7 @@ impl Locker {
         let liveness = self
             .processes
             .liveness(&claim.host, claim.pid, claim.pid_start.as_deref());
-        standing(Some(claim.renewed_at), liveness, self.clock.now()) == Standing::Stale
+        lease_status(Some(claim.renewed_at), liveness, self.clock.now()) == Standing::Stale
     }
 
     async fn why_all_is_stale(
@@ -251,12 +251,12 @@ impl Stored {
                 .map_or(&entry.expects, |done| &done.left);
             // An apply that still runs marks its changes when it ends.
             let record = records.get(&entry.addr).map(|stored| &stored.value);
-            let is_at_work = claims
+            let is_running = claims
                 .iter()
                 .filter_map(|claim| claim.txn.as_ref())
                 .any(|txn| is_made_by(entry, record, txn));
             let is_in_use = record.is_some() && in_use.contains(&entry.addr);
-            if is_in_use || has_moved(records, &entry.addr, expected) && !is_at_work {
+            if is_in_use || has_moved(records, &entry.addr, expected) && !is_running {
                 open.push(&entry.addr);
             }
         }

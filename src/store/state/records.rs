@@ -23,7 +23,7 @@ const PIECES: usize = 4;
 const FEW: usize = 16;
 
 /// The maximum number of further listings. One that lags behind names a deleted record every time.
-const MOST_LISTINGS: usize = 4;
+const MAX_LISTINGS: usize = 4;
 
 impl State {
     /// Returns the record of a node; `None` if there is none.
@@ -68,7 +68,7 @@ impl State {
     /// Lists the records again if fewer were found than were `listed`. A record that has vanished
     /// may have moved, and a plan that misses both its addresses would create its object again.
     async fn with_moved(&self, mut records: Records, mut listed: usize) -> Result<Records, Error> {
-        for _ in 0..MOST_LISTINGS {
+        for _ in 0..MAX_LISTINGS {
             if records.len() >= listed {
                 break;
             }

@@ -56,7 +56,7 @@ impl<'a> Evaluator<'a> {
             let passes = self.in_turn(turn, bindings, |evaluator| {
                 evaluator.run_if(condition, body)
             });
-            influence.add(&passes.map_err(|error| discreet(error, &collection))?);
+            influence.add(&passes.map_err(|error| redact_errors(error, &collection))?);
         }
         Ok(influence)
     }
@@ -243,7 +243,7 @@ pub(crate) fn pairs(collection: &Value) -> Result<Vec<(Value, Value)>> {
 }
 
 /// Hides an error in a loop over a secret, whose elements have no marks of their own.
-fn discreet(error: Error, collection: &Value) -> Error {
+fn redact_errors(error: Error, collection: &Value) -> Error {
     if collection.marks().is_empty() {
         return error;
     }

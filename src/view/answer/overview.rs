@@ -6,7 +6,7 @@ use pravo_engine::{Diagnostic, Severity};
 use serde_json::{Value, json};
 
 /// The maximum number of problems that are listed.
-const MOST_PROBLEMS: usize = 50;
+const MAX_PROBLEMS: usize = 50;
 
 pub(super) fn answer(snapshot: &Snapshot) -> Value {
     let (resources, activity, state) = (&snapshot.resources, &snapshot.activity, &snapshot.state);
@@ -33,7 +33,7 @@ pub(super) fn answer(snapshot: &Snapshot) -> Value {
         })),
         "types": resources.types,
         "providers": resources.providers,
-        "problems": page(&snapshot.problems, MOST_PROBLEMS, problem),
+        "problems": page(&snapshot.problems, MAX_PROBLEMS, problem),
         "plans": Vec::from_iter(snapshot.plans.all.iter().map(|it| plan::row(snapshot, it))),
         "running": Vec::from_iter(running.map(|logged| log::row(snapshot, logged))),
     })

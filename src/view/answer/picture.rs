@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// The maximum number of boxes in a picture. With an edge between all of them it can still be laid
 /// out.
-const MOST_BOXES: usize = 40;
+const MAX_BOXES: usize = 40;
 
 /// The maximum number of characters in a line of a box.
 const LONGEST_LABEL: usize = 36;
@@ -28,9 +28,9 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
         .iter()
         .position(|address| Some(*address) == selected.as_ref());
     let pinned = pinned
-        .filter(|_| count > MOST_BOXES)
+        .filter(|_| count > MAX_BOXES)
         .map(|at| members.remove(at));
-    let mut parts = fold_by_module(members, MOST_BOXES, &|address| scope.kind(address));
+    let mut parts = fold_by_module(members, MAX_BOXES, &|address| scope.kind(address));
     parts.extend(pinned.map(|address| Part::new(vec![address], "")));
 
     let mut edges = edges(scope, &parts);

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The maximum number of addresses that a row names.
-const MOST_NAMED: usize = 20;
+const MAX_NAMED: usize = 20;
 
 pub(super) fn row(snapshot: &Snapshot, plan: &ShownPlan) -> Value {
     let mut row = match &plan.review {
@@ -48,7 +48,7 @@ fn stored_row(review: &Review, spelling: &Spelling) -> Value {
             },
             "isOpen": review.status.is_open(),
             "expires": review.expires,
-            "conflicts": page(&review.conflicts, MOST_NAMED, |it| json!(spelling.of(it))),
+            "conflicts": page(&review.conflicts, MAX_NAMED, |it| json!(spelling.of(it))),
             "approvedBy": Vec::from_iter(approvers),
             "demand": review.verdict.approvals_needed.as_ref().map(ToString::to_string),
             "missing": review.missing,
@@ -81,7 +81,7 @@ pub(super) fn answer(scope: &Scope<'_>) -> Result<Value, String> {
     let mut listed = Vec::from_iter(changes.all());
     listed.sort_by_key(|change| !change.destroys());
     let overlaps = overlaps(scope.snapshot, shown).into_iter().map(|(id, addresses)| {
-        json!({"id": id, "addresses": page(addresses, MOST_NAMED, |it| json!(scope.name(it)))})
+        json!({"id": id, "addresses": page(addresses, MAX_NAMED, |it| json!(scope.name(it)))})
     });
 
     // The row of a stored plan has its refusals and approvals.

@@ -1,6 +1,6 @@
 //! Answers of providers that have troubled users of other tools.
 
-use super::{edit, fresh, has, spelt_out, standing};
+use super::{edit, fresh, has, lease_status, spelt_out};
 use crate::estate::Estate;
 use serde_json::{Value, json};
 
@@ -45,7 +45,7 @@ fn an_older_plugin_may_plan_a_list_with_one_unknown_as_unknown() {
 #[test]
 fn an_element_of_a_set_keeps_its_computed_value_when_another_changes() {
     let short = |second| format!("a: T & {{n_set: [{{value: \"red\"}}, {{value: \"{second}\"}}]}}");
-    let estate = standing(&short("blue"));
+    let estate = lease_status(&short("blue"));
     edit(&estate, &short("green"));
     estate.plan();
     let proposed = estate.asked("plan")[0]["proposed"]["n_set"]
@@ -138,7 +138,7 @@ fn a_provider_may_have_functions_alone() {
 #[test]
 fn an_ephemeral_resource_is_no_drift() {
     let estate =
-        standing("e: $test.#Ephemeral.test_lookup & {name: \"e\"}; a: T & {secret: e.answer}");
+        lease_status("e: $test.#Ephemeral.test_lookup & {name: \"e\"}; a: T & {secret: e.answer}");
     has(&estate.ends(0, "drift"), "No drift");
     has(
         &estate.ends(0, "plan -refresh=all -detailed-exitcode"),
@@ -203,7 +203,7 @@ fn a_value_that_becomes_sensitive_changes_no_resource() {
     let short = |flag| {
         format!("a: T & {{note: \"quiet\"}}; o: #Output & {{value: a.id, sensitive: {flag}}}")
     };
-    let mut estate = standing(&short(true));
+    let mut estate = lease_status(&short(true));
     edit(&estate, &short(false));
     estate.rules = json!([{"call": "schema", "sensitive": ["note"]}]);
     estate.ends(0, "init");

@@ -1,6 +1,6 @@
 //! An apply makes the next plan read what it may have damaged, and nothing else.
 
-use super::{edit, has, standing};
+use super::{edit, has, lease_status};
 use crate::estate::Estate;
 use serde_json::json;
 
@@ -18,7 +18,7 @@ fn read_by_plan(estate: &Estate) -> Vec<String> {
 }
 
 fn family() -> Estate {
-    standing(&format!(
+    lease_status(&format!(
         "{TRUSTING} role: T; other: T; grant: T & {{note: role.name}}; leaf: T & {{note: grant.name}}
         found: L & {{name: role.name}}; far: T & {{note: found.name}}"
     ))
@@ -56,7 +56,7 @@ fn the_users_are_in_doubt_before_the_delete_begins() {
 #[test]
 fn a_record_with_the_name_of_a_destroyed_object_is_read() {
     let rest = format!(r#"{TRUSTING} other: T; new: T & {{name: "old"}}"#);
-    let estate = standing(&format!("{rest}; old: T"));
+    let estate = lease_status(&format!("{rest}; old: T"));
     edit(&estate, &rest);
     estate.apply();
     assert_eq!(read_by_plan(&estate), ["old"]);
@@ -67,7 +67,7 @@ fn a_record_is_read_after_a_failed_call_even_if_the_edit_is_taken_back() {
     for next in ["a: T & {size: 2}", ""] {
         for state in [None, Some("null")] {
             let text = format!("{TRUSTING} a: T");
-            let mut estate = standing(&text);
+            let mut estate = lease_status(&text);
             estate.rules = json!([{"call": "apply", "error": "timeout", "state": state}]);
             edit(&estate, &format!("{TRUSTING} {next}"));
             estate.fail();

@@ -1,6 +1,6 @@
 //! The rules in which a Terraform folder differs from CUE, against the provider of the tests.
 
-use super::{edit, fresh, standing};
+use super::{edit, fresh, lease_status};
 use crate::estate::{Estate, PROVIDER_BLOCKS};
 use crate::world::has;
 use serde_json::json;
@@ -112,7 +112,7 @@ fn the_resources_of_a_provider_that_only_the_apply_configures_are_named() {
     let text = r#"cluster: T & {name: "NAME"}
         $in: test.#Provider & {token: "t", endpoint: cluster.id}
         space: $in.#Resource.test_thing & {name: "space"}"#;
-    let in_cue = standing(&text.replace("NAME", "cluster1"));
+    let in_cue = lease_status(&text.replace("NAME", "cluster1"));
     edit(&in_cue, &text.replace("NAME", "cluster2"));
 
     for mut estate in [in_folder, in_cue] {

@@ -1,6 +1,6 @@
 //! Which provider instance destroys an object, when instances are renamed or removed.
 
-use super::{edit, has, standing};
+use super::{edit, has, lease_status};
 use crate::estate::Estate;
 use serde_json::{Value, json};
 
@@ -49,7 +49,7 @@ fn a_replaced_object_is_destroyed_where_it_was_made() {
         ("new=eu2", "eu2"),
     ] {
         for order in ["", FIRST] {
-            let estate = standing(&estate_of("one=eu two=us", "a", order));
+            let estate = lease_status(&estate_of("one=eu two=us", "a", order));
             edit(&estate, &estate_of(after, "b", order));
             estate.apply();
             assert_eq!(deleted_at(&estate), [endpoint], "{after}{order}");
@@ -59,7 +59,7 @@ fn a_replaced_object_is_destroyed_where_it_was_made() {
 
 #[test]
 fn a_removed_resource_is_destroyed_through_the_instance_with_its_configuration() {
-    let estate = standing(&estate_of("main=east next=west", "a", ""));
+    let estate = lease_status(&estate_of("main=east next=west", "a", ""));
     let instances = r#"$old: test.#Provider & {endpoint: "east"}
         $main: test.#Provider & {endpoint: "west"}"#;
     edit(&estate, instances);
@@ -69,7 +69,7 @@ fn a_removed_resource_is_destroyed_through_the_instance_with_its_configuration()
 
 #[test]
 fn a_renamed_instance_serves_drift_and_destroy_only_with_the_recorded_configuration() {
-    let estate = standing(&estate_of("one=eu", "a", ""));
+    let estate = lease_status(&estate_of("one=eu", "a", ""));
     edit(&estate, &estate_of("new=us", "a", ""));
     has(&estate.ends(1, "destroy -auto-approve"), "put $one back");
     edit(&estate, &estate_of("new=eu one=us", "a", ""));
@@ -84,7 +84,7 @@ fn a_deposed_object_follows_a_rename_and_no_other_change() {
         ("one=eu", "new=eu", true),
         ("two=us one=eu", "two=us", false),
     ] {
-        let mut estate = standing(&estate_of("one=eu", "a", FIRST));
+        let mut estate = lease_status(&estate_of("one=eu", "a", FIRST));
         edit(&estate, &estate_of(second, "b", FIRST));
         estate.rules = json!([{"call": "apply", "name": "a", "error": "busy"}]);
         estate.ends(1, "apply -auto-approve");
@@ -105,7 +105,7 @@ fn a_removed_instance_is_made_up_only_if_it_had_no_configuration() {
     let secret = "s: pravo.#SecretEnv & {name: \"USER\"};";
     for (config, code) in [("", 0), ("token: \"t\"", 1), ("endpoint: s.value", 1)] {
         let thing = "a: $one.#Resource.test_thing & {name: \"a\"}";
-        let estate = standing(&format!(
+        let estate = lease_status(&format!(
             "{secret} $one: test.#Provider & {{{config}}}; {thing}"
         ));
         assert!(estate.record("a").unwrap().get("provider_config").is_none());
@@ -141,7 +141,7 @@ fn an_instance_with_other_credentials_never_stands_in() {
         (r#""x"+prod.value"#, r#""x"+trial.value"#, false),
     ] {
         let estate =
-            standing(&(accounts(&format!("one={prod} two={trial}")) + &thing_of("two", "a")));
+            lease_status(&(accounts(&format!("one={prod} two={trial}")) + &thing_of("two", "a")));
         edit(&estate, &accounts(&format!("one={prod}")));
         has(&estate.ends(1, "apply -auto-approve"), "put $two back");
 
@@ -160,7 +160,7 @@ fn an_instance_with_other_credentials_never_stands_in() {
 fn equal_origins_prove_nothing_for_a_secret_that_is_computed_or_written_in_place() {
     for (prod, trial) in [(r#""p""#, r#""q""#), ("prod.value", r#"prod.value+"2""#)] {
         let estate =
-            standing(&(accounts(&format!("one={prod} two={trial}")) + &thing_of("two", "a")));
+            lease_status(&(accounts(&format!("one={prod} two={trial}")) + &thing_of("two", "a")));
         edit(&estate, &accounts(&format!("one={prod}")));
         has(&estate.ends(1, "apply -auto-approve"), "put $two back");
 
@@ -174,7 +174,7 @@ fn equal_origins_prove_nothing_for_a_secret_that_is_computed_or_written_in_place
 
 #[test]
 fn only_an_apply_records_that_a_secret_comes_from_elsewhere() {
-    let estate = standing(&(accounts("one=trial.value") + &thing_of("one", "a")));
+    let estate = lease_status(&(accounts("one=trial.value") + &thing_of("one", "a")));
     let origins = || estate.record("a").unwrap()["provider_secrets"]["origins"].clone();
     let mut rotated = estate.command(&["plan", "-detailed-exitcode"]);
     assert!(
@@ -201,7 +201,7 @@ fn only_an_apply_records_that_a_secret_comes_from_elsewhere() {
 #[test]
 fn a_deposed_object_is_destroyed_in_its_own_account_after_a_swap() {
     let both = accounts("one=prod.value two=trial.value");
-    let mut estate = standing(&(both.clone() + &thing_of("two", "a")));
+    let mut estate = lease_status(&(both.clone() + &thing_of("two", "a")));
     edit(&estate, &(both + &thing_of("one", "b")));
     estate.rules = json!([{"call": "apply", "name": "a", "error": "busy"}]);
     estate.ends(1, "apply -auto-approve");
@@ -218,7 +218,7 @@ fn a_deposed_object_is_destroyed_in_its_own_account_after_a_swap() {
 
 #[test]
 fn a_record_without_origins_gets_a_stand_in_only_if_there_is_one_candidate() {
-    let estate = standing(&(accounts("old=trial.value") + &thing_of("old", "a")));
+    let estate = lease_status(&(accounts("old=trial.value") + &thing_of("old", "a")));
     estate
         .world
         .alter("pravo.state/resources/a.json", |record| {
@@ -243,7 +243,7 @@ fn an_object_is_read_before_it_is_updated_at_an_endpoint_that_the_apply_decides(
             a: $in.#Resource.test_thing & {{name: \"a\", note: {place:?}}}"
         )
     };
-    let mut estate = standing(&text("eu"));
+    let mut estate = lease_status(&text("eu"));
     edit(&estate, &text("us"));
     estate.apply();
     assert!(estate.deeds().contains(&"update a".to_owned()));

@@ -1,11 +1,11 @@
 //! What a CI job relies on: exit codes, streams, events, waiting for locks.
 
-use super::{edit, fresh, has, standing, things};
+use super::{edit, fresh, has, lease_status, things};
 use serde_json::{Value, json};
 
 #[test]
 fn a_change_of_outputs_counts_and_an_error_beats_changes() {
-    let mut estate = standing("a: T");
+    let mut estate = lease_status("a: T");
     edit(&estate, "a: T; o: #Output & {value: a.id}");
     has(
         &estate.ends(2, "plan -detailed-exitcode"),
@@ -69,7 +69,7 @@ fn an_error_of_a_provider_points_to_its_attribute() {
 
 #[test]
 fn progress_is_plain_and_can_be_left_out() {
-    let estate = standing(&things(20, 1));
+    let estate = lease_status(&things(20, 1));
     let loud = estate.ends(0, "plan -refresh=all");
     assert_eq!(
         (loud.matches("Refreshing").count(), loud.contains('\x1b')),

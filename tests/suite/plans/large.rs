@@ -1,6 +1,6 @@
 //! Applies with many creates, and what they leave when they are killed.
 
-use super::{edit, fresh, has, standing, things, wait_until};
+use super::{edit, fresh, has, lease_status, things, wait_until};
 use crate::estate::Estate;
 use crate::world::Dice;
 use rustix::process::{Pid, Signal, kill_process};
@@ -207,7 +207,7 @@ fn the_journal_of_a_killed_apply_goes_with_its_last_lock() {
 
 #[test]
 fn a_killed_create_over_a_gone_record_stays_in_doubt() {
-    let mut estate = standing(&things(130, 1));
+    let mut estate = lease_status(&things(130, 1));
     estate.rules = json!([
         {"call": "read", "state": "null"},
         {"call": "apply", "name": "t99", "until_stop": true},
@@ -296,7 +296,7 @@ fn a_kill_at_any_moment_leaves_each_object_recorded_or_in_doubt() {
 
 #[test]
 fn an_apply_that_ends_or_is_rejected_leaves_no_lock() {
-    let estate = standing(&things(200, 1));
+    let estate = lease_status(&things(200, 1));
     edit(&estate, &things(400, 1));
     estate.ends(0, "plan -out p");
     estate.ends(0, "plan --reserve 1m --actor ann");

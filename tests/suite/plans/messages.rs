@@ -1,6 +1,6 @@
 //! The messages of a plan, as `PRAVO_LOG` shows them edge by edge.
 
-use super::{edit, standing};
+use super::{edit, lease_status};
 use crate::estate::Estate;
 use crate::world::text;
 
@@ -35,7 +35,7 @@ fn a_change_reaches_exactly_the_readers_of_the_changed_attributes() {
             hosts.collect::<String>()
         )
     };
-    let estate = standing(&specification("one"));
+    let estate = lease_status(&specification("one"));
     edit(&estate, &specification("two"));
     let log = graph_log(&estate, &["plan"]);
     assert_eq!(
@@ -58,7 +58,7 @@ fn a_node_starts_at_its_first_message_and_plans_after_its_last() {
             "a: T & {{note: \"{note}\"}}; b: T & {{note: a.note}}; c: T & {{note: a.note + b.note}}"
         )
     };
-    let mut estate = standing(&specification("one"));
+    let mut estate = lease_status(&specification("one"));
     edit(&estate, &specification("two"));
     let about_c = |mut log: Vec<String>| {
         log.retain(|line| line.contains("node=c") || line.contains("to=c"));
@@ -78,7 +78,7 @@ fn a_node_starts_at_its_first_message_and_plans_after_its_last() {
 
 #[test]
 fn one_actor_applies_both_halves_of_a_replacement() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     estate.ends(0, "plan -replace a -out p");
     assert_eq!(
         graph_log(&estate, &["apply", "p"]),

@@ -1,11 +1,11 @@
 //! Orders that servers insist on.
 
-use super::{edit, has, standing};
+use super::{edit, has, lease_status};
 use serde_json::json;
 
 #[test]
 fn what_is_in_use_goes_after_its_user_has_left_it_also_in_parts() {
-    let estate = standing("monitor: T; pool: T & {note: monitor.id}");
+    let estate = lease_status("monitor: T; pool: T & {note: monitor.id}");
     edit(&estate, "pool: T");
     estate.ends(0, "plan -out p");
     has(
@@ -24,7 +24,7 @@ fn an_object_that_is_made_first_takes_its_users_into_its_part() {
          web: T & {{note: cert.id}}"
         )
     };
-    let estate = standing(&text("old"));
+    let estate = lease_status(&text("old"));
     edit(&estate, &text("new"));
     estate.ends(0, "plan -out p");
     has(&estate.ends(1, "apply p -only cert"), "it also needs web");
@@ -38,7 +38,7 @@ fn exchanging_what_a_replaced_resource_reads_is_no_cycle() {
         "new: T; page: T & {name: \"\\(new.id)\"}",
         "page: T & {name: \"\\(new.id)\"}; new: T",
     ] {
-        let estate = standing(&text.replace("new", "old"));
+        let estate = lease_status(&text.replace("new", "old"));
         edit(&estate, text);
         estate.apply();
         let mut deeds = estate.deeds();
@@ -57,7 +57,7 @@ fn exchanging_what_a_replaced_resource_reads_is_no_cycle() {
 
 #[test]
 fn a_cycle_names_its_members_alone_before_any_provider_starts() {
-    let estate = standing("z: T");
+    let estate = lease_status("z: T");
     edit(
         &estate,
         "c: T & {note: a.id}; b: T & {note: p}; p: q; q: c.id; a: T & {note: b.id}; z: T & {note: a.id}",
@@ -70,7 +70,7 @@ fn a_cycle_names_its_members_alone_before_any_provider_starts() {
 
 #[test]
 fn resources_whose_configured_instance_was_removed_ask_for_it() {
-    let estate = standing(
+    let estate = lease_status(
         "$west: test.#Provider & {endpoint: \"west\"}; a: $west.#Resource.test_thing & {name: \"a\"}",
     );
     edit(&estate, "");
@@ -81,7 +81,7 @@ fn resources_whose_configured_instance_was_removed_ask_for_it() {
 
 #[test]
 fn a_replacement_that_fails_half_way_leaves_its_reader_alone() {
-    let mut estate = standing("p: T; q: T & {note: p.id}");
+    let mut estate = lease_status("p: T; q: T & {note: p.id}");
     edit(&estate, "p: T & {name: \"p2\"}; q: T & {note: p.id}");
     estate.rules = json!([{"call": "apply", "name": "p2", "error": "no room", "state": "null"}]);
     estate.fail();
@@ -102,7 +102,7 @@ fn a_reader_of_an_ignored_attribute_waits_for_what_the_specification_sets_there(
             "a: T; b: T & {{{set}, $lifecycle: ignore_changes: {ignored}}}; \
              c: T & {{note: b.{read}}}; d: T & {{note: b.id}}"
         );
-        let estate = standing(&text);
+        let estate = lease_status(&text);
         edit(&estate, &format!("{text}; a: name: \"new\""));
         estate.apply();
         assert_eq!(
@@ -124,7 +124,7 @@ fn every_kind_of_reader_of_an_ignored_attribute_is_done_after_one_apply() {
         asked: L & {name: b.note}
         out: #Output & {value: b.note}"#;
     for apply in ["apply -auto-approve", "apply p"] {
-        let estate = standing(text);
+        let estate = lease_status(text);
         edit(&estate, &format!("{text}; a: name: \"new\""));
         estate.ends(0, "plan -out p");
         estate.ends(0, apply);
@@ -140,7 +140,7 @@ fn every_kind_of_reader_of_an_ignored_attribute_is_done_after_one_apply() {
 #[test]
 fn an_approved_replacement_is_made_even_if_an_update_would_do_by_then() {
     let text = r#"a: T; b: T & {name: "b\(len(a.id) * 0)", size: 1}"#;
-    let estate = standing(&format!(
+    let estate = lease_status(&format!(
         "{text}; a: $lifecycle: create_before_destroy: true"
     ));
     edit(

@@ -1,6 +1,6 @@
 //! Parts of one plan file that are applied at the same time.
 
-use super::{edit, fresh, has, standing, things, wait_until};
+use super::{edit, fresh, has, lease_status, things, wait_until};
 use crate::estate::Estate;
 use serde_json::{Value, json};
 use std::fs::File;
@@ -12,7 +12,7 @@ const AFTER: &str = "kept: T & {size: 2}; new: T; b: T; c: T
 
 /// Starts a part that creates, updates and deletes a record, and then waits for the file `go`.
 fn with_paused_part() -> (Estate, Child) {
-    let mut estate = standing(BEFORE);
+    let mut estate = lease_status(BEFORE);
     edit(&estate, AFTER);
     estate.ends(0, "plan -out p");
 

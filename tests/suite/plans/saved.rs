@@ -1,6 +1,6 @@
 //! Saved plans: when they are stale, and what a part of one does.
 
-use super::{edit, fresh, has, spelt_out, standing};
+use super::{edit, fresh, has, lease_status, spelt_out};
 use crate::estate::Estate;
 use serde_json::{Value, json};
 use std::fs;
@@ -12,7 +12,7 @@ fn copy(estate: &Estate, from: &str, to: &str) {
 #[test]
 fn applies_that_do_nothing_leave_a_plan_current() {
     let text = |size| format!("d: L & {{name: \"d\"}}; a: T & {{note: d.answer, size: {size}}}");
-    let estate = standing(&text(1));
+    let estate = lease_status(&text(1));
     edit(&estate, &text(2));
     estate.ends(0, "plan -out p");
     edit(&estate, &text(1));
@@ -42,7 +42,7 @@ fn a_first_plan_creates_once_however_often_it_is_applied() {
 
 #[test]
 fn a_record_that_was_made_anew_is_told_from_the_old_one() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, "a: T; b: T & {note: a.id}");
     estate.ends(0, "plan -out p");
     edit(&estate, "a: T");
@@ -79,7 +79,7 @@ fn a_part_takes_what_it_needs_and_nothing_else() {
          b: T & {{size: {size}, note: between.id}}; c: T & {{size: b.size}}"
         )
     };
-    let estate = standing(&text(1));
+    let estate = lease_status(&text(1));
     edit(&estate, &text(2));
     assert_eq!(estate.ends(0, "state dependents b"), "c\n");
     estate.ends(0, "plan -out p");
@@ -96,7 +96,7 @@ fn a_part_records_only_the_outputs_that_it_settles() {
          o2: #Output & {{value: b.size}}; o3: #Output & {{value: a.size + b.size}}"
         )
     };
-    let estate = standing(&text(1));
+    let estate = lease_status(&text(1));
     edit(&estate, &text(2));
     estate.ends(0, "plan -out p");
     estate.ends(0, "apply p -only a");
@@ -112,7 +112,7 @@ fn a_part_records_only_the_outputs_that_it_settles() {
 
 #[test]
 fn a_part_writes_no_edge_to_what_it_left_out() {
-    let estate = standing("svc: T");
+    let estate = lease_status("svc: T");
     edit(&estate, "svc: T & {$depends_on: [cfg]}; cfg: T; other: T");
     estate.ends(0, "plan -out p");
     let before = estate.record("svc");
@@ -145,7 +145,7 @@ fn of_two_applies_of_one_file_each_change_is_made_by_one() {
 
 #[test]
 fn what_turns_out_the_same_is_not_replaced() {
-    let estate = standing(
+    let estate = lease_status(
         "gen: T & {$lifecycle: create_before_destroy: true}
         d: L & {name: gen.id}; dep: T & {name: \"of \\(d.answer)\"}",
     );
@@ -229,7 +229,7 @@ fn a_file_carries_private_bytes_and_no_ephemeral_value() {
 
 #[test]
 fn the_file_tells_other_programs_what_it_expects_and_what_is_applied() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, "a: T; b: T & {note: a.id}; c: T & {note: b.id}");
     let document = estate.json("plan -out p --actor ann");
     let read = || serde_json::from_str::<Value>(&estate.world.read("p")).unwrap();
@@ -299,7 +299,7 @@ fn a_verbose_apply_names_the_files_that_make_a_plan_stale() {
 
 #[test]
 fn the_blast_radius_follows_recorded_edges_where_the_declared_ones_differ() {
-    let estate = standing("a: T; b: T & {$depends_on: [a]}; c: T & {$depends_on: [b]}; d: T");
+    let estate = lease_status("a: T; b: T & {$depends_on: [a]}; c: T & {$depends_on: [b]}; d: T");
     let radius = |short| {
         edit(&estate, short);
         estate.json("plan")["summary"]["blast_radius"].clone()

@@ -1,6 +1,6 @@
 //! Applies that are interrupted or killed, and a state that fails them.
 
-use super::{edit, fresh, has, standing, things, wait_until};
+use super::{edit, fresh, has, lease_status, things, wait_until};
 use crate::estate::Estate;
 use crate::world::{Dice, text};
 use rustix::process::{Pid, Signal, kill_process};
@@ -12,7 +12,7 @@ const APPLY: &str = "apply -auto-approve -quiet";
 
 #[test]
 fn after_a_kill_only_what_was_in_flight_is_in_doubt() {
-    let mut estate = standing("old: T");
+    let mut estate = lease_status("old: T");
     edit(
         &estate,
         &format!("{} new: T; old: T & {{size: 2}}", things(25, 1)),
@@ -124,7 +124,7 @@ fn a_failing_state_is_told_last_and_its_record_is_put_back() {
 
 #[test]
 fn a_broken_record_is_never_taken_for_none() {
-    let estate = standing("a: T; b: T");
+    let estate = lease_status("a: T; b: T");
     estate.ends(0, "plan -replace a -out p");
     for bytes in [
         vec![0; 300],
@@ -160,7 +160,7 @@ const IN_DOUBT: &str = "look for an object nobody manages";
 #[test]
 fn a_killed_create_is_warned_of_until_an_apply_or_an_unlock() {
     for (is_gone, end) in [(false, APPLY), (true, APPLY), (false, "state unlock x")] {
-        let mut estate = standing("x: T & {$lifecycle: create_before_destroy: true}");
+        let mut estate = lease_status("x: T & {$lifecycle: create_before_destroy: true}");
         if is_gone {
             estate.rules = json!([{"call": "read", "state": "null"}]);
             estate.ends(2, "drift");
@@ -193,7 +193,7 @@ fn an_unlock_passes_on_the_warning_of_a_killed_create_and_of_no_other_lock() {
 
 #[test]
 fn a_killed_create_outlives_a_move_and_a_second_kill() {
-    let mut estate = standing("x: T & {$lifecycle: create_before_destroy: true}");
+    let mut estate = lease_status("x: T & {$lifecycle: create_before_destroy: true}");
     edit(&estate, "x: T & {name: \"new\"}");
     kill_create(&mut estate, "new");
     edit(&estate, "first: T; x: T & {name: \"new\", note: first.id}");

@@ -1,6 +1,6 @@
 //! An object stays for as long as another may use it, also through a data source.
 
-use super::{edit, has, standing};
+use super::{edit, has, lease_status};
 use serde_json::json;
 
 const CHAIN: &str = "net: T; found: L & {name: net.name}; host: T & {note: found.answer}";
@@ -8,7 +8,7 @@ const CHAIN: &str = "net: T; found: L & {name: net.name}; host: T & {note: found
 #[test]
 fn a_user_behind_a_data_source_goes_first() {
     for is_of_earlier_release in [false, true] {
-        let mut estate = standing(CHAIN);
+        let mut estate = lease_status(CHAIN);
         if is_of_earlier_release {
             estate
                 .world
@@ -29,7 +29,7 @@ fn a_user_behind_a_data_source_goes_first() {
 
 #[test]
 fn the_old_edges_outlive_a_failed_update() {
-    let mut estate = standing("old: T; new: T; host: T & {note: old.name}");
+    let mut estate = lease_status("old: T; new: T; host: T & {note: old.name}");
     edit(&estate, "new: T; host: T & {note: new.name}");
     estate.rules =
         json!([{"call": "apply", "name": "host", "error": "busy", "set": {"note": "old"}}]);
@@ -46,7 +46,7 @@ fn the_old_edges_outlive_a_failed_update() {
 #[test]
 fn a_saved_plan_destroys_nothing_that_has_a_new_user_behind_a_data_source() {
     let before = "net: T; found: L & {name: net.name}";
-    let estate = standing(before);
+    let estate = lease_status(before);
     estate.ends(0, "plan -replace net -out saved");
     edit(&estate, CHAIN);
     estate.apply();
@@ -69,7 +69,7 @@ fn a_replacement_waits_with_the_record_that_uses_its_object() {
         )
     };
     for command in ["apply -auto-approve", "apply saved"] {
-        let mut estate = standing(&text(1));
+        let mut estate = lease_status(&text(1));
         estate.apply();
         estate.forget();
         estate.rules = json!([{"call": "plan", "replace": ["name"]}]);

@@ -2,7 +2,7 @@
 
 use super::{APPLY, CAREFUL, seal, served, store};
 use crate::agent::Agent;
-use crate::plans::{edit, standing, things};
+use crate::plans::{edit, lease_status, things};
 use crate::world::{PRAVO, World, has, text};
 use serde_json::json;
 use std::sync::{Arc, Mutex};
@@ -10,7 +10,9 @@ use std::sync::{Arc, Mutex};
 #[test]
 #[ignore = "needs the package mcp from PyPI; run .ci/agent"]
 fn the_official_client_reads_plans_and_waits_for_an_approval() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T; b: T & {{note: a.id}}")));
+    let estate = seal(lease_status(&format!(
+        "{CAREFUL}a: T; b: T & {{note: a.id}}"
+    )));
     let directory = |who| {
         let command = estate.by(who).command(&[]);
         let mut variables = command.get_envs();
@@ -95,7 +97,7 @@ fn without_a_flag_it_neither_writes_nor_starts_a_provider() {
 
 #[test]
 fn it_applies_only_stored_plans_and_only_if_allowed() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, &things(150, 1));
     estate.ends(0, "plan -out p");
     let mut agent = Agent::start(&mut estate.command(&["mcp", "-allow-plan"]));
@@ -134,7 +136,7 @@ fn it_applies_only_stored_plans_and_only_if_allowed() {
 
 #[test]
 fn a_malformed_request_gets_an_error_and_the_server_goes_on() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     let mut agent = Agent::spawn(&mut estate.command(&["mcp"]));
     assert!(agent.request("tools/list", json!({}))["error"].is_object());
     agent.initialize();

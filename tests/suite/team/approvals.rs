@@ -2,12 +2,12 @@
 
 use super::{APPLY, CAREFUL, REKEY, SEAL, TEAM, readers, seal, store};
 use crate::estate::Estate;
-use crate::plans::{edit, standing};
+use crate::plans::{edit, lease_status};
 use crate::world::has;
 
 #[test]
 fn an_approval_counts_for_one_plan_while_its_key_is_a_writer() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T; b: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T; b: T")));
     let other = store(estate.by("dan"), "-replace b");
     let id = store(&estate, "-replace a -out p");
     let (approve, apply) = (&format!("plan approve {id}"), &format!("apply {id}"));
@@ -41,7 +41,7 @@ fn the_strongest_demand_of_several_rules_holds() {
     let rule = |name, demand| format!("{name}: pravo.#Policy & {{rule: approvals: {demand}}};");
     let rules =
         rule("p", "{min: 2, self: true}") + &rule("q", "{min: 1, role: \"admin\", self: true}");
-    let estate = seal(standing(&(rules + "a: T")));
+    let estate = seal(lease_status(&(rules + "a: T")));
     readers(&estate, "ada:admin bea:admin dan:writer");
     estate.ends(0, REKEY);
     let id = store(&estate, "-destroy");
@@ -59,7 +59,7 @@ fn the_strongest_demand_of_several_rules_holds() {
 
 #[test]
 fn no_writer_ends_a_rule_that_asks_for_approvals() {
-    let estate = seal(standing(CAREFUL));
+    let estate = seal(lease_status(CAREFUL));
     edit(&estate, "");
     estate.by("dan").ends(5, APPLY);
     estate.ends(0, "state pull copy");
@@ -83,7 +83,7 @@ fn no_writer_ends_a_rule_that_asks_for_approvals() {
 #[test]
 fn once_a_rule_asks_for_approvals_no_writer_goes_around_any() {
     let other = "other: pravo.#Policy & {rule: summary: add: <9};";
-    let estate = seal(standing(&format!("{other}a: T; b: T")));
+    let estate = seal(lease_status(&format!("{other}a: T; b: T")));
     estate.by("dan").ends(0, "state mv b c");
     estate.ends(0, "state mv c b");
     let rules = format!("{CAREFUL}{other}");
@@ -109,7 +109,7 @@ fn once_a_rule_asks_for_approvals_no_writer_goes_around_any() {
 
 #[test]
 fn the_key_that_the_actor_names_is_no_second_person() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T")));
     let id = store(estate.by("dan"), "-destroy --actor Eve");
     let (approve, apply) = (&format!("plan approve {id}"), &format!("apply {id}"));
     has(&estate.by("eve").ends(0, approve), "was stored for you");
@@ -122,7 +122,7 @@ const REVIEWED: &str = "all: pravo.#Policy & {rule: approvals: min: 1};";
 
 /// Returns an estate whose plans `ci` stores for `dan` and `eve`.
 fn with_job() -> Estate {
-    let estate = standing(&format!("{REVIEWED}a: T"));
+    let estate = lease_status(&format!("{REVIEWED}a: T"));
     readers(&estate, "ada:admin dan:writer eve:writer ci:writer");
     estate.ends(0, SEAL);
     estate
@@ -194,7 +194,7 @@ fn a_change_that_is_made_again_has_a_new_author() {
 
 #[test]
 fn an_approval_can_be_withdrawn_until_it_is_used() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T")));
     let id = store(estate.by("dan"), "-destroy");
     let (approve, apply) = (&format!("plan approve {id}"), &format!("apply {id}"));
     let withdraw = &format!("{approve} --withdraw");
@@ -210,7 +210,7 @@ fn an_approval_can_be_withdrawn_until_it_is_used() {
 #[test]
 fn reads_moves_and_changes_of_lifecycle_are_judged_and_can_be_approved() {
     let rule = "all: pravo.#Policy & {rule: approvals: min: 1};";
-    let estate = seal(standing(&format!("{rule}a: T; b: T")));
+    let estate = seal(lease_status(&format!("{rule}a: T; b: T")));
     for (code, declared) in [
         (2, "a: T & {$lifecycle: prevent_destroy: true}; b: T"),
         (2, "a: T & {$lifecycle: prevent_destroy: false}; b: T"),

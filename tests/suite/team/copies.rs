@@ -1,14 +1,14 @@
 //! `state pull` and `state push`.
 
 use super::{APPLY, Site, assert_unlocked, keep_at, seal, shell};
-use crate::plans::{edit, fresh, standing};
+use crate::plans::{edit, fresh, lease_status};
 use crate::world::has;
 use pravo_test_bucket::{Fault, Server};
 
 #[test]
 fn a_state_moves_to_any_store_and_back_byte_by_byte() {
     let (estate, site) = (
-        standing("a: T; b: T & {note: a.id}; o: #Output & {value: b.id}"),
+        lease_status("a: T; b: T & {note: a.id}; o: #Output & {value: b.id}"),
         Site::any(&[]),
     );
     site.keep(&estate);
@@ -38,7 +38,7 @@ fn a_state_moves_to_any_store_and_back_byte_by_byte() {
 
 #[test]
 fn a_push_that_would_lose_something_needs_force() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     for (short, line, name) in [
         ("a: T & {size: 1}", "apply -auto-approve", ": a;"),
         ("a: T; b: T", "apply -auto-approve", ": b;"),
@@ -66,7 +66,7 @@ fn a_push_that_would_lose_something_needs_force() {
 
 #[test]
 fn a_record_that_was_edited_by_hand_is_written_under_its_lock_one_revision_higher() {
-    let estate = standing("a: T; b: T");
+    let estate = lease_status("a: T; b: T");
     estate.ends(0, "state pull copy");
     estate.world.alter("copy/resources/a.json", |record| {
         record["attributes"]["id"] = "mended".into()
@@ -88,7 +88,10 @@ fn a_record_that_was_edited_by_hand_is_written_under_its_lock_one_revision_highe
 
 #[test]
 fn half_a_push_is_not_taken_for_a_state_and_goes_on() {
-    let (estate, server) = (standing(&crate::plans::things(40, 1)), Server::start(&[]));
+    let (estate, server) = (
+        lease_status(&crate::plans::things(40, 1)),
+        Server::start(&[]),
+    );
     keep_at(&estate, &server.endpoint(), "");
     server.fail(|request| {
         (request.key == "resources/t9.json").then_some(Fault::Refuse(403, "AccessDenied"))
@@ -105,7 +108,7 @@ fn half_a_push_is_not_taken_for_a_state_and_goes_on() {
 
 #[test]
 fn a_plan_on_an_empty_bucket_points_to_the_directory_that_was_left_behind() {
-    let (estate, server) = (standing("a: T"), Server::start(&[]));
+    let (estate, server) = (lease_status("a: T"), Server::start(&[]));
     keep_at(&estate, &server.endpoint(), "");
     has(
         &estate.ends(0, "plan"),
@@ -135,7 +138,7 @@ fn a_new_state_in_a_git_work_tree_ignores_itself_once() {
 #[test]
 fn an_older_copy_undoes_no_removal_output_or_policy_without_force() {
     let old = "a: T; o: #Output & {value: 1}; p: pravo.#Policy & {rule: summary: add: <5};";
-    let estate = standing(old);
+    let estate = lease_status(old);
     for (new, wanted) in [
         (old.replace("a: T;", ""), "would bring back a;"),
         (old.replace("value: 1", "value: 2"), "change its outputs"),
@@ -158,7 +161,7 @@ fn an_older_copy_undoes_no_removal_output_or_policy_without_force() {
 
 #[test]
 fn a_pull_spoils_no_better_copy_without_force() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     shell(&estate, "cp -r pravo.state old");
     edit(&estate, "a: T & {size: 2}; b: T");
     estate.apply();
@@ -184,7 +187,7 @@ fn a_pull_spoils_no_better_copy_without_force() {
 #[test]
 fn a_damaged_record_is_replaced_by_a_forced_push_or_removed() {
     let short = "a: T; b: T; o: #Output & {value: a.id}; p: pravo.#Policy & {rule: {}}";
-    for estate in [standing(short), seal(standing(short))] {
+    for estate in [lease_status(short), seal(lease_status(short))] {
         estate.ends(0, "state pull copy");
         for damage in ["true", "echo '{}'", "cat resources/b.json"] {
             let damage = |key| shell(&estate, &format!("cd pravo.state; {damage} > {key}"));

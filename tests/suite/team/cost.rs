@@ -2,7 +2,7 @@
 
 use super::{APPLY, served, traffic};
 use crate::estate::Estate;
-use crate::plans::{edit, standing, things};
+use crate::plans::{edit, lease_status, things};
 use crate::world::has;
 use pravo_test_bucket::Server;
 use serde_json::json;
@@ -131,7 +131,7 @@ fn a_changed_leaf_reads_itself_and_its_hub_and_claims_no_more() {
         .map(|n| format!("l{n}: T & {{note: t{}.id}};", n % 3))
         .collect();
     let all = things(3, 1) + &leaves;
-    let mut estate = standing(&all);
+    let mut estate = lease_status(&all);
     estate.rules = json!([{"call": "read", "name": "l9", "state": "null"}]);
     has(
         &estate.plan(),
@@ -150,7 +150,7 @@ fn records_list_direct_edges_and_dependents_follows_them_all() {
     let layers: String = (1..5)
         .map(|n| format!("l{n}: T & {{note: l{}.id}};", n - 1))
         .collect();
-    let estate = standing(&(layers + "l0: T"));
+    let estate = lease_status(&(layers + "l0: T"));
     assert_eq!(estate.record("l4").unwrap()["dependencies"], json!(["l3"]));
     assert_eq!(estate.ends(0, "state dependents l0"), "l1\nl2\nl3\nl4\n");
 }

@@ -2,7 +2,7 @@
 //! code with pravo, and takes its cipher, digests and signatures from another library.
 
 use super::{CAREFUL, READERS, REKEY, part, seal, shell, store};
-use crate::plans::{fresh, standing};
+use crate::plans::{fresh, lease_status};
 use crate::world::{has, text};
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::digest::{SHA256, digest};
@@ -193,7 +193,7 @@ fn check(root: &Path) {
 
 #[test]
 fn a_new_state_has_the_documented_bytes() {
-    let estate = seal(standing(&format!(
+    let estate = seal(lease_status(&format!(
         "{CAREFUL}a: T; o: #Output & {{value: \"hello\"}}"
     )));
     estate.ends(0, REKEY);

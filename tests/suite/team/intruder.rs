@@ -2,14 +2,14 @@
 //! `docs/guides/sealed.md`.
 
 use super::{APPLY, CAREFUL, READERS, REKEY, SEAL, TEAM, part, readers, seal, shell, store};
-use crate::plans::{edit, fresh, standing};
+use crate::plans::{edit, fresh, lease_status};
 use crate::world::has;
 
 const A: &str = "pravo.state/resources/a.json";
 
 #[test]
 fn a_record_that_is_moved_altered_or_planted_is_refused() {
-    let estate = standing("a: T; b: T");
+    let estate = lease_status("a: T; b: T");
     let clear = estate.world.read(A);
     let estate = seal(estate);
     let (own, other) = (
@@ -41,7 +41,7 @@ fn a_record_that_is_moved_altered_or_planted_is_refused() {
         ),
         (own.replace("\"epoch\": 1", "\"epoch\": 0"), "may not write"),
         (own.replace("\"epoch\": 1", "\"epoch\": 9"), "may not write"),
-        (seal(standing("a: T")).world.read(A), "may not write"),
+        (seal(lease_status("a: T")).world.read(A), "may not write"),
         (clear, "is not sealed"),
     ] {
         estate.world.write(A, text);
@@ -52,7 +52,7 @@ fn a_record_that_is_moved_altered_or_planted_is_refused() {
 
 #[test]
 fn an_old_record_stops_an_earlier_plan_also_on_a_fresh_machine() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     let old = estate.world.read(A);
     edit(&estate, "a: T & {size: 2}");
     estate.apply();
@@ -66,7 +66,7 @@ fn an_old_record_stops_an_earlier_plan_also_on_a_fresh_machine() {
 
 #[test]
 fn a_checkout_with_a_readers_file_writes_no_clear_state() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, "a: T; b: T");
     estate.ends(0, "plan -out p");
     shell(&estate, "cp -r pravo.state clear");
@@ -89,7 +89,7 @@ fn a_checkout_with_a_readers_file_writes_no_clear_state() {
 
 #[test]
 fn another_keyring_or_a_clear_state_is_refused_or_told() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     shell(&estate, "cp -r pravo.state clear");
     let put = |name: &str| {
         shell(
@@ -143,7 +143,7 @@ fn another_keyring_or_a_clear_state_is_refused_or_told() {
 
 #[test]
 fn an_edit_of_the_readers_file_gives_no_rights() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T")));
     readers(&estate, "ada:admin dan:admin mal:admin");
     estate.by("dan").ends(5, "destroy -auto-approve");
     for line in [REKEY, "protect off --yes"] {
@@ -156,7 +156,7 @@ fn an_edit_of_the_readers_file_gives_no_rights() {
 
 #[test]
 fn approvals_can_be_taken_away_and_not_be_carried_over() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T")));
     let [id, other] = [(); 2].map(|()| store(estate.by("dan"), "-destroy"));
     let progress = part(&id, "progress");
     let unapproved = estate.world.read(&progress);

@@ -1,7 +1,7 @@
 //! Applies that meet on one state.
 
 use super::{APPLY, Site, assert_unlocked, ended, seal, served, together};
-use crate::plans::{edit, fresh, standing, things, wait_until};
+use crate::plans::{edit, fresh, lease_status, things, wait_until};
 use crate::world::has;
 use pravo_model::Time;
 use serde_json::json;
@@ -117,7 +117,7 @@ fn a_lock_that_is_not_renewed_for_ten_minutes_is_reclaimed() {
         .into_owned();
     // On this host the number is that of a process which has nothing to do with the lock.
     for host in ["elsewhere", &here] {
-        let estate = standing("$settings: refresh: \"never\"; a: T");
+        let estate = lease_status("$settings: refresh: \"never\"; a: T");
         edit(&estate, "$settings: refresh: \"never\"; a: T & {size: 2}");
         for (minutes, code) in [(9, 4), (11, 0)] {
             let then = Time::from(SystemTime::now() - Duration::from_secs(60 * minutes));

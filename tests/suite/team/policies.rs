@@ -1,7 +1,7 @@
 //! Policies: their versions in the state, and their judgement at plan and at apply.
 
 use super::{APPLY, CAREFUL, assert_unlocked, status, store};
-use crate::plans::{edit, fresh, standing};
+use crate::plans::{edit, fresh, lease_status};
 use crate::world::has;
 use serde_json::json;
 
@@ -130,7 +130,7 @@ fn a_rule_judges_alone_and_names_path_and_value() {
 #[test]
 fn a_refusal_leaves_nothing_behind_and_the_rule_can_be_changed_alone() {
     let strict = policy("summary: {add: 0, destroy: 0}");
-    let estate = standing(&format!("{strict}a: T"));
+    let estate = lease_status(&format!("{strict}a: T"));
     edit(&estate, "a: T; b: T");
     for line in [
         APPLY,
@@ -185,7 +185,7 @@ fn a_value_that_was_unknown_is_judged_before_its_node_is_changed() {
         r#"changes: [...{after: {note: _, if note == "made-a" {size: 1}}}]"#,
         r#"changes: [...], for c in changes if c.after.note == "made-a" {approvals: min: 1}"#,
     ] {
-        let estate = standing(&policy(rule));
+        let estate = lease_status(&policy(rule));
         edit(&estate, &(policy(rule) + "a: T; b: T & {note: a.id}"));
         estate.ends(0, "plan");
         has(&estate.ends(5, APPLY), "p@1");
@@ -263,7 +263,7 @@ fn a_rule_that_can_never_work_is_an_error_of_the_specification() {
 
 #[test]
 fn a_state_without_keys_has_no_approvals() {
-    let estate = standing(&format!("{CAREFUL}a: T"));
+    let estate = lease_status(&format!("{CAREFUL}a: T"));
     let id = store(&estate, "-destroy");
     has(
         &estate.ends(1, &format!("plan approve {id}")),
@@ -292,7 +292,7 @@ fn errors_name_the_file_of_a_policy_as_it_was_given() {
 
 #[test]
 fn a_recorded_rule_with_a_mistake_is_warned_of_and_can_be_removed() {
-    let estate = standing(&(policy("summary: destroy: 0") + "a: T"));
+    let estate = lease_status(&(policy("summary: destroy: 0") + "a: T"));
     estate.world.alter("pravo.state/policies/p.json", |record| {
         record["rule"] = "changes: [...{action: !=\"destroy\"}]".into();
     });
@@ -303,7 +303,7 @@ fn a_recorded_rule_with_a_mistake_is_warned_of_and_can_be_removed() {
 #[test]
 fn the_schema_has_every_field_of_a_plan() {
     let first = "$lifecycle: create_before_destroy: true";
-    let estate = standing(&format!("a: T; b: T; c: T & {{{first}}}; d: T; e: T"));
+    let estate = lease_status(&format!("a: T; b: T; c: T & {{{first}}}; d: T; e: T"));
     let declared = format!(
         "a: T & {{note: f.id}}; b: T & {{$lifecycle: prevent_destroy: true}}; c: T & {{{first}}}
          e: T; f: T; o: #Output & {{value: 1}}; q: pravo.#Policy & {{rule: _}};"
@@ -335,7 +335,7 @@ fn a_rule_that_builds_a_huge_list_is_an_error() {
 #[test]
 fn a_rule_sees_which_protection_is_lifted() {
     let rule = policy("changes: [...{lifecycle?: prevent_destroy?: true}]");
-    let estate = standing(&format!("{rule}a: T"));
+    let estate = lease_status(&format!("{rule}a: T"));
     for (code, value) in [(0, true), (5, false)] {
         let declared = format!("{rule}a: T & {{$lifecycle: prevent_destroy: {value}}}");
         edit(&estate, &declared);

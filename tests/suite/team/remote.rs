@@ -2,7 +2,7 @@
 
 use super::{APPLY, READERS, seal, served, shell, state_at};
 use crate::estate::Estate;
-use crate::plans::{edit, fresh, standing};
+use crate::plans::{edit, fresh, lease_status};
 use crate::world::has;
 use pravo_test_bucket::Fault;
 use serde_json::json;
@@ -137,7 +137,7 @@ fn reader_of(net: &Estate, state: &str) -> Estate {
 #[test]
 fn a_reader_of_a_sealed_root_uses_its_outputs() {
     let outputs = "id: #Output & {value: n.id}; hush: #Output & {value: 1, sensitive: true}";
-    let net = seal(standing(&format!("n: T; {outputs}")));
+    let net = seal(lease_status(&format!("n: T; {outputs}")));
     let path = json!({"path": net.world.dir.join("pravo.state")});
     let estate = reader_of(&net, &path.to_string());
     has(&estate.by("nobody").ends(1, APPLY), "there is no identity");
@@ -217,7 +217,7 @@ fn a_denied_apply_keeps_the_outputs_and_one_without_an_answer_fails() {
 
 #[test]
 fn an_apply_without_a_key_keeps_the_sealed_outputs() {
-    let net = seal(standing("n: T; id: #Output & {value: n.id}"));
+    let net = seal(lease_status("n: T; id: #Output & {value: n.id}"));
     let estate = reader_of(
         &net,
         &json!({"path": net.world.dir.join("pravo.state")}).to_string(),

@@ -2,7 +2,7 @@
 
 use super::{APPLY, CAREFUL, assert_unlocked, ended, readers, seal, shell, store};
 use crate::estate::Estate;
-use crate::plans::{edit, fresh, standing, wait_until};
+use crate::plans::{edit, fresh, lease_status, wait_until};
 use crate::world::{has, text};
 use serde_json::json;
 
@@ -63,7 +63,7 @@ fn the_commit_is_found_without_git() {
 
 #[test]
 fn show_and_list_say_what_a_plan_still_needs_by_the_policies_of_now() {
-    let estate = seal(standing(&format!("{CAREFUL}a: T")));
+    let estate = seal(lease_status(&format!("{CAREFUL}a: T")));
     let id = store(estate.by("dan"), "-replace a --reason TICKET");
     let show = &format!("plan show {id}");
     for line in [show, "plan list"] {
@@ -134,7 +134,7 @@ fn a_reservation_belongs_to_its_stored_plan() {
 
 #[test]
 fn an_apply_that_waited_for_a_lock_plans_again() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, "a: T; b: T; c: T");
     estate.ends(0, "plan -only b --reserve 1h --actor ann");
     // It becomes the lock of a command on another machine.
@@ -157,7 +157,7 @@ fn an_apply_that_waited_for_a_lock_plans_again() {
 #[test]
 fn a_job_takes_its_identity_from_the_environment_and_tells_nobody() {
     let variable = "v: pravo.#Env & {name: \"PRAVO_IDENTITY\", default: \"none\"}";
-    let estate = seal(standing(&format!(
+    let estate = seal(lease_status(&format!(
         "{variable}; o: #Output & {{value: v.value}}"
     )));
     let secret = estate.world.read("people/dan/identity.txt");
@@ -178,7 +178,7 @@ fn a_job_takes_its_identity_from_the_environment_and_tells_nobody() {
 
 #[test]
 fn the_keys_in_force_are_shown_beside_the_readers_file() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     has(&estate.ends(0, "protect show"), "is not sealed");
     let estate = seal(estate);
     readers(&estate, "ada:admin dan:reader rae:reader new:writer");

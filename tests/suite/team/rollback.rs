@@ -2,7 +2,7 @@
 
 use super::{APPLY, REKEY, seal, served, shell};
 use crate::estate::Estate;
-use crate::plans::{edit, fresh, standing};
+use crate::plans::{edit, fresh, lease_status};
 use crate::world::has;
 use pravo_test_bucket::Fault;
 use serde_json::json;
@@ -44,7 +44,7 @@ fn problems(estate: &Estate) -> Vec<String> {
 
 /// A sealed state whose policy became strict. `old` and `new` are copies from before and after.
 fn tightened() -> Estate {
-    let estate = seal(standing(&format!("{LOOSE}a: T")));
+    let estate = seal(lease_status(&format!("{LOOSE}a: T")));
     shell(&estate, "cp -r pravo.state old");
     apply(&estate, &format!("{STRICT}a: T"));
     shell(&estate, "cp -r pravo.state/resources before-b");
@@ -57,7 +57,7 @@ fn tightened() -> Estate {
 /// A sealed state in which, between the copies `old` and `new`, one record was changed, one
 /// replaced, one destroyed, and one destroyed and created again.
 fn changed() -> Estate {
-    let estate = seal(standing("up: T; re: T; gone: T; again: T; same: T"));
+    let estate = seal(lease_status("up: T; re: T; gone: T; again: T; same: T"));
     estate.ends(0, "apply -auto-approve -replace again");
     shell(&estate, "cp -r pravo.state old");
     apply(&estate, "up: T & {size: 2}; re: T & {name: \"x\"}; same: T");
@@ -190,7 +190,7 @@ fn verify_names_a_removed_record_and_every_machine_takes_it_back() {
 
 #[test]
 fn a_record_that_goes_with_its_transactions_is_missed_by_a_machine_that_saw_it() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     shell(&estate, "cp -r pravo.state new");
     apply(&estate, "a: T; b: T");
     tamper(&estate, "true");
@@ -254,7 +254,7 @@ fn ordinary_work_of_several_machines_raises_no_alarm() {
 
 #[test]
 fn a_move_that_no_transaction_tells_is_no_removal() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     shell(&estate, "cp -r pravo.state/txn older");
     edit(&estate, "m: T & {name: \"a\", $from: \"a\"}");
     estate.plan();
@@ -265,7 +265,7 @@ fn a_move_that_no_transaction_tells_is_no_removal() {
 
 #[test]
 fn a_replacement_by_a_machine_with_a_slower_clock_is_no_rollback() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     estate
         .world
         .alter("pravo.state/resources/a.json", |record| {

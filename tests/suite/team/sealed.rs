@@ -3,7 +3,7 @@
 use super::{
     APPLY, READERS, REKEY, SEAL, Site, TEAM, ended, format, readers, seal, served, shell, store,
 };
-use crate::plans::{edit, fresh, standing, things, wait_until};
+use crate::plans::{edit, fresh, lease_status, things, wait_until};
 use crate::world::{has, text};
 use pravo_test_bucket::Fault;
 use serde_json::json;
@@ -201,7 +201,7 @@ fn a_rekey_lists_the_records_that_are_in_use() {
 
 #[test]
 fn the_last_admin_cannot_lock_everybody_out() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     shell(&estate, "cp -r pravo.state before");
     let file = estate.world.read(READERS);
     let recipient = |line| file.lines().nth(line).unwrap().split(' ').nth(1).unwrap();
@@ -233,7 +233,7 @@ fn the_last_admin_cannot_lock_everybody_out() {
 
 #[test]
 fn keys_work_as_editors_save_them() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     estate.world.write("pravo.state/resources/.DS_Store", "x");
     for path in [READERS, "people/ada/identity.txt"] {
         let saved =
@@ -272,7 +272,7 @@ fn an_apply_that_waited_at_its_question_writes_nothing_in_the_clear() {
 #[test]
 fn a_rekey_names_whom_it_adds_or_promotes_before_it_asks() {
     use std::io::Write;
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     let old = estate.world.read(READERS);
     readers(&estate, "ada:admin dan:reader rae:reader");
     assert_eq!(estate.json(REKEY)["added"], json!([]));
@@ -294,7 +294,7 @@ fn a_rekey_names_whom_it_adds_or_promotes_before_it_asks() {
 
 #[test]
 fn the_log_names_the_signing_key_also_after_its_holder_has_left() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     shell(
         &estate,
         r#"sed -i.old 's/"kind"/"signer": {"name": "eve", "key": "k"}, &/' pravo.state/txn/*"#,
@@ -314,7 +314,7 @@ fn the_log_names_the_signing_key_also_after_its_holder_has_left() {
 
 #[test]
 fn a_reader_plans_a_move_and_writes_nothing() {
-    let estate = seal(standing("a: T"));
+    let estate = seal(lease_status("a: T"));
     edit(&estate, "b: T & {name: \"a\", $from: \"a\"}");
     shell(&estate, "cp -r pravo.state before");
     let printed = estate.by("rae").ends(0, "plan");

@@ -2,7 +2,7 @@
 
 use super::{APPLY, Site, ended, part, status, store, together};
 use crate::estate::Estate;
-use crate::plans::{edit, fresh, standing, wait_until};
+use crate::plans::{edit, fresh, lease_status, wait_until};
 use crate::world::has;
 use pravo_model::Time;
 use serde_json::{Value, json};
@@ -69,7 +69,7 @@ fn on_any_store_the_live_part_of_a_partly_stale_plan_applies() {
 
 #[test]
 fn a_record_that_is_only_read_makes_the_whole_plan_stale() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     edit(&estate, "a: T; b: T & {note: a.id}; c: T");
     let id = store(&estate, "");
     estate.ends(0, "state rm a -auto-approve");

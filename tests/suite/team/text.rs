@@ -1,7 +1,7 @@
 //! Text from other people is shown as text: it controls no terminal and forges no line.
 
 use crate::estate::Estate;
-use crate::plans::{fresh, standing};
+use crate::plans::{fresh, lease_status};
 use crate::world::{has, text};
 use serde_json::json;
 
@@ -53,7 +53,7 @@ fn names_and_reasons_stay_on_their_line_and_json_has_them_unchanged() {
 #[test]
 fn values_are_escaped_unless_they_are_asked_for_raw() {
     let odd = json!(ODD);
-    let estate = standing(&format!(
+    let estate = lease_status(&format!(
         "a: T & {{name: {odd}}}; o: #Output & {{value: a.name}}"
     ));
     has(&printed(&estate, &["drift"]), &format!("{ESCAPED}]"));
@@ -82,7 +82,7 @@ fn a_message_of_a_provider_is_escaped_and_gets_no_flags() {
 fn the_description_of_a_policy_is_escaped_and_gets_no_flags() {
     let description = json!(format!("No \"pravo apply\" {ODD}"));
     let policy = format!("{{description: {description}, rule: summary: destroy: 0}}");
-    let estate = standing(&format!("a: T; p: pravo.#Policy & {policy}"));
+    let estate = lease_status(&format!("a: T; p: pravo.#Policy & {policy}"));
     let here = estate.world.dir.display().to_string();
     let reported = printed(&estate, &["-C", &here, "plan", "-destroy"]);
     has(&reported, &format!("No \"pravo apply\" {ESCAPED}\n"));

@@ -3,7 +3,7 @@
 use super::site::Site;
 use super::{APPLY, CAREFUL, REKEY, assert_unlocked, ended, seal, store};
 use crate::estate::Estate;
-use crate::plans::{edit, fresh, standing, wait_until};
+use crate::plans::{edit, fresh, lease_status, wait_until};
 use crate::world::has;
 use serde_json::json;
 use std::process::Child;
@@ -79,7 +79,7 @@ fn a_job_applies_what_is_free_and_then_reverts_the_running_one_on_any_store() {
 /// Applies one text, holds the job of the next in its change of `a`, and starts that of a third.
 /// Returns what the third does beside the second, what it does afterwards, and its exit code.
 fn overlap([first, older, newer]: [&str; 3]) -> (Vec<String>, Vec<String>, i32) {
-    let mut estate = standing(first);
+    let mut estate = lease_status(first);
     edit(&estate, older);
     let running = held(&mut estate, &job(1), "apply");
     estate.deeds();
@@ -154,7 +154,7 @@ fn a_job_with_a_number_leaves_no_work() {
 fn an_apply_that_fails_early_keeps_its_moves() {
     let with = |note: u32, db: &str| format!(r#"a: T & {{note: "{note}"}}; {db}"#);
     let new = r#"new: T & {name: "old", note: "2", $depends_on: [a]}"#;
-    let mut estate = standing(&with(1, "old: T"));
+    let mut estate = lease_status(&with(1, "old: T"));
 
     edit(&estate, &with(2, &format!(r#"{new}; new: $from: "old""#)));
     estate.rules = json!([{"call": "apply", "name": "a", "error": "no"}]);
@@ -169,7 +169,7 @@ fn an_apply_that_fails_early_keeps_its_moves() {
 
 #[test]
 fn a_job_that_is_superseded_in_its_plan_leaves_no_import() {
-    let mut estate = standing("s: T");
+    let mut estate = lease_status("s: T");
     edit(&estate, r#"s: T; a: T & {$import: "a"}"#);
     let older = held(&mut estate, &job(1), "read");
 
@@ -182,14 +182,14 @@ fn a_job_that_is_superseded_in_its_plan_leaves_no_import() {
 
 #[test]
 fn a_damaged_mark_is_found() {
-    let estate = standing("a: T");
+    let estate = lease_status("a: T");
     estate.world.write("pravo.state/newest.json", "{");
     has(&estate.ends(1, "state verify"), "newest.json");
 }
 
 #[test]
 fn a_job_that_waits_ends_when_a_newer_one_comes() {
-    let mut estate = standing(&text(1, 1));
+    let mut estate = lease_status(&text(1, 1));
     edit(&estate, &text(2, 1));
     let first = held(&mut estate, &job(1), "apply");
 
@@ -214,7 +214,7 @@ fn a_job_that_waits_ends_when_a_newer_one_comes() {
 
 #[test]
 fn a_job_that_is_overtaken_in_its_plan_changes_nothing() {
-    let mut estate = standing(&text(1, 1));
+    let mut estate = lease_status(&text(1, 1));
     edit(&estate, &text(2, 1));
     let older = held(&mut estate, &format!("{} -json", job(1)), "plan");
 
@@ -232,7 +232,7 @@ fn a_job_that_is_overtaken_in_its_plan_changes_nothing() {
 
 #[test]
 fn a_saved_plan_with_a_number_answers_for_the_whole_root() {
-    let estate = standing(&text(1, 1));
+    let estate = lease_status(&text(1, 1));
     estate.ends(0, "plan -out=empty");
     edit(&estate, &text(2, 1));
     estate.ends(0, "plan -out=edit");
@@ -259,7 +259,7 @@ fn a_saved_plan_with_a_number_answers_for_the_whole_root() {
 
 #[test]
 fn a_saved_plan_goes_live_beside_an_older_job() {
-    let mut estate = standing(&text(1, 1));
+    let mut estate = lease_status(&text(1, 1));
     edit(&estate, &text(2, 1));
     let older = held(&mut estate, &job(1), "apply");
 
@@ -303,7 +303,7 @@ fn an_update_passes_a_removal_or_a_move_and_a_create_waits_for_a_destroy() {
 
 #[test]
 fn a_saved_plan_says_whom_it_waits_for() {
-    let mut estate = standing(&text(1, 1));
+    let mut estate = lease_status(&text(1, 1));
     edit(&estate, &text(2, 1));
     estate.ends(0, "plan -out=saved");
     let first = held(&mut estate, APPLY, "apply");
@@ -320,7 +320,7 @@ fn a_saved_plan_says_whom_it_waits_for() {
 #[test]
 fn a_replacement_that_is_half_done_refuses_only_those_who_need_it() {
     let with = |user: &str| format!("a: T; user: T & {{note: a.id, {user}}}; other: T");
-    let mut estate = standing(&with(""));
+    let mut estate = lease_status(&with(""));
     let gate = estate.world.dir.join("go");
     estate.rules = json!([
         {"call": "apply", "name": "a", "times": 1},
@@ -344,7 +344,7 @@ fn a_replacement_that_is_half_done_refuses_only_those_who_need_it() {
 #[test]
 fn no_flag_passes_a_policy_an_approval_or_a_role() {
     let base = format!("{CAREFUL} few: pravo.#Policy & {{rule: summary: add: <2}};");
-    let estate = seal(standing(&format!("{base} a: T")));
+    let estate = seal(lease_status(&format!("{base} a: T")));
     estate.by("dan").ends(0, &job(5));
 
     // Neither a job that is refused nor a reader takes over the work of others.
@@ -378,7 +378,7 @@ fn no_flag_passes_a_policy_an_approval_or_a_role() {
 #[test]
 fn the_policies_judge_the_whole_plan_before_its_free_part() {
     let policy = "one: pravo.#Policy & {rule: summary: change: <2};";
-    let mut estate = standing(&(text(1, 1) + policy));
+    let mut estate = lease_status(&(text(1, 1) + policy));
     edit(&estate, &(text(2, 1) + policy));
     let first = held(&mut estate, &job(1), "apply");
 
@@ -393,7 +393,7 @@ fn the_policies_judge_the_whole_plan_before_its_free_part() {
 
 #[test]
 fn a_number_that_was_raised_by_mistake_can_be_lowered() {
-    let estate = standing(&text(1, 1));
+    let estate = lease_status(&text(1, 1));
     estate.ends(0, &job(9000));
     edit(&estate, &text(2, 1));
     has(&estate.ends(0, &job(2)), "superseded by job 9000");
@@ -429,7 +429,7 @@ fn a_saved_plan_is_made_anew_only_after_an_older_job() {
         ),
     ] {
         let wanted = r#"a: T & {note: "2", size: 1}; b: T & {note: "1"}"#;
-        let estate = standing(&wanted.replace('2', "1"));
+        let estate = lease_status(&wanted.replace('2', "1"));
         edit(&estate, wanted);
         estate.ends(0, "plan -out=saved");
 
@@ -442,7 +442,7 @@ fn a_saved_plan_is_made_anew_only_after_an_older_job() {
 
 #[test]
 fn a_saved_plan_does_not_repeat_a_killed_create() {
-    let mut estate = standing("b: T");
+    let mut estate = lease_status("b: T");
     edit(&estate, "a: T; b: T");
     estate.ends(0, "plan -out=saved");
     let mut killed = held(&mut estate, "apply saved -sequence=1", "apply");

@@ -2,7 +2,7 @@
 
 use super::{APPLY, seal, served, store};
 use crate::estate::Estate;
-use crate::plans::{fresh, standing};
+use crate::plans::{fresh, lease_status};
 use crate::viewer::Viewer;
 use crate::world::{has, text};
 use pravo_test_bucket::Fault;
@@ -19,7 +19,7 @@ fn problems(overview: &Value) -> String {
 
 #[test]
 fn a_request_needs_the_token_and_the_right_host() {
-    let estate = standing("hidden_name: T");
+    let estate = lease_status("hidden_name: T");
     let viewer = view(&estate);
     let Viewer { host, token, .. } = &viewer;
     assert!(host.starts_with("127.0.0.1:"));
@@ -96,7 +96,7 @@ fn it_only_reads_a_bucket_and_goes_on_through_an_outage() {
 
 #[test]
 fn it_leaves_a_sealed_directory_as_it_is_and_needs_an_identity() {
-    let estate = seal(standing("a: T & {note: \"needle\"}"));
+    let estate = seal(lease_status("a: T & {note: \"needle\"}"));
     store(&estate, "-replace a");
     let files = || {
         let script = "find pravo.state -type f | sort | xargs cksum";
@@ -131,7 +131,7 @@ fn it_makes_no_state_and_notices_the_first_one() {
 #[test]
 fn a_large_estate_is_folded_and_the_selection_has_its_own_box() {
     let thing = |n| format!("web: n{n}: T & {{note: hub.id}};");
-    let estate = standing(&format!(
+    let estate = lease_status(&format!(
         "hub: T; {}",
         String::from_iter((0..60).map(thing))
     ));

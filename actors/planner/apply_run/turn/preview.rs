@@ -41,11 +41,11 @@ impl PreviewedTurn<'_> {
         } = self;
 
         // The locks come first, so that an apply which ends in between shows in the records.
-        let survey = locker.survey().await?;
-        let running = locker.running_applies(&survey).await;
+        let listing = locker.lock_listing().await?;
+        let running = locker.running_applies(&listing).await;
         let (older, _) = self.rank().split_older(running);
         Ok(!older.is_empty()
-            || has_missed(locker, rules, preview, survey).await?
+            || has_missed(locker, rules, preview, listing).await?
             || self.has_newer_records().await?)
     }
 

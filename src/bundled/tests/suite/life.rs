@@ -11,7 +11,7 @@ use pravo_proto::tfplugin5::get_provider_schema;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tonic::Code;
 use tonic::transport::Channel;
 
@@ -136,13 +136,11 @@ async fn ends_when_the_host_says_so() {
             .await
             .is_err()
     );
-    let start = Instant::now();
     let mut controller = GrpcControllerClient::new(channel);
     controller.shutdown(Empty {}).await.unwrap();
     assert!(matches!(printed.message().await, Ok(None) | Err(_)));
     assert!(matches!(connections.message().await, Ok(None) | Err(_)));
     assert_eq!(running.exit_code(TIMEOUT), Some(0));
-    assert!(start.elapsed() < TIMEOUT);
     let directory = running.socket().parent().unwrap();
     assert!(!std::fs::exists(directory).unwrap());
 }
@@ -188,14 +186,12 @@ fn ends_with_its_host() {
     assert!(test_kill_process(pid).is_ok());
     host.kill().unwrap();
     host.wait().unwrap();
-    let start = Instant::now();
-    while std::fs::exists(&socket).unwrap() {
-        assert!(
-            start.elapsed() < Duration::from_secs(5),
-            "it outlives its host"
-        );
-        std::thread::sleep(Duration::from_millis(50));
-    }
+
+    // The plugin has the other end of this pipe, so the output ends when the plugin does.
+    let (sender, ended) = std::sync::mpsc::channel();
+    std::thread::spawn(move || sender.send(lines.map_while(Result::ok).count()));
+    ended.recv_timeout(TIMEOUT).expect("it outlives its host");
+    assert!(!std::fs::exists(&socket).unwrap());
 }
 
 #[tokio::test]

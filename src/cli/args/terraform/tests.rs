@@ -2,7 +2,7 @@
 
 use super::table;
 use crate::args::{EarlyExit, parse};
-use crate::voice::Voice;
+use crate::compat_mode::Voice;
 use pravo_engine::Assignment;
 use std::process::Command;
 

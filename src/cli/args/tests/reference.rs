@@ -118,7 +118,8 @@ fn spelling(arg: &Arg) -> String {
         };
     }
     let short = arg.get_short().map(|letter| format!("-{letter}"));
-    let long = arg.get_long().map(|name| format!("--{name}"));
+    let long = arg.get_long_and_visible_aliases().unwrap_or_default();
+    let long = long.iter().map(|name| format!("--{name}"));
     let names = Vec::from_iter(short.into_iter().chain(long)).join("`, `");
     if arg.get_action().takes_values() {
         format!("`{names} {value}`")

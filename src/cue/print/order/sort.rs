@@ -14,21 +14,21 @@ pub(super) fn by_pairs<'n>(
     pairs: &mut Vec<(usize, usize)>,
     name: impl Fn(usize) -> &'n str,
 ) -> Numbers {
-    let sorted = without_circles(count, pairs, &name);
+    let sorted = without_cycles(count, pairs, &name);
     if sorted.len() == count {
         return sorted;
     }
 
     let mut circles = circles(count, pairs);
-    let mut circle_of = vec![0; count];
+    let mut cycle_of = vec![0; count];
     for (number, circle) in circles.iter_mut().enumerate() {
         circle.sort_by_key(|member| name(*member));
-        circle.iter().for_each(|member| circle_of[*member] = number);
+        circle.iter().for_each(|member| cycle_of[*member] = number);
     }
     for pair in pairs.iter_mut() {
-        *pair = (circle_of[pair.0], circle_of[pair.1]);
+        *pair = (cycle_of[pair.0], cycle_of[pair.1]);
     }
-    let sorted = without_circles(circles.len(), pairs, &|number| name(circles[number][0]));
+    let sorted = without_cycles(circles.len(), pairs, &|number| name(circles[number][0]));
     sorted
         .into_iter()
         .flat_map(|number| circles[number].iter().copied())
@@ -36,7 +36,7 @@ pub(super) fn by_pairs<'n>(
 }
 
 /// Sorts as far as no circle is in the way.
-fn without_circles<'n>(
+fn without_cycles<'n>(
     count: usize,
     pairs: &mut Vec<(usize, usize)>,
     name: &impl Fn(usize) -> &'n str,

@@ -2,9 +2,9 @@
 
 use super::Folder;
 use super::compare::{Comparison, compare, needs_file};
-use super::take_over::{link, name_of};
-use crate::backend::hold::Hold;
+use super::take_over::{name_of, sync_of};
 use crate::backend::lock::refuse_if_locked;
+use crate::backend::lock_share::Hold;
 use crate::backend::server;
 use crate::backend::server::lacks_lock;
 use crate::cancel::CancelToken;
@@ -24,7 +24,7 @@ impl Folder<'_> {
     ) -> Result<(), Error> {
         let backend = &self.as_remembered(backend, state);
         let opened =
-            link(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
+            sync_of(state).ok_or_else(|| Error::failed("the state has not been taken over"))?;
         let outdated = || {
             Error::stale(format!(
                 "{} has changed in the meantime; run the command again",
@@ -42,13 +42,13 @@ impl Folder<'_> {
         self.leave_pointer(backend, true)?;
 
         let dialect = self
-            .dialect_of_link(opened)
+            .recorded_dialect(opened)
             .unwrap_or_else(|| self.dialect());
-        let is_current = self.wait(state.change_link(|link| {
-            link.dialect.get_or_insert(dialect);
-            link.publishes = self.publish_setting().unwrap_or(link.publishes);
-            link.note_changes();
-            link.tfstate == opened.tfstate
+        let is_current = self.wait(state.change_sync(|sync| {
+            sync.dialect.get_or_insert(dialect);
+            sync.publishes = self.publish_setting().unwrap_or(sync.publishes);
+            sync.note_changes();
+            sync.tfstate == opened.tfstate
         }))?;
         if !is_current {
             return Err(outdated());
@@ -60,7 +60,7 @@ impl Folder<'_> {
 
     /// Warns if Terraform's file is current, and will not get the next changes.
     pub(crate) fn warn_of_outdated_file(&self, backend: &Backend, state: &State) {
-        let was_current = link(state).is_some_and(|opened| match &opened.published {
+        let was_current = sync_of(state).is_some_and(|opened| match &opened.published {
             Some(published) => !published.is_outdated,
             None => opened.tfstate.is_some() && !opened.has_changes,
         });
@@ -87,7 +87,7 @@ impl Folder<'_> {
     pub(crate) fn as_remembered(&self, backend: &Backend, state: &State) -> Backend {
         let mut remembered = backend.clone();
         remembered.is_published |= self.publish_setting().is_none()
-            && link(state).is_some_and(|it| it.publishes)
+            && sync_of(state).is_some_and(|it| it.publishes)
             && self.refuse_to_publish(backend, state).is_ok();
         remembered
     }
@@ -104,7 +104,7 @@ impl Folder<'_> {
             return Ok(());
         };
         if !backend.is_published || backend.is_bypassed {
-            let has_left = link(state).is_some_and(|it| server::is_of_copy(place, it));
+            let has_left = sync_of(state).is_some_and(|it| server::is_of_copy(place, it));
             return refuse_if_locked(
                 &self.storage,
                 Some(place).filter(|_| !has_left),
@@ -113,11 +113,11 @@ impl Folder<'_> {
         }
 
         self.refuse_to_publish(backend, state)?;
-        let mut hold = self.hold();
-        match &mut *hold {
-            Some(hold) => hold.renew(&self.storage)?,
+        let mut lock_share = self.lock_share();
+        match &mut *lock_share {
+            Some(lock_share) => lock_share.renew(&self.storage)?,
             None => {
-                *hold = Some(Hold::begin(
+                *lock_share = Some(Hold::begin(
                     &self.storage,
                     backend,
                     place,
@@ -130,9 +130,10 @@ impl Folder<'_> {
     }
 
     /// Returns true unless the file is the last one that pravo has seen. Other jobs may publish
-    /// meanwhile, so news count only if the link is the same before and after the read.
+    /// meanwhile, so a new version counts only if the sync record is the same before and after the
+    /// read.
     fn has_news(&self, backend: &Backend, place: &Tfstate, state: &State) -> Result<bool, Error> {
-        let mut before = self.present_link(state)?;
+        let mut before = self.current_sync(state)?;
         loop {
             match compare(self, place, &before)? {
                 Comparison::Known => return Ok(false),
@@ -140,7 +141,7 @@ impl Folder<'_> {
                 Comparison::New(_) => {}
             }
 
-            let after = self.present_link(state)?;
+            let after = self.current_sync(state)?;
             if after.has_seen_same_files(&before) {
                 return Ok(true);
             }

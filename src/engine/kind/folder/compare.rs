@@ -21,7 +21,7 @@ use std::sync::atomic::Ordering;
 /// The maximum number of resources that the message about a conflict names.
 const MAX_NAMED: usize = 20;
 
-/// The state file, compared with a link.
+/// The state file, compared with a sync record.
 pub(super) enum Comparison {
     /// The last version that pravo has imported or written.
     Known,
@@ -34,11 +34,11 @@ pub(super) enum Comparison {
 pub(crate) fn read_text(
     context: &Context,
     place: &Tfstate,
-    link: &TakeOver,
+    sync: &TakeOver,
 ) -> Result<Option<String>, Error> {
     let mut bytes = read_tfstate(context, place)?;
     // Once pravo has a state, such a file may be there only to be locked.
-    if bytes.take_if(|it| it.is_empty()).is_some() && link.workspace.is_empty() {
+    if bytes.take_if(|it| it.is_empty()).is_some() && sync.workspace.is_empty() {
         context.warn_once(format!(
             "{place} has no bytes, so it counts as an empty state; if it held resources, put its \
              backup in its place"
@@ -52,34 +52,34 @@ pub(crate) fn read_text(
     }
 }
 
-/// Returns the state file, unless it is absent or the link knows its version.
+/// Returns the state file, unless it is absent or the sync record knows its version.
 pub(super) fn read_if_changed(
     context: &Context,
     place: &Tfstate,
-    link: &TakeOver,
+    sync: &TakeOver,
 ) -> Result<Option<Whole>, Error> {
-    Ok(match compare(context, place, link)? {
+    Ok(match compare(context, place, sync)? {
         Comparison::New(file) => Some(*file),
         Comparison::Known | Comparison::Missing => None,
     })
 }
 
-/// Reads the state file, and parses it unless the link knows its version.
+/// Reads the state file, and parses it unless the sync record knows its version.
 pub(super) fn compare(
     context: &Context,
     place: &Tfstate,
-    link: &TakeOver,
+    sync: &TakeOver,
 ) -> Result<Comparison, Error> {
-    let text = if server::is_of_copy(place, link) {
-        let Some(text) = read_from_old_server(context, place, link) else {
+    let text = if server::is_of_copy(place, sync) {
+        let Some(text) = read_from_old_server(context, place, sync) else {
             return Ok(Comparison::Known);
         };
         Some(text)
     } else {
-        read_text(context, place, link)?
+        read_text(context, place, sync)?
     };
     let Some(text) = text else {
-        if link.tfstate.as_ref().is_some_and(|it| it.sha256.is_empty()) {
+        if sync.tfstate.as_ref().is_some_and(|it| it.sha256.is_empty()) {
             return Err(Error::failed(format!(
                 "{place} is missing, and its import was not finished; put it back"
             )));
@@ -87,7 +87,7 @@ pub(super) fn compare(
         return Ok(Comparison::Missing);
     };
 
-    if is_known(place, &text, link) {
+    if is_known(place, &text, sync) {
         return Ok(Comparison::Known);
     }
 
@@ -105,7 +105,7 @@ pub(super) fn compare(
 
 /// Reads the file on a server that the team may have left. After one failure, which is a warning,
 /// the command asks no more.
-fn read_from_old_server(context: &Context, place: &Tfstate, link: &TakeOver) -> Option<String> {
+fn read_from_old_server(context: &Context, place: &Tfstate, sync: &TakeOver) -> Option<String> {
     let is_down = &context.folder_facts.is_old_server_down;
     if is_down.load(Ordering::Relaxed) {
         return None;
@@ -113,7 +113,7 @@ fn read_from_old_server(context: &Context, place: &Tfstate, link: &TakeOver) -> 
 
     let mut place = place.clone();
     place.server.as_mut()?.may_be_gone = true;
-    read_text(context, &place, link).unwrap_or_else(|error| {
+    read_text(context, &place, sync).unwrap_or_else(|error| {
         context.warn(&format!(
             "pravo can't tell if Terraform has applied since the import: {error}"
         ));
@@ -124,10 +124,10 @@ fn read_from_old_server(context: &Context, place: &Tfstate, link: &TakeOver) -> 
 
 /// Returns true if pravo has imported or written a text of the state file. A pull writes the file
 /// anew, so a copy from a server is recognised by its lineage and its serial number.
-pub(crate) fn is_known(place: &Tfstate, text: &str, link: &TakeOver) -> bool {
+pub(crate) fn is_known(place: &Tfstate, text: &str, sync: &TakeOver) -> bool {
     let is_copy = |imported: &Stamp| imported.is_same_version(&version_of(text));
-    link.knows(&sha256_hex(text.as_bytes()))
-        || server::is_of_copy(place, link) && link.tfstate.as_ref().is_some_and(is_copy)
+    sync.knows(&sha256_hex(text.as_bytes()))
+        || server::is_of_copy(place, sync) && sync.tfstate.as_ref().is_some_and(is_copy)
 }
 
 /// Reads a pulled copy of the state file, or else the file in the backend. A copy gets the digest
@@ -166,9 +166,9 @@ pub(super) fn read_named(
 
 /// Returns true if it is news that a backend has no file. The file of a root that does not publish
 /// may be deleted, but on a server "no file" may also mean another login.
-pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, link: &TakeOver) -> bool {
-    let is_on_server = place.server.is_some() && !server::is_of_copy(place, link);
-    link.expects_file() && (backend.is_published || is_on_server)
+pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, sync: &TakeOver) -> bool {
+    let is_on_server = place.server.is_some() && !server::is_of_copy(place, sync);
+    sync.expects_file() && (backend.is_published || is_on_server)
 }
 
 /// Returns the error for such a backend.

@@ -8,7 +8,7 @@
 
 use super::compare::read_if_changed;
 use super::initialised::Initialised;
-use super::take_over::link;
+use super::take_over::sync_of;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
@@ -117,37 +117,37 @@ impl Folder<'_> {
 
     fn dialect_of_state(&self, settings: &Settings) -> Result<Option<Dialect>, Error> {
         let state = self.storage.open_as_stored(&settings.state)?;
-        let link = link(&state).cloned().unwrap_or_default();
+        let sync = sync_of(&state).cloned().unwrap_or_default();
         let tfstate = settings
             .backend
             .as_ref()
             .and_then(|it| it.place.tfstate.as_ref())
             .filter(|it| it.has_valid_workspace());
 
-        // A file that is about to be taken over has a say before the link.
-        if let Some(tfstate) = tfstate.filter(|_| !link.has_changes || link.exported.is_some())
-            && let Some(file) = read_if_changed(self, tfstate, &link)?
-            && link.is_superseded_by(&file.stamp)
+        // A file that is about to be taken over takes precedence over the sync record.
+        if let Some(tfstate) = tfstate.filter(|_| !sync.has_changes || sync.exported.is_some())
+            && let Some(file) = read_if_changed(self, tfstate, &sync)?
+            && sync.is_superseded_by(&file.stamp)
             && file.dialect.is_some()
         {
             return Ok(file.dialect);
         }
-        Ok(self.dialect_of_link(&link))
+        Ok(self.recorded_dialect(&sync))
     }
 
     /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once
     /// they have applied it.
-    pub(super) fn dialect_of_link(&self, link: &TakeOver) -> Option<Dialect> {
-        match link.dialect {
-            None if link.has_changes => Some(Dialect::OpenTofu),
-            None => self.dialect_of_stamp(link),
+    pub(super) fn recorded_dialect(&self, sync: &TakeOver) -> Option<Dialect> {
+        match sync.dialect {
+            None if sync.has_changes => Some(Dialect::OpenTofu),
+            None => self.dialect_of_stamp(sync),
             recorded => recorded,
         }
     }
 
     /// Returns the tool that wrote the state file which was taken over, if its providers show that.
-    fn dialect_of_stamp(&self, link: &TakeOver) -> Option<Dialect> {
-        let stamp = link.tfstate.as_ref()?;
+    fn dialect_of_stamp(&self, sync: &TakeOver) -> Option<Dialect> {
+        let stamp = sync.tfstate.as_ref()?;
         self.locked().dialect_of(stamp.sources.values())
     }
 
@@ -169,18 +169,18 @@ impl Folder<'_> {
 /// Returns the tool that an export of a folder's state is for. An earlier release may have applied
 /// a folder of Terraform's in the other dialect, so its file counts here too.
 ///
-/// The link shows that the root is a folder, even while a stray `.cue` file hides that.
-pub(crate) fn dialect_for_export(context: &Context, link: &TakeOver) -> Dialect {
+/// The sync record shows that the root is a folder, even while a stray `.cue` file hides that.
+pub(crate) fn dialect_for_export(context: &Context, sync: &TakeOver) -> Dialect {
     let folder = Folder::of(context);
     let of_terraform = || {
         folder
-            .dialect_of_stamp(link)
+            .dialect_of_stamp(sync)
             .filter(|it| *it == Dialect::Terraform)
     };
     folder
         .given_dialect()
         .or_else(of_terraform)
-        .or(link.dialect)
+        .or(sync.dialect)
         .unwrap_or_default()
 }
 

@@ -7,7 +7,7 @@
 
 use super::Folder;
 use super::stored_file::read_tfstate;
-use super::take_over::link;
+use super::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
@@ -196,7 +196,7 @@ impl Initialised {
         }
 
         if let Some(state) = state
-            && link(&context.storage.open_as_stored(state)?).is_some()
+            && sync_of(&context.storage.open_as_stored(state)?).is_some()
         {
             return Ok(false);
         }

@@ -176,20 +176,20 @@ fn manager_of(
     let Some(meta) = context.storage.foreign_meta(&location)? else {
         return pointer.map_or(Ok(Manager::Terraform), |it| Err(it.out_of_reach(place)));
     };
-    let Some(link) = meta.terraform else {
+    let Some(sync) = meta.terraform else {
         return Ok(Manager::Cue(location));
     };
 
     let Some(file) = file else {
         // Terraform may have destroyed all that was published there.
-        if link.expects_file() && link.has_written() && !link.is_ahead() {
+        if sync.expects_file() && sync.has_written() && !sync.is_ahead() {
             return Err(Unreadable::Missing(place.to_string()));
         }
         return Ok(Manager::Folder(location));
     };
-    if link.is_superseded_by(file) {
+    if sync.is_superseded_by(file) {
         Ok(Manager::Terraform)
-    } else if link.knows(&file.sha256) {
+    } else if sync.knows(&file.sha256) {
         Ok(Manager::Folder(location))
     } else {
         Err(format!(

@@ -57,9 +57,9 @@ impl Folder<'_> {
     pub(super) fn refuse_missing_variables(
         &self,
         backend: &Backend,
-        link: &TakeOver,
+        sync: &TakeOver,
     ) -> Result<(), Error> {
-        let Some((place, workspace)) = self.checked_workspace(backend, link)? else {
+        let Some((place, workspace)) = self.checked_workspace(backend, sync)? else {
             return Ok(());
         };
         let root = self.read_root()?;
@@ -101,9 +101,9 @@ impl Folder<'_> {
     pub(super) fn refuse_runs_on_server(
         &self,
         backend: &Backend,
-        link: &TakeOver,
+        sync: &TakeOver,
     ) -> Result<(), Error> {
-        match self.checked_workspace(backend, link)? {
+        match self.checked_workspace(backend, sync)? {
             Some((place, workspace)) if workspace.status().execution_mode != LOCAL => {
                 Err(Error::failed(format!(
                     "{place} has the execution mode {:?}, so the server would go on applying; set \
@@ -119,10 +119,10 @@ impl Folder<'_> {
     fn checked_workspace<'b>(
         &self,
         backend: &'b Backend,
-        link: &TakeOver,
+        sync: &TakeOver,
     ) -> Result<Option<(&'b Tfstate, Workspace)>, Error> {
         let Some((place, server)) = on_server(backend)
-            .filter(|(place, _)| backend.is_published || !is_of_copy(place, link))
+            .filter(|(place, _)| backend.is_published || !is_of_copy(place, sync))
         else {
             return Ok(None);
         };

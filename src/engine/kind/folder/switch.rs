@@ -10,7 +10,7 @@ use super::initialised::{
     set_terraform_file_aside,
 };
 use super::stored_file::read_tfstate;
-use super::take_over::link;
+use super::take_over::sync_of;
 use super::workspace::in_backend;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::Context;
@@ -177,18 +177,18 @@ impl Switch<'_> {
         to: &Place,
     ) -> Result<(), Error> {
         let state = self.context.storage.open(location)?;
-        let is_due = link(&state).is_some_and(|link| {
-            link.workspace == to.workspace
-                && (link.place.is_none() || link.place == from.map(Place::digest))
+        let is_due = sync_of(&state).is_some_and(|sync| {
+            sync.workspace == to.workspace
+                && (sync.place.is_none() || sync.place == from.map(Place::digest))
         });
         if !is_due {
             return Ok(());
         }
 
         let locker = self.context.storage.writer(state)?;
-        self.context.wait(locker.state().change_link(|link| {
-            link.place = Some(to.digest());
-            link.may_lack_file |= from.is_some_and(|it| !it.has_same_backend(to));
+        self.context.wait(locker.state().change_sync(|sync| {
+            sync.place = Some(to.digest());
+            sync.may_lack_file |= from.is_some_and(|it| !it.has_same_backend(to));
             true
         }))?;
         Ok(())
@@ -245,7 +245,7 @@ impl Switch<'_> {
             locations.retain(|it| context.state_id(it) == id);
         }
         for location in locations {
-            if link(&context.storage.open_as_stored(&location)?).is_some() {
+            if sync_of(&context.storage.open_as_stored(&location)?).is_some() {
                 source.get_or_insert(Source::State(location));
             }
         }
@@ -253,9 +253,9 @@ impl Switch<'_> {
         // A named state stays where it is, and only gets the digest of the new place.
         let digests = [None, Some(old.digest()), Some(backend.place.digest())];
         let is_own =
-            |link: &TakeOver| link.workspace == old.workspace && digests.contains(&link.place);
+            |sync: &TakeOver| sync.workspace == old.workspace && digests.contains(&sync.place);
         if backend.is_state_named
-            && link(&context.storage.open_as_stored(&target)?).is_some_and(is_own)
+            && sync_of(&context.storage.open_as_stored(&target)?).is_some_and(is_own)
         {
             source = Some(Source::State(target.clone()));
         }
@@ -303,14 +303,14 @@ impl Switch<'_> {
             }
             Source::File(mut file) => {
                 let state = context.storage.open(&target)?;
-                if link(&state).is_some_and(|it| it.has_changes) || folder.is_of_cue(&state)? {
+                if sync_of(&state).is_some_and(|it| it.has_changes) || folder.is_of_cue(&state)? {
                     return Err(Error::failed(format!(
                         "{target} is in use, so {old} is not taken there; choose an empty place"
                     )));
                 }
 
                 folder.require_seal(&backend, &state, file.is_encrypted)?;
-                file.link(&HashMap::new());
+                file.add_edges(&HashMap::new());
                 file.is_from_elsewhere = true;
                 let locker = folder.claim(&backend, state)?;
                 context.wait(locker.import_tfstate(file.contents(), |_| true))?;
@@ -336,7 +336,7 @@ impl Switch<'_> {
 
         folder.shelter_state(&backend);
         let has_changes =
-            link(&context.storage.open_as_stored(&target)?).is_some_and(|it| it.has_changes);
+            sync_of(&context.storage.open_as_stored(&target)?).is_some_and(|it| it.has_changes);
         folder.point_to(&backend, &target, has_changes)?;
         self.bind(&target, Some(&old), &backend.place)
     }

@@ -1,8 +1,24 @@
-//! Takes over Terraform's state of a folder when that is due.
+//! Imports Terraform's state file into pravo's state, and imports it again when it changes.
 //!
-//! Trying pravo costs nothing: until a command has to write, the state file is imported into
-//! memory. From then on each command compares the file with the version that was imported. If it
-//! has changed, it is imported again, unless pravo has changed something too.
+//! Each command that opens the state of a folder passes through [`Folder::take_over_if_due`]. That
+//! compares the file with the [`TakeOver`] in the state's metadata, which names the last version
+//! that pravo has imported or written:
+//!
+//! | The file | A command that reads | A command that writes |
+//! |---|---|---|
+//! | is that version | uses pravo's state | uses pravo's state |
+//! | is new, and has all of pravo's changes | imports it into memory | imports it into the state |
+//! | is new, and lacks one of them | reports a conflict | reports a conflict |
+//!
+//! The user resolves a conflict with `state import-tfstate`, which is
+//! [`Folder::take_over_by_hand`].
+//!
+//! # Invariants
+//!
+//! - A command that only reads writes nothing to the backend.
+//! - An automatic import never drops a change of pravo, and never replaces sealed records.
+//! - A file that can't be read is an error, and never an empty state.
+//! - A state belongs to one workspace of one backend.
 
 use super::Folder;
 use super::compare::{
@@ -36,8 +52,8 @@ pub enum Prefer {
 }
 
 impl Folder<'_> {
-    /// Returns the state that an operation uses in place of the `stored` one. `declared` spares an
-    /// import most edges between large blocks.
+    /// Returns the state that an operation uses in place of the `stored` one. With `declared`, an
+    /// import takes its edges from the configuration, which has far fewer than the file.
     pub(crate) fn take_over_if_due(
         &self,
         stored: Opened,
@@ -49,12 +65,15 @@ impl Folder<'_> {
         if backend.is_published && access != Access::Look {
             self.refuse_to_publish(backend, &stored.state)?;
         }
-        if let Some(link) = link(&stored.state).filter(|_| access == Access::Write) {
-            self.settle_in(backend, &settings.state, self.dialect_of_link(link));
+        if access == Access::Write
+            && let Some(sync) = sync_of(&stored.state)
+        {
+            self.register_state(backend, &settings.state, self.recorded_dialect(sync));
         }
 
+        // A file that looks new may just have been imported or published by another job.
         let due = self.due_import(backend, settings, &stored.state, access);
-        if !matches!(due, Ok(None)) && self.has_new_link(&stored.state)? {
+        if !matches!(due, Ok(None)) && self.has_newer_sync(&stored.state)? {
             return self.open_root(settings, access, declared);
         }
 
@@ -69,25 +88,27 @@ impl Folder<'_> {
             Err(Error::Stale(reasons)) => return Err(Error::Failed(reasons)),
             other => other?,
         };
+
         let is_only_read = matches!(access, Access::Look | Access::Export);
         if declared.is_some() && !is_only_read && self.planned.is_none() {
             self.refuse_missing_variables(
                 backend,
-                &link(&stored.state).cloned().unwrap_or_default(),
+                &sync_of(&stored.state).cloned().unwrap_or_default(),
             )?;
         }
-        if file.is_none() && (link(&stored.state).is_some() || is_only_read) {
+        if file.is_none() && (sync_of(&stored.state).is_some() || is_only_read) {
             return Ok(stored);
         }
+
         if let Some(file) = &mut file {
             tracing::debug!(file = %name_of(backend), serial = file.stamp.serial, "importing Terraform's state");
             if declared.is_some() {
                 self.warn_of_later_gzip(file);
             }
             let edges = edges(declared);
-            file.link(&edges);
-            if link(&stored.state).is_some() {
-                self.carry_over(backend, file, &stored.state, &edges)?;
+            file.add_edges(&edges);
+            if sync_of(&stored.state).is_some() {
+                self.prepare_reimport(backend, file, &stored.state, &edges)?;
             }
         }
 
@@ -99,36 +120,46 @@ impl Folder<'_> {
             });
         }
 
-        self.require_seal(
-            backend,
-            &stored.state,
-            file.as_ref().is_some_and(|it| it.is_encrypted),
-        )?;
-        if link(&stored.state).is_none() {
+        self.import_into(stored.state, file, backend, settings)?;
+        self.open_root(settings, access, declared)
+    }
+
+    /// Ties a state to its backend, and writes the records of the file, if there is one.
+    fn import_into(
+        &self,
+        state: State,
+        file: Option<Whole>,
+        backend: &Backend,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        let is_encrypted = file.as_ref().is_some_and(|it| it.is_encrypted);
+        self.require_seal(backend, &state, is_encrypted)?;
+        if sync_of(&state).is_none() {
             self.require_choice_to_publish(backend, settings)?;
         }
         if file.is_some() {
             self.admit(StateEdit::TakeOver)?;
         }
-        let locker = self.claim(backend, stored.state)?;
+
+        let locker = self.claim(backend, state)?;
         if let Some(file) = file {
-            let is_due = |link: &TakeOver| {
-                !link.knows(&file.stamp.sha256) && link.is_superseded_by(&file.stamp)
+            let is_due = |sync: &TakeOver| {
+                !sync.knows(&file.stamp.sha256) && sync.is_superseded_by(&file.stamp)
             };
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
-                let fate = if backend.is_published {
+                let outcome = if backend.is_published {
                     "is kept up to date"
                 } else {
                     "stays as it is"
                 };
                 self.warn(&format!(
-                    "pravo has taken over {} into {}; the file {fate}",
+                    "pravo has taken over {} into {}; the file {outcome}",
                     name_of(backend),
                     settings.state
                 ));
             }
         }
-        self.open_root(settings, access, declared)
+        Ok(())
     }
 
     /// Reads the pulled copy that `-state` names into memory, for a plan that is not kept.
@@ -149,7 +180,7 @@ impl Folder<'_> {
         self.warn_once(format!(
             "this plan is of the copy {name}, and lacks any later change in the backend"
         ));
-        file.link(&edges(Some(declared)));
+        file.add_edges(&edges(Some(declared)));
         Ok(Opened {
             state: self.in_memory(Some(&file))?,
             seal: None,
@@ -157,8 +188,7 @@ impl Folder<'_> {
         })
     }
 
-    /// Returns the state file if it has to be imported. [`Error::Stale`] says that the state does
-    /// not fit it.
+    /// Returns the state file if it has to be imported. A conflict is an [`Error::Stale`].
     fn due_import(
         &self,
         backend: &Backend,
@@ -166,15 +196,15 @@ impl Folder<'_> {
         state: &State,
         access: Access,
     ) -> Result<Option<Whole>, Error> {
-        let link = self.checked_link(backend, state)?;
-        if link.workspace.is_empty() {
+        let sync = self.checked_sync(backend, state)?;
+        if sync.workspace.is_empty() {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
         }
 
         self.refuse_second_state(backend, &settings.state)?;
 
         let Some(place) = &backend.place.tfstate else {
-            if link.has_finished_import() {
+            if sync.has_finished_import() {
                 return Ok(None);
             }
             return Err(Error::failed(format!(
@@ -187,12 +217,12 @@ impl Folder<'_> {
             Some(item) if access != Access::Look => item.refuse_other_file(),
             _ => Ok(()),
         };
-        let file = match compare(self, place, &link)? {
+        let file = match compare(self, place, &sync)? {
             Comparison::New(file) => *file,
-            Comparison::Missing if needs_file(backend, place, &link) => {
+            Comparison::Missing if needs_file(backend, place, &sync) => {
                 return Err(Error::Stale(vec![missing(place, &self.commands())]));
             }
-            Comparison::Missing if link.tfstate.is_none() && !link.has_changes => {
+            Comparison::Missing if sync.tfstate.is_none() && !sync.has_changes => {
                 return check_digest().map(|()| None);
             }
             Comparison::Missing | Comparison::Known => return Ok(None),
@@ -203,7 +233,7 @@ impl Folder<'_> {
         }
 
         // Nobody has signed the file, so it replaces sealed records only if somebody asks for that.
-        if link.is_superseded_by(&file.stamp)
+        if sync.is_superseded_by(&file.stamp)
             && !(state.is_sealed() && self.storage.has_records(state)?)
         {
             if access != Access::Look {
@@ -219,9 +249,9 @@ impl Folder<'_> {
         )]))
     }
 
-    /// Returns the link that a state has now.
-    pub(crate) fn present_link(&self, state: &State) -> Result<TakeOver, Error> {
-        Ok(link(&self.reopen(state)?).cloned().unwrap_or_default())
+    /// Returns the sync record that a state has now.
+    pub(crate) fn current_sync(&self, state: &State) -> Result<TakeOver, Error> {
+        Ok(sync_of(&self.reopen(state)?).cloned().unwrap_or_default())
     }
 
     /// Reads the metadata of a state once more.
@@ -230,14 +260,14 @@ impl Folder<'_> {
     }
 
     /// Returns true if another job has imported or published a file since a state was opened.
-    fn has_new_link(&self, state: &State) -> Result<bool, Error> {
-        let opened = link(state).cloned().unwrap_or_default();
-        Ok(!self.present_link(state)?.has_seen_same_files(&opened))
+    fn has_newer_sync(&self, state: &State) -> Result<bool, Error> {
+        let opened = sync_of(state).cloned().unwrap_or_default();
+        Ok(!self.current_sync(state)?.has_seen_same_files(&opened))
     }
 
-    /// Prepares a file for replacing the records of a state. Nothing proves that Terraform has
-    /// dropped an object on purpose, so those are named.
-    fn carry_over(
+    /// Prepares a file for replacing the records of a state. It warns of the resources that the
+    /// file no longer has, since Terraform may have lost them by mistake.
+    fn prepare_reimport(
         &self,
         backend: &Backend,
         file: &mut Whole,
@@ -254,7 +284,7 @@ impl Folder<'_> {
                 && !file.records.contains_key(&it.addr)
         });
         let names = Vec::from_iter(dropped.map(|it| it.terraform_address()));
-        if !names.is_empty() && link(state).is_some_and(|it| it.has_changes) {
+        if !names.is_empty() && sync_of(state).is_some_and(|it| it.has_changes) {
             self.warn_once(format!(
                 "{} has changed since pravo's last apply, and no longer has {}",
                 name_of(backend),
@@ -291,26 +321,26 @@ impl Folder<'_> {
         Ok(())
     }
 
-    /// Returns the link of a state, after checking that the state belongs to this place.
-    fn checked_link(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
+    /// Returns the sync record of a state, after checking that the state belongs to this place.
+    fn checked_sync(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
         let location = state.location();
-        if link(state).is_some() {
+        if sync_of(state).is_some() {
             self.require_seal(backend, state, false)?;
         }
 
-        // A state beside the file belongs to it by lying there, also after both were moved.
+        // Only a `state` block can name the wrong state. One beside the file moves with the file.
         let place = &backend.place;
         let is_other_place = |digest: &String| backend.is_state_named && *digest != place.digest();
-        match link(state) {
-            Some(link) if link.workspace != place.workspace => Err(Error::failed(format!(
+        match sync_of(state) {
+            Some(sync) if sync.workspace != place.workspace => Err(Error::failed(format!(
                 "{location} is the state of the workspace {}; {}",
-                link.workspace,
+                sync.workspace,
                 self.advice_for_workspaces()
             ))),
-            Some(link) if link.place.as_ref().is_some_and(is_other_place) => Err(
+            Some(sync) if sync.place.as_ref().is_some_and(is_other_place) => Err(
                 belongs_elsewhere(location, backend, self.settings_file(), &self.commands()),
             ),
-            Some(link) => Ok(link.clone()),
+            Some(sync) => Ok(sync.clone()),
             None if self.is_of_cue(state)? => Err(Error::stale(format!(
                 "{location} belongs to a root in CUE, as \"pravo adopt\" makes one; put its \
                      .cue files back"
@@ -322,16 +352,16 @@ impl Folder<'_> {
         }
     }
 
-    /// Returns true if a state without a link has records. Another command may just be taking it
-    /// over, so the link is looked for once more.
+    /// Returns true if a state without a sync record has records. Another command may just be
+    /// taking it over, so the sync record is looked for once more.
     pub(super) fn is_of_cue(&self, state: &State) -> Result<bool, Error> {
         if state.meta().is_none() || !self.storage.has_records(state)? {
             return Ok(false);
         }
-        Ok(link(&self.reopen(state)?).is_none())
+        Ok(sync_of(&self.reopen(state)?).is_none())
     }
 
-    /// Returns a state in memory with the contents of a file, and the link to it.
+    /// Returns a state in memory with the contents of a file, and its sync record.
     pub(crate) fn in_memory(&self, file: Option<&Whole>) -> Result<State, Error> {
         let objects = Arc::new(MemoryStore::new());
         let open = || self.wait(State::open_write(objects.clone(), &*self.clock()));
@@ -349,36 +379,41 @@ impl Folder<'_> {
         self.require_named_state(backend)?;
 
         let locker = self.storage.writer(state)?;
-        self.wait(locker.state().change_link(|link| {
-            let is_new = link.workspace.is_empty();
-            link.workspace.clone_from(&backend.place.workspace);
-            link.place = Some(backend.place.digest());
+        self.wait(locker.state().change_sync(|sync| {
+            let is_new = sync.workspace.is_empty();
+            sync.workspace.clone_from(&backend.place.workspace);
+            sync.place = Some(backend.place.digest());
             is_new
         }))?;
         Ok(locker)
     }
 
-    /// Lets the folder remember where its state is, and keeps that state out of Terraform's reach.
-    fn settle_in(&self, backend: &Backend, location: &StateLocation, dialect: Option<Dialect>) {
+    /// Records where the state is, and protects it from `tofu workspace delete`.
+    fn register_state(
+        &self,
+        backend: &Backend,
+        location: &StateLocation,
+        dialect: Option<Dialect>,
+    ) {
         self.remember_place(&backend.place, location, dialect);
         self.shelter_state(backend);
     }
 
-    /// Gives the link of a state the digest of its place, if an earlier release left that out or
-    /// the state was moved by hand. A state that lies elsewhere also leaves its pointer. The link
-    /// learns whether that place is kept current.
+    /// Updates the backend's digest and `publish_tfstate` in the sync record. If a `state` block
+    /// names the state, it also writes the pointer by which other roots find it.
     pub(crate) fn note_place(&self, backend: &Backend, state: &State) -> Result<(), Error> {
         if backend.is_state_named {
-            self.leave_pointer(backend, self.present_link(state)?.has_changes)?;
+            self.leave_pointer(backend, self.current_sync(state)?.has_changes)?;
         }
 
         let digest = Some(backend.place.digest());
         let setting = self.publish_setting();
-        if link(state).is_some_and(|link| link.place != digest || setting == Some(!link.publishes))
+        if sync_of(state)
+            .is_some_and(|sync| sync.place != digest || setting == Some(!sync.publishes))
         {
-            self.wait(state.change_link(|link| {
-                link.place.clone_from(&digest);
-                link.publishes = setting.unwrap_or(link.publishes);
+            self.wait(state.change_sync(|sync| {
+                sync.place.clone_from(&digest);
+                sync.publishes = setting.unwrap_or(sync.publishes);
                 true
             }))?;
         }
@@ -396,7 +431,7 @@ impl Folder<'_> {
         dry_run: bool,
     ) -> Result<usize, Error> {
         let state = self.storage.open(&settings.state)?;
-        let link = self.checked_link(backend, &state)?;
+        let sync = self.checked_sync(backend, &state)?;
 
         self.refuse_second_state(backend, &settings.state)
             .map_err(|it| Error::Failed(it.diagnostics().to_vec()))?;
@@ -407,9 +442,9 @@ impl Folder<'_> {
                     .place
                     .tfstate
                     .as_ref()
-                    .is_some_and(|it| needs_file(backend, it, &link)) =>
+                    .is_some_and(|it| needs_file(backend, it, &sync)) =>
             {
-                no_file(&state, &link)
+                empty_file(&state, &sync)
             }
             None => {
                 return Err(Error::failed(
@@ -418,7 +453,7 @@ impl Folder<'_> {
             }
         };
         self.require_seal(backend, &state, file.is_encrypted)?;
-        if prefer.is_none() && !link.is_superseded_by(&file.stamp) {
+        if prefer.is_none() && !sync.is_superseded_by(&file.stamp) {
             return Err(Error::Failed(vec![conflict(
                 "the state file",
                 &file,
@@ -430,7 +465,7 @@ impl Folder<'_> {
             return Ok(file.records.len());
         }
 
-        if path.is_none() && link.workspace.is_empty() {
+        if path.is_none() && sync.workspace.is_empty() {
             self.require_choice_to_publish(backend, settings)?;
         }
         self.admit(StateEdit::ImportTfstate)?;
@@ -443,17 +478,17 @@ impl Folder<'_> {
         )?;
         let locker = self.claim(backend, state)?;
         if prefer == Some(Prefer::Pravo) {
-            self.wait(locker.state().change_link(|link| {
-                link.pass_over(&file.stamp);
-                link.may_lack_file = file.is_from_elsewhere;
-                link.dialect = self.dialect_of_link(link).or(file.dialect);
+            self.wait(locker.state().change_sync(|sync| {
+                sync.prefer_records_to(&file.stamp);
+                sync.may_lack_file = file.is_from_elsewhere;
+                sync.dialect = self.recorded_dialect(sync).or(file.dialect);
                 true
             }))?;
         } else {
             // While there is a conflict, no apply can finish the work of a killed one.
             self.storage
                 .refuse_during_apply(locker.state(), "state unlock -stale")?;
-            file.link(&edges(
+            file.add_edges(&edges(
                 self.load_any(Variables::MayBeUnknown)
                     .ok()
                     .map(|it| it.declarations())
@@ -462,17 +497,17 @@ impl Folder<'_> {
             file.keep_protections(&self.wait(locker.state().records())?);
             self.wait(locker.import_tfstate(file.contents(), |_| true))?;
         }
-        self.settle_in(backend, &settings.state, file.dialect.or(link.dialect));
+        self.register_state(backend, &settings.state, file.dialect.or(sync.dialect));
         Ok(file.records.len())
     }
 }
 
 /// Returns the empty state that a missing file stands for.
-fn no_file(state: &State, link: &TakeOver) -> Whole {
+fn empty_file(state: &State, sync: &TakeOver) -> Whole {
     let mut file = Whole::default();
     file.stamp = last_version(state);
     file.stamp.sha256 = sha256_hex(&[]);
-    file.dialect = link.dialect;
+    file.dialect = sync.dialect;
     file.is_from_elsewhere = true;
     file
 }
@@ -480,12 +515,12 @@ fn no_file(state: &State, link: &TakeOver) -> Whole {
 /// Returns the newest version of the state file that a folder's state has imported or published.
 /// Without any, it has the lineage of the state and the serial number 0.
 pub(crate) fn last_version(state: &State) -> Stamp {
-    let imported = link(state).and_then(|it| it.tfstate.clone());
+    let imported = sync_of(state).and_then(|it| it.tfstate.clone());
     let mut stamp = imported.unwrap_or_else(|| Stamp {
         lineage: state.lineage().unwrap_or_default().to_owned(),
         ..Stamp::default()
     });
-    stamp.serial = link(state).map_or(0, TakeOver::last_serial);
+    stamp.serial = sync_of(state).map_or(0, TakeOver::last_serial);
     stamp
 }
 
@@ -503,7 +538,8 @@ fn belongs_elsewhere(location: &str, backend: &Backend, file: &str, commands: &C
     Error::Failed(vec![error.with_help(help)])
 }
 
-pub(crate) fn link(state: &State) -> Option<&TakeOver> {
+/// Returns the sync record of a state, which only the state of a folder has.
+pub(crate) fn sync_of(state: &State) -> Option<&TakeOver> {
     state.meta()?.terraform.as_ref()
 }
 
@@ -514,6 +550,7 @@ pub(super) fn name_of(backend: &Backend) -> String {
     }
 }
 
+/// Returns the declared dependencies of each address.
 pub(crate) fn edges(declared: Option<&Declarations>) -> HashMap<Address, Vec<Address>> {
     let Some(declared) = declared else {
         return HashMap::new();

@@ -67,7 +67,8 @@ impl Workspaces {
         let context = &begin_in(&self.project, name);
         let settings = context.settings()?;
         let state = context.storage.open_as_stored(&settings.state)?;
-        if name == DEFAULT || super::take_over::link(&state).is_some_and(|it| it.workspace == name)
+        if name == DEFAULT
+            || super::take_over::sync_of(&state).is_some_and(|it| it.workspace == name)
         {
             return Ok(true);
         }

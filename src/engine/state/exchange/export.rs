@@ -5,7 +5,7 @@ use super::transfer;
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Access;
-use crate::kind::folder::take_over::{last_version, link};
+use crate::kind::folder::take_over::{last_version, sync_of};
 use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 use crate::storage::Storage;
@@ -107,8 +107,8 @@ pub(super) struct Contents {
 impl Contents {
     pub(super) fn read(context: &Context, state: &State, stamp: Stamp) -> Result<Self, Error> {
         let restored = Restored {
-            is_terraform: link(state).is_some(),
-            dialect: link(state)
+            is_terraform: sync_of(state).is_some(),
+            dialect: sync_of(state)
                 .map(|it| dialect_for_export(context, it))
                 .unwrap_or_default(),
             stamp,
@@ -117,7 +117,7 @@ impl Contents {
         let records = context.wait(state.records())?;
         let mut records = Confirmed::of(&records).records;
         let mut outputs = context.wait(state.outputs())?.unwrap_or_default();
-        match link(state) {
+        match sync_of(state) {
             Some(_) => restore(context, state, &mut records, &mut outputs),
             None => keep_configured_marks(context, &mut records),
         }
@@ -194,7 +194,7 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
 /// over, and is noted before any record is read, so that an apply in the meantime withdraws the
 /// note.
 fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
-    let Some(before) = link(state) else {
+    let Some(before) = sync_of(state) else {
         return Ok(Stamp {
             serial: 1,
             ..last_version(state)
@@ -204,8 +204,8 @@ fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
     let pulled = transfer::stamp(context, state)?;
     let mut serial = before.clone().note_export(&pulled);
     let noted = context.storage.writer(state.clone()).and_then(|locker| {
-        context.wait(locker.state().change_link(|link| {
-            serial = link.note_export(&pulled);
+        context.wait(locker.state().change_sync(|sync| {
+            serial = sync.note_export(&pulled);
             true
         }))
     });

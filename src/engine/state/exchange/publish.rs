@@ -1,25 +1,36 @@
-//! Keeps Terraform's state file up to date, for a folder with `publish_tfstate`.
+//! Writes Terraform's state file after each change, for a folder with `publish_tfstate`.
 //!
-//! A job publishes under Terraform's lock, and then ends its hold of that lock. In a bucket, jobs
-//! do so side by side. Each reads the file, then the records, and writes on the condition that the
-//! file is unchanged. So the last write has the newest records. In a crowd, one job at a time sets
-//! out to write, and its version serves all jobs that had ended by then.
+//! Several jobs may publish at once, since they share Terraform's lock. They coordinate through
+//! the [`TakeOver`] in the state's metadata. One attempt has these steps:
 //!
-//! A file that pravo has neither imported nor written holds the work of somebody else, and is never
-//! overwritten.
+//! 1. Read the file, and check that pravo has imported or written that version.
+//! 2. Reserve a serial number (`begin_version`), and only then read the records.
+//! 3. Record the digest of the new text (`announce`), so that pravo recognises it after a kill.
+//! 4. Write the file on the condition that it has not changed since step 1. Otherwise start over.
+//! 5. Record that the version is in place (`confirm`).
+//!
+//! A job that finds another one between steps 2 and 5 waits for it. It writes nothing if a version
+//! is confirmed whose step 2 came after the job's own last change.
+//!
+//! # Invariants
+//!
+//! - A file that pravo has neither imported nor written is never overwritten.
+//! - The last write has the newest records, because each job reads them after the file.
+//! - A version counts as complete only if no apply ran while its records were read. pravo imports
+//!   Terraform's later changes only if they are based on a complete version.
+//! - If publishing fails and the file is out of date, Terraform's lock stays.
 
 use super::export::Contents;
 use super::transfer::stamp;
 use crate::applied::Applied;
-use crate::backend::hold::{Hold, takes_turns};
+use crate::backend::lock_share::{Hold, takes_turns};
 use crate::cancel::CancelToken;
-use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
 use crate::kind::folder::compare::{is_known, missing};
 use crate::kind::folder::digest::DigestItem;
 use crate::kind::folder::stored_file::StoredFile;
-use crate::kind::folder::take_over::link;
+use crate::kind::folder::take_over::sync_of;
 use crate::retry::{self, Attempt};
 use crate::tfstate::{is_encrypted, version_of};
 use pravo_model::meta::TakeOver;
@@ -29,69 +40,72 @@ use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{State, StoppedJobs};
 use std::time::{Duration, Instant};
 
-/// The number of times that a job starts again because others were faster.
-const MOST_ATTEMPTS: usize = 100;
+/// The maximum number of attempts while other jobs write the file too.
+const MAX_ATTEMPTS: usize = 100;
 
 /// The time for which a job waits for the write of another, which may have been killed.
-const LONGEST_WAIT: Duration = Duration::from_secs(10);
+const MAX_WAIT: Duration = Duration::from_secs(10);
 
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
-const LONGEST_PAUSE: Duration = Duration::from_secs(4);
+const MAX_PAUSE: Duration = Duration::from_secs(4);
 
-impl Context {
-    /// Publishes the state after an edit, whether that has succeeded or not.
-    pub(crate) fn publish_after<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
-        self.publish_beside(result, Duration::ZERO, |_, failure| failure)
+/// Publishes the state after an edit, even a failed one. A root in CUE has no `folder`.
+pub(crate) fn publish_after<T>(
+    folder: Option<Folder<'_>>,
+    result: Result<T, Error>,
+) -> Result<T, Error> {
+    finish_command(folder, result, Duration::ZERO, |_, failure| failure)
+}
+
+/// Publishes the state after an apply. `timeout` is the time to wait for Terraform's lock.
+pub(crate) fn publish_after_apply(
+    folder: Option<Folder<'_>>,
+    result: Result<Applied, Error>,
+    timeout: Duration,
+) -> Result<Applied, Error> {
+    finish_command(folder, result, timeout, Applied::incomplete)
+}
+
+/// Publishes the state, and returns the result of the command. If publishing fails, `to_error`
+/// turns a success into an error. A command that has failed keeps its own error.
+fn finish_command<T>(
+    folder: Option<Folder<'_>>,
+    result: Result<T, Error>,
+    timeout: Duration,
+    to_error: impl FnOnce(T, Error) -> Error,
+) -> Result<T, Error> {
+    let Some(folder) = folder else {
+        return result;
+    };
+
+    // A command that has failed before it got the lock has changed nothing.
+    if result.is_err() && folder.lock_share().is_none() {
+        return result;
     }
 
-    /// Publishes the state after an apply. `patience` is the time to wait for Terraform's lock.
-    pub(crate) fn publish_after_apply(
-        &self,
-        result: Result<Applied, Error>,
-        patience: Duration,
-    ) -> Result<Applied, Error> {
-        self.publish_beside(result, patience, Applied::incomplete)
-    }
-
-    /// Publishes the state at the end of a command. If that fails, `spoil` makes an error of the
-    /// command's success. The command's own error is kept, and the failure becomes a warning.
-    fn publish_beside<T>(
-        &self,
-        result: Result<T, Error>,
-        patience: Duration,
-        spoil: impl FnOnce(T, Error) -> Error,
-    ) -> Result<T, Error> {
-        // A command that has failed before it got the lock has changed nothing.
-        let Some(folder) = self
-            .folder()
-            .filter(|folder| result.is_ok() || folder.hold().is_some())
-        else {
-            return result;
-        };
-        let Err(failure) = folder.publish(patience) else {
-            return result;
-        };
-        if result.is_err() {
-            for mut warning in failure.diagnostics().iter().cloned() {
-                warning.severity = Severity::Warning;
-                self.report(warning);
-            }
+    let Err(failure) = folder.publish(timeout) else {
+        return result;
+    };
+    if result.is_err() {
+        for mut warning in failure.diagnostics().iter().cloned() {
+            warning.severity = Severity::Warning;
+            folder.report(warning);
         }
-        Err(spoil(result?, failure))
     }
+    Err(to_error(result?, failure))
 }
 
 impl Folder<'_> {
     /// Writes the state file, if the root asks for that and the file is out of date.
-    pub(crate) fn publish(&self, patience: Duration) -> Result<(), Error> {
-        if self.hold().is_none() && !self.asks_to_publish() {
+    pub(crate) fn publish(&self, timeout: Duration) -> Result<(), Error> {
+        if self.lock_share().is_none() && !self.asks_to_publish() {
             return Ok(());
         }
 
-        let mut hold = self.hold().take();
+        let mut share = self.lock_share().take();
         let mut stopped = StoppedJobs::default();
-        let cause = match publish(*self, &mut hold, &mut stopped, patience) {
-            Ok(()) => return hold.map_or(Ok(()), |it| it.end(&self.storage, &stopped)),
+        let cause = match publish(*self, &mut share, &mut stopped, timeout) {
+            Ok(()) => return share.map_or(Ok(()), |it| it.end(&self.storage, &stopped)),
             Err(cause) => cause,
         };
 
@@ -99,12 +113,12 @@ impl Folder<'_> {
             "the changes are recorded, but Terraform's state file is not up to date",
         )
         .with_causes(cause.diagnostics());
-        let is_ahead = |hold: &Hold| {
-            self.present_link(hold.locker.state())
+        let is_ahead = |share: &Hold| {
+            self.current_sync(share.locker.state())
                 .map_or(true, |it| it.is_ahead())
         };
-        let help = match hold {
-            Some(hold) if is_ahead(&hold) => hold.give_up(&self.storage),
+        let help = match share {
+            Some(share) if is_ahead(&share) => share.give_up(&self.storage),
             other => {
                 if let Some(Err(failure)) = other.map(|it| it.end(&self.storage, &stopped)) {
                     error = error.with_causes(failure.diagnostics());
@@ -119,16 +133,16 @@ impl Folder<'_> {
     }
 }
 
-/// Writes the file under a hold, which is begun here if the command has none. `stopped` gets the
-/// jobs whose work goes into the file too.
+/// Writes the file under Terraform's lock, which it takes if the command has no share in it yet.
+/// Sets `stopped` to the stopped jobs whose changes the file then includes.
 fn publish(
     folder: Folder<'_>,
-    hold: &mut Option<Hold>,
+    share: &mut Option<Hold>,
     stopped: &mut StoppedJobs,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<(), Error> {
-    let (backend, state) = if let Some(hold) = hold {
-        (Some(hold.backend.clone()), hold.locker.state().clone())
+    let (backend, state) = if let Some(share) = share {
+        (Some(share.backend.clone()), share.locker.state().clone())
     } else {
         let settings = folder.settings()?;
         (settings.backend, folder.storage.open(&settings.state)?)
@@ -148,10 +162,10 @@ fn publish(
         state: &state,
     };
     let cancel = CancelToken::default();
-    retry::within(patience, &cancel, Attempt::OneStep, |_| {
-        let hold = match hold {
-            Some(hold) => hold.renew(&folder.storage).map(|()| hold)?,
-            None if publisher.is_due()? => hold.insert(Hold::begin(
+    retry::within(timeout, &cancel, Attempt::OneStep, |_| {
+        let share = match share {
+            Some(share) => share.renew(&folder.storage).map(|()| share)?,
+            None if publisher.is_due()? => share.insert(Hold::begin(
                 &folder.storage,
                 backend,
                 place,
@@ -161,8 +175,8 @@ fn publish(
             None => return Ok(()),
         };
 
-        *stopped = hold.stopped_jobs(&folder.storage)?;
-        publisher.run(&hold.own, stopped.running > 1)
+        *stopped = share.stopped_jobs(&folder.storage)?;
+        publisher.run(&share.own, stopped.running > 1)
     })
 }
 
@@ -175,7 +189,7 @@ struct Publisher<'a> {
 }
 
 /// A file that pravo may replace, and the state as it was opened afterwards.
-struct Present {
+struct CurrentFile {
     file: StoredFile,
     /// The version of the file, unless it is missing.
     version: Option<Stamp>,
@@ -191,70 +205,75 @@ impl Publisher<'_> {
             let stopped = context.wait(context.locker(self.state.clone()).stopped_jobs())?;
             return Ok(!(takes_turns(self.place) && stopped.running > 0));
         }
-        let Some(Present { file, state, .. }) = self.read()? else {
+        let Some(CurrentFile { file, state, .. }) = self.read()? else {
             return Ok(false);
         };
 
-        let is_confirmed = |link: &TakeOver| {
-            let is_only_version = link
+        let is_confirmed = |sync: &TakeOver| {
+            let is_only_version = sync
                 .published
                 .as_ref()
                 .is_some_and(|it| it.has_replaced_import);
-            !link.is_ahead() && (is_only_version || self.is_in_each_checkout())
+            !sync.is_ahead() && (is_only_version || self.is_in_each_checkout())
         };
         let pulled = || Contents::read(context, &state, stamp(context, &state)?)?.text(context);
-        if !link(&state).is_some_and(is_confirmed) || file.text() != Some(pulled()?) {
+        if !sync_of(&state).is_some_and(is_confirmed) || file.text() != Some(pulled()?) {
             return Ok(true);
         }
         DigestItem::of(context, self.place)?.map_or(Ok(false), |it| Ok(!it.is_current()?))
     }
 
-    /// `has_company` is true if other jobs share the lock.
-    fn run(&self, lock: &LockInfo, has_company: bool) -> Result<(), Error> {
-        let mut at_end = None;
-        for _ in 0..MOST_ATTEMPTS {
+    /// Makes attempts until the file has this job's changes.
+    fn run(&self, lock: &LockInfo, is_lock_shared: bool) -> Result<(), Error> {
+        let mut serial_at_end = None;
+        for _ in 0..MAX_ATTEMPTS {
             let mut awaited = None;
-            if has_company {
-                let link = self.folder.present_link(self.state)?;
-                let at_end = *at_end.get_or_insert(link.highest_serial.unwrap_or_default());
-                let link = self.after_write_of_others(link, at_end)?;
-                if link.covered_serial() > Some(at_end) {
+            if is_lock_shared {
+                let sync = self.folder.current_sync(self.state)?;
+                let serial_at_end =
+                    *serial_at_end.get_or_insert(sync.highest_serial.unwrap_or_default());
+                let sync = self.wait_for_other_writers(sync, serial_at_end)?;
+                if sync.covered_serial() > Some(serial_at_end) {
                     tracing::debug!(file = %self.place, "another job has published these changes");
                     return Ok(());
                 }
-                awaited = Some(link);
+                awaited = Some(sync);
             }
 
-            let Some(present) = self.read()? else {
+            let Some(current) = self.read()? else {
                 return Ok(());
             };
-            if self.write(present, lock, awaited.as_ref())? {
+            if self.write(current, lock, awaited.as_ref())? {
                 return DigestItem::of(&self.folder, self.place)?.map_or(Ok(()), |it| it.update());
             }
         }
         Err(Error::failed(format!("others keep writing {}", self.place)))
     }
 
-    /// Returns the link once no other job is writing, or once the file has a version that was begun
-    /// after the number `at_end`.
-    fn after_write_of_others(&self, mut link: TakeOver, at_end: u64) -> Result<TakeOver, Error> {
+    /// Waits until no other job is publishing, or until a version with a serial number above
+    /// `serial_at_end` is confirmed. Returns the latest sync record.
+    fn wait_for_other_writers(
+        &self,
+        mut sync: TakeOver,
+        serial_at_end: u64,
+    ) -> Result<TakeOver, Error> {
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
-        while let Some(covered) = link.covered_serial()
-            && covered <= at_end
-            && Some(covered) < link.highest_serial
-            && started.elapsed() < LONGEST_WAIT
+        while let Some(covered) = sync.covered_serial()
+            && covered <= serial_at_end
+            && Some(covered) < sync.highest_serial
+            && started.elapsed() < MAX_WAIT
         {
             std::thread::sleep(self.folder.locker(self.state.clone()).jittered(pause));
-            pause = (pause * 2).min(LONGEST_PAUSE);
-            link = self.folder.present_link(self.state)?;
+            pause = (pause * 2).min(MAX_PAUSE);
+            sync = self.folder.current_sync(self.state)?;
         }
-        Ok(link)
+        Ok(sync)
     }
 
-    /// Reads the file, and then the link. Returns `None` if Terraform has written the file, and it
-    /// lacks no change of pravo.
-    fn read(&self) -> Result<Option<Present>, Error> {
+    /// Step 1. Returns `None` if the file needs no write, because it is Terraform's and has all of
+    /// pravo's changes.
+    fn read(&self) -> Result<Option<CurrentFile>, Error> {
         let context = &*self.folder;
         let mut file = StoredFile::read(context, self.place)?;
         loop {
@@ -262,20 +281,22 @@ impl Publisher<'_> {
             self.folder.refuse_to_publish(self.backend, &state)?;
 
             let text = file.text();
-            let refusal =
-                match link(&state).map_or(Ok(false), |it| self.may_replace(text.as_deref(), it)) {
-                    Ok(may_replace) => {
-                        let version = text.as_deref().map(version_of);
-                        return Ok(may_replace.then_some(Present {
-                            file,
-                            version,
-                            state,
-                        }));
-                    }
-                    Err(refusal) => refusal,
-                };
+            let verdict =
+                sync_of(&state).map_or(Ok(false), |it| self.may_replace(text.as_deref(), it));
+            let refusal = match verdict {
+                Ok(true) => {
+                    let version = text.as_deref().map(version_of);
+                    return Ok(Some(CurrentFile {
+                        file,
+                        version,
+                        state,
+                    }));
+                }
+                Ok(false) => return Ok(None),
+                Err(refusal) => refusal,
+            };
 
-            // Another job may have replaced the file in between, and the link has forgotten it.
+            // Another job may have replaced the file since it was read, and dropped its digest.
             let again = StoredFile::read(context, self.place)?;
             if again == file {
                 return Err(refusal);
@@ -284,22 +305,22 @@ impl Publisher<'_> {
         }
     }
 
-    /// Returns false if a file needs no write. Fails if it needs one, and is news to pravo.
-    fn may_replace(&self, text: Option<&str>, link: &TakeOver) -> Result<bool, Error> {
+    /// Returns false if a file needs no write. Fails if it needs one, but has unknown changes.
+    fn may_replace(&self, text: Option<&str>, sync: &TakeOver) -> Result<bool, Error> {
         let place = self.place;
         let Some(text) = text else {
-            if link.expects_file() {
+            if sync.expects_file() {
                 return Err(Error::Failed(vec![missing(place, &self.folder.commands())]));
             }
-            return Ok(link.has_changes || link.has_finished_import());
+            return Ok(sync.has_changes || sync.has_finished_import());
         };
 
         let version = version_of(text);
-        let is_known = is_known(place, text, link);
-        if link.has_published(&version.sha256) {
+        let is_known = is_known(place, text, sync);
+        if sync.has_published(&version.sha256) {
             return Ok(true);
         }
-        if !link.has_changes || !is_known && link.is_superseded_by(&version) {
+        if !sync.has_changes || !is_known && sync.is_superseded_by(&version) {
             return Ok(false);
         }
         if is_encrypted(text) {
@@ -310,7 +331,7 @@ impl Publisher<'_> {
 
         // The import of a pulled copy notes the digest of the file, although the copy may be older.
         if is_known
-            && link
+            && sync
                 .tfstate
                 .as_ref()
                 .is_some_and(|it| it.is_same_version(&version))
@@ -323,68 +344,66 @@ impl Publisher<'_> {
         )))
     }
 
-    /// Writes the next version, unless the present one has the same contents. Returns false if
-    /// somebody else has written or imported the file in between, or has set out to since the link
-    /// was as `awaited`.
-    ///
-    /// The version counts as complete, so that Terraform may go on from it, only if no apply was at
-    /// work. An apply disturbs the link once it has its locks, and one that had them before is
-    /// found by them.
+    /// Steps 2 to 5. Returns false if the attempt has to be repeated: another job has written or
+    /// imported the file, or has reserved a serial number since `awaited` was read.
     fn write(
         &self,
-        present: Present,
+        current: CurrentFile,
         lock: &LockInfo,
         awaited: Option<&TakeOver>,
     ) -> Result<bool, Error> {
         let context = &*self.folder;
-        let locker = context.storage.writer(present.state)?;
+        let locker = context.storage.writer(current.state)?;
         let state = locker.state();
-        let opened = link(state).cloned().unwrap_or_default();
-        let change_link = |change: &mut dyn FnMut(&mut TakeOver)| {
-            context.wait(state.change_link(|link| {
-                change(link);
-                link.tfstate == opened.tfstate
+        let opened = sync_of(state).cloned().unwrap_or_default();
+        let change_sync = |change: &mut dyn FnMut(&mut TakeOver)| {
+            context.wait(state.change_sync(|sync| {
+                change(sync);
+                sync.tfstate == opened.tfstate
             }))
         };
 
         let pulled = stamp(context, state)?;
         let mut serial = 0;
-        let begin = |link: &mut TakeOver| {
-            let is_first = awaited.is_none_or(|it| it.highest_serial == link.highest_serial);
-            serial = link.begin_version(&pulled);
-            is_first && link.tfstate == opened.tfstate
+        let begin = |sync: &mut TakeOver| {
+            let is_first = awaited.is_none_or(|it| it.highest_serial == sync.highest_serial);
+            serial = sync.begin_version(&pulled);
+            is_first && sync.tfstate == opened.tfstate
         };
-        if !context.wait(state.change_link(begin))? {
+        if !context.wait(state.change_sync(begin))? {
             return Ok(false);
         }
+
+        // An apply that takes its locks after `begin_version` sets `is_outdated`.
+        // An apply that took them earlier still holds them, so `running_apply` finds it.
         let read_at = TransactionId::make(&*context.clock());
-        let is_quiet = context.storage.running_apply(&locker)?.is_none();
+        let is_idle = context.storage.running_apply(&locker)?.is_none();
         let mut contents = Contents::read(context, state, pulled)?;
 
-        let version = match present.version {
+        let version = match current.version {
             Some(old)
                 if opened.has_published(&old.sha256)
-                    && present.file.text() == Some(contents.text_at(context, old.serial)?) =>
+                    && current.file.text() == Some(contents.text_at(context, old.serial)?) =>
             {
                 old
             }
             old => {
                 let text = contents.text_at(context, serial)?;
                 let new = version_of(&text);
-                tracing::debug!(file = %self.place, serial, is_quiet, "publishing the state");
-                let is_noted = change_link(&mut |link| link.announce(&new, old.as_ref()))?;
-                if !is_noted || !present.file.replace(context, self.place, lock, &text)? {
+                tracing::debug!(file = %self.place, serial, is_idle, "publishing the state");
+                let is_announced = change_sync(&mut |sync| sync.announce(&new, old.as_ref()))?;
+                if !is_announced || !current.file.replace(context, self.place, lock, &text)? {
                     return Ok(false);
                 }
                 new
             }
         };
 
-        change_link(&mut |link| {
-            let is_newest = link.confirm(&version, serial, self.is_in_each_checkout());
-            if is_newest && is_quiet && link.is_undisturbed_since(serial) {
-                link.exported = Some((version.lineage.clone(), version.serial));
-                link.newer_after = Some(read_at.clone());
+        change_sync(&mut |sync| {
+            let is_newest = sync.confirm(&version, serial, self.is_in_each_checkout());
+            if is_newest && is_idle && sync.is_undisturbed_since(serial) {
+                sync.exported = Some((version.lineage.clone(), version.serial));
+                sync.newer_after = Some(read_at.clone());
             }
         })
     }

@@ -9,7 +9,7 @@ use super::export::Contents;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Variables;
-use crate::kind::folder::take_over::{edges, last_version, link};
+use crate::kind::folder::take_over::{edges, last_version, sync_of};
 use crate::state::edited::Edited;
 use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
@@ -52,7 +52,9 @@ impl StateEditor {
 
         let has_changes = || {
             let state = context.storage.open_as_stored(&beside)?;
-            Ok::<_, Error>(link(&state).is_some_and(|it| it.has_changes && it.exported.is_none()))
+            Ok::<_, Error>(
+                sync_of(&state).is_some_and(|it| it.has_changes && it.exported.is_none()),
+            )
         };
         if context.state_id(&beside) != context.state_id(&own) && has_changes()? {
             return Err(Error::failed(format!(
@@ -78,14 +80,14 @@ impl StateEditor {
         let mut file = parse(&decoded.text)?;
         let declared = context.load_any(Variables::MayBeUnknown).ok();
         let edges = edges(declared.map(|it| it.declarations()).as_ref());
-        file.link(&edges);
+        file.add_edges(&edges);
 
         context.edit(StateEdit::Push, |edited| {
             // The state takes the same way as the file, so that only real differences are left.
             let stamp = stamp(context, &edited.state)?;
             let mut present =
                 parse(&Contents::read(context, &edited.state, stamp)?.text(context)?)?;
-            present.link(&edges);
+            present.add_edges(&edges);
             push(context, edited, &file, present, force)
         })
     }
@@ -163,11 +165,11 @@ fn parse(text: &str) -> Result<Whole, Error> {
 pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
     let mut stamp = last_version(state);
 
-    if !link(state).is_none_or(TakeOver::is_ahead) {
+    if !sync_of(state).is_none_or(TakeOver::is_ahead) {
         return Ok(stamp);
     }
 
-    let start = link(state)
+    let start = sync_of(state)
         .and_then(|it| it.newer_after.as_ref())
         .map_or("", TransactionId::as_str);
     let begun = context.wait(state.transaction_ids_after(start))?;

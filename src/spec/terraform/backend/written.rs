@@ -69,9 +69,9 @@ impl<'a> Written<'a> {
     /// Returns all settings that say how to reach and to write the state.
     pub(super) fn for_access(&self) -> Result<CloudSettings, String> {
         let mut all = CloudSettings::default();
-        let is_obeyed =
+        let is_supported =
             |row: &&Setting| matches!(row.purpose, Purpose::Access | Purpose::Publishing);
-        for row in self.rows.iter().filter(is_obeyed) {
+        for row in self.rows.iter().filter(is_supported) {
             let text = match row.kind {
                 SettingKind::Flag if row.purpose == Purpose::Publishing => {
                     self.text_or_variable(row.name)?.map(|it| it.to_lowercase())

@@ -343,7 +343,7 @@ async fn a_lock_that_a_power_cut_emptied_is_the_trace_of_an_apply_that_stopped()
         scene.memory.plant("locks/a.lock", text);
         let one = scene.command(1, "u");
         let lock = scene.state.locks().await.unwrap().remove(0).value;
-        assert!(lock.is_lost() && one.standing(&lock) == Standing::Stale);
+        assert!(lock.is_lost() && one.lease_status(&lock) == Standing::Stale);
         assert_eq!(one.stopped_apply_of(&lock), Some(&TransactionId::unknown()));
         let held = one.acquire(&address("a"), &Purpose::default()).await;
         assert_eq!(held.unwrap().inherited(), Some(&TransactionId::unknown()));
@@ -381,7 +381,7 @@ async fn a_lock_ahead_of_the_clock_needs_no_force() {
     };
     let two = behind.command(2, "u");
     let lock = behind.lock_of("a").await.unwrap();
-    assert_eq!(two.standing(&lock), Standing::ClockAhead);
+    assert_eq!(two.lease_status(&lock), Standing::ClockAhead);
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
     assert!(matches!(
         two.unlock(&address("a"), false).await.unwrap(),

@@ -24,7 +24,7 @@ fn commit(estate: &Estate, version: u32, more: &str) {
     package(estate, "app", LOCAL, &app);
 }
 
-fn standing(more: &str) -> Estate {
+fn lease_status(more: &str) -> Estate {
     let estate = empty();
     commit(&estate, 1, more);
     estate.ends(0, "init -all");
@@ -55,7 +55,7 @@ fn number_in_mark(estate: &Estate, dir: &str) -> serde_json::Value {
 
 #[test]
 fn an_older_job_gives_way_even_where_the_newer_one_had_no_work() {
-    let estate = standing("");
+    let estate = lease_status("");
     estate.ends(0, &job(3));
     commit(&estate, 2, "");
     has(&estate.ends(0, &job(2)), "2 roots: 2 superseded.");
@@ -71,7 +71,7 @@ fn an_older_job_gives_way_even_where_the_newer_one_had_no_work() {
 
 #[test]
 fn a_newer_job_applies_the_roots_that_an_older_one_has_left() {
-    let mut estate = standing("");
+    let mut estate = lease_status("");
     commit(&estate, 2, "extra: T");
     let older = held(&mut estate, &job(2), "extra");
 
@@ -93,7 +93,7 @@ fn a_newer_job_applies_the_roots_that_an_older_one_has_left() {
 
 #[test]
 fn a_job_previews_again_if_an_older_one_has_made_what_it_would_create() {
-    let mut estate = standing("");
+    let mut estate = lease_status("");
     commit(&estate, 1, r#"extra: T & {name: "new"}"#);
     estate.rules = json!([{"call": "plan", "name": "new", "until": estate.world.dir.join("go")}]);
     let newer = estate.start(&format!("{} -allow-skipped", job(3)));
@@ -111,7 +111,7 @@ fn a_job_previews_again_if_an_older_one_has_made_what_it_would_create() {
 #[test]
 fn the_policies_of_a_root_judge_all_rounds_together() {
     let policy = "few: pravo.#Policy & {rule: summary: {add: 0} | {destroy: 0}};";
-    let mut estate = standing(policy);
+    let mut estate = lease_status(policy);
     commit(&estate, 1, &format!("{policy} extra: T"));
     let older = held(&mut estate, &job(2), "extra");
 
@@ -126,7 +126,7 @@ fn the_policies_of_a_root_judge_all_rounds_together() {
 #[test]
 fn a_job_that_is_killed_is_finished_by_running_it_again() {
     for name in ["vpc", "web"] {
-        let mut estate = standing("");
+        let mut estate = lease_status("");
         commit(&estate, 2, "");
         let mut running = held(&mut estate, &job(2), name);
         running.kill().unwrap();
@@ -138,7 +138,7 @@ fn a_job_that_is_killed_is_finished_by_running_it_again() {
     }
 
     // A kill between two marks leaves only the reader marked.
-    let estate = standing("");
+    let estate = lease_status("");
     let before = estate.world.read("net/pravo.state/newest.json");
     estate.ends(0, &job(3));
     estate.world.write("net/pravo.state/newest.json", before);
@@ -167,7 +167,7 @@ fn a_root_that_nothing_reaches_costs_only_its_mark() {
 
 #[test]
 fn the_environment_numbers_every_apply_of_a_whole_root() {
-    let estate = standing("extra: T");
+    let estate = lease_status("extra: T");
     let run = |number: &str, line: &str| {
         let mut command = estate.command(&Vec::from_iter(line.split(' ')));
         let output = command.env("PRAVO_SEQUENCE", number).output().unwrap();

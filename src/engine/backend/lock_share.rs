@@ -1,7 +1,7 @@
 //! Holds Terraform's lock for a root that publishes, from before its first change until the file is
 //! written. Decision 18 says how jobs share the lock, and what a kill leaves.
 //!
-//! `kind/folder/changes.rs` begins a hold, and `state/exchange/publish.rs` ends it. The context
+//! `kind/folder/changes.rs` takes a share, and `state/exchange/publish.rs` ends it. The context
 //! keeps it in between.
 
 use super::lock::Lock;
@@ -18,17 +18,17 @@ use pravo_store::{Entry, Locker, State, StoppedJobs};
 use std::time::{Duration, Instant};
 
 /// The time to wait for another job of the same state, whatever `-lock-timeout` says.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TURN_TIMEOUT: Duration = Duration::from_secs(60);
 
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The share of one job in Terraform's lock.
 pub(crate) struct Hold {
-    /// The backend as it was when the hold began. The folder may be edited during an apply.
+    /// The backend as it was when the lock was taken. The folder may be edited during an apply.
     pub(crate) backend: Backend,
     place: Tfstate,
     locks: Vec<Lock>,
-    /// True if the last look at the lock has shown another holder.
+    /// True if the last renewal found another holder.
     is_lost: bool,
     pub(crate) locker: Locker,
     /// The name of the job in the list of the state.
@@ -52,7 +52,7 @@ impl Hold {
         state: State,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let mut hold = Self {
+        let mut share = Self {
             backend: backend.clone(),
             place: place.clone(),
             is_lost: false,
@@ -62,7 +62,7 @@ impl Hold {
             own: LockInfo::default(),
             cancel: cancel.clone(),
         };
-        if !hold.locks.iter().any(Lock::is_used) {
+        if !share.locks.iter().any(Lock::is_used) {
             storage.warn_once(format!(
                 "{place} has no lock, so nothing keeps Terraform from applying beside pravo; set \
                  use_lockfile in the backend"
@@ -70,13 +70,13 @@ impl Hold {
         }
 
         storage.emit(&Event::TfstateLockWanted);
-        match hold.renew(storage) {
-            Ok(()) => Ok(hold),
-            Err(error) => Err(hold.back_out(storage, error)),
+        match share.renew(storage) {
+            Ok(()) => Ok(share),
+            Err(error) => Err(share.back_out(storage, error)),
         }
     }
 
-    /// Makes sure that the job has the lock. Others may have taken a slow job for stopped.
+    /// Makes sure that the job has the lock. Others may have assumed that a slow job had stopped.
     pub(crate) fn renew(&mut self, storage: &Storage) -> Result<(), Error> {
         let id = self.enter(storage)?;
         if id != self.own.id {
@@ -95,7 +95,7 @@ impl Hold {
     fn enter(&self, storage: &Storage) -> Result<String, Error> {
         let place = &self.place;
         let started = Instant::now();
-        let mut has_said_so = false;
+        let mut has_reported = false;
         loop {
             let other =
                 match storage.wait(self.locker.enter_list(&self.name, takes_turns(place)))? {
@@ -104,22 +104,22 @@ impl Hold {
                     Entry::Occupied(other) => Some(one_line(&other)),
                 };
 
-            if started.elapsed() > PATIENCE {
+            if started.elapsed() > TURN_TIMEOUT {
                 return Err(Error::locked(format!(
                     "{} holds the lock of {place}; wait for it with -lock-timeout",
                     other.as_deref().unwrap_or("another job")
                 )));
             }
-            if let Some(other) = other.filter(|_| !has_said_so) {
+            if !has_reported && let Some(other) = other {
                 let message = format!("Waiting for {other}, who holds the lock of {place}.");
                 storage.emit(&Event::Waiting { message });
-                has_said_so = true;
+                has_reported = true;
             }
             retry::sleep(PAUSE, &self.cancel)?;
         }
     }
 
-    /// Ends a hold that has not got the whole lock, and returns the error for that.
+    /// Undoes a failed attempt to take the lock, and returns its error.
     fn back_out(mut self, storage: &Storage, error: Error) -> Error {
         // The lock of a stopped job has to stay, so those jobs are left in the list.
         let left = self.leave(storage, &StoppedJobs::default());
@@ -150,7 +150,7 @@ impl Hold {
         storage.wait(self.locker.stopped_jobs())
     }
 
-    /// Ends the hold, once the file has the work of this job and of the `published` ones. The last
+    /// Ends the share, once the file has the work of this job and of the `published` ones. The last
     /// job releases the lock.
     pub(crate) fn end(mut self, storage: &Storage, published: &StoppedJobs) -> Result<(), Error> {
         let Err(cause) = self.leave(storage, published) else {

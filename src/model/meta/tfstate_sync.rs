@@ -1,5 +1,5 @@
-//! The link between the state of a Terraform folder and Terraform's own: which version of the file
-//! pravo has seen last, and which serial numbers it has given out.
+//! The *sync record* of a folder's state: which version of Terraform's file pravo has seen last,
+//! and which serial numbers it has used.
 
 use super::Dialect;
 use crate::TransactionId;
@@ -17,10 +17,10 @@ const EXPORT_STEP: u64 = 1_000_000;
 /// The highest serial number that all servers can keep. The steps shrink on the way there.
 const LAST_SERIAL: u64 = i32::MAX as u64;
 
-/// The number of unconfirmed versions that a link remembers.
+/// The number of unconfirmed versions that a sync record remembers.
 const KEPT_DIGESTS: usize = 64;
 
-/// The link between the state of a Terraform folder and Terraform's own.
+/// Relates the state of a folder to the versions of Terraform's state file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TakeOver {
@@ -54,7 +54,7 @@ pub struct TakeOver {
     /// The transactions after this ID are newer than the last version of the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub newer_after: Option<TransactionId>,
-    /// True if a missing file is no news, as after a migration.
+    /// True if a missing file is expected, as after a migration.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub may_lack_file: bool,
 }
@@ -68,7 +68,7 @@ pub struct Publication {
     /// The highest number of [`TakeOver::begin_version`] whose records are in the file. It is above
     /// the serial number if the file had them already.
     pub covered: u64,
-    /// True if pravo has begun an apply or an edit since it last set out to publish.
+    /// True if pravo has begun an apply or an edit since the last `begin_version`.
     pub is_outdated: bool,
     /// The digest of that version, and those of the later ones, each noted before its write.
     pub digests: Vec<String>,
@@ -102,9 +102,9 @@ impl TakeOver {
         digests.any(|it| it == digest)
     }
 
-    /// Returns true if two links know the same versions of the file.
+    /// Returns true if two sync records know the same versions of the file.
     pub fn has_seen_same_files(&self, other: &Self) -> bool {
-        let [own, theirs] = [self, other].map(|link| link.published.as_ref().map(|it| &it.digests));
+        let [own, theirs] = [self, other].map(|sync| sync.published.as_ref().map(|it| &it.digests));
         self.tfstate == other.tfstate && own == theirs
     }
 
@@ -148,7 +148,7 @@ impl TakeOver {
     }
 
     /// Notes that the records win over a version of the file.
-    pub fn pass_over(&mut self, file: &Stamp) {
+    pub fn prefer_records_to(&mut self, file: &Stamp) {
         self.tfstate = Some(file.clone());
         if let Some(published) = &mut self.published {
             published.digests.clear();

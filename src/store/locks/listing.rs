@@ -1,7 +1,7 @@
-//! Looks at the locks of a state without reading every lock of a running apply.
+//! Lists the locks of a state without reading every lock of a running apply.
 //!
-//! The transaction of such an apply lists its locks. The survey reads a growing sample, and when it
-//! meets a live apply for the second time, it skips all that the apply lists. Reservations, the
+//! The transaction of such an apply lists its locks. This module reads a growing sample, and when
+//! it meets a live apply for the second time, it skips all that the apply lists. Reservations, the
 //! locks of stopped applies and those of earlier releases are all read.
 
 use super::{Locker, lock_key};
@@ -10,7 +10,7 @@ use pravo_model::transaction::Scope;
 use pravo_model::{Lock, LockKind, Standing, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of locks that are simply read.
+/// Up to this number of locks, all are read.
 const FEW: usize = 32;
 
 /// The locks of a state.
@@ -25,17 +25,17 @@ pub struct Survey {
 }
 
 impl Locker {
-    /// Surveys all locks and reservations.
+    /// Lists all locks and reservations.
     ///
     /// # Errors
     /// Fails if the locks can't be listed.
-    pub async fn survey(&self) -> Result<Survey, Error> {
+    pub async fn lock_listing(&self) -> Result<Survey, Error> {
         let keys = self.state.keys("locks/", ".lock").await?;
-        Ok(self.survey_of(keys.into_iter().collect()).await)
+        Ok(self.lock_listing_of(keys.into_iter().collect()).await)
     }
 
-    pub(super) async fn survey_of(&self, mut unread: BTreeSet<String>) -> Survey {
-        let mut survey = Survey {
+    pub(super) async fn lock_listing_of(&self, mut unread: BTreeSet<String>) -> Survey {
+        let mut listing = Survey {
             read: Listing::default(),
             skipped: Vec::new(),
             scopes: BTreeMap::new(),
@@ -65,24 +65,24 @@ impl Locker {
                         .holds
                         .iter()
                         .filter(|addr| unread.remove(&lock_key(addr)));
-                    survey.skipped.extend(skipped.map(|addr| Lock {
+                    listing.skipped.extend(skipped.map(|addr| Lock {
                         addr: addr.clone(),
                         ..lock.value.clone()
                     }));
-                    survey.scopes.insert(txn.clone(), scope);
+                    listing.scopes.insert(txn.clone(), scope);
                 }
             }
-            survey.read.append(sample);
+            listing.read.append(sample);
             sample_size *= 4;
         }
 
-        survey.read.found.sort_by(|a, b| a.addr.cmp(&b.addr));
-        survey
+        listing.read.found.sort_by(|a, b| a.addr.cmp(&b.addr));
+        listing
     }
 
     /// Returns the list of the live apply that holds a lock, if that can be read.
     async fn scope_of(&self, lock: &Lock) -> Option<Scope> {
-        if self.standing(lock) == Standing::Stale {
+        if self.lease_status(lock) == Standing::Stale {
             return None;
         }
         let transaction = self.state.transaction(lock.txn.as_ref()?).await.ok()??;

@@ -14,7 +14,7 @@ pub(crate) enum Voice {
 }
 
 impl Voice {
-    /// Returns the voice that is asked for. `program` is the first argument of the process.
+    /// Returns the mode that is asked for. `program` is the first argument of the process.
     ///
     /// # Errors
     /// Fails if `PRAVO_AS` names another program.

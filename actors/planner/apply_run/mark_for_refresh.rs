@@ -147,16 +147,16 @@ fn names(graph: &ResourceGraph, record: &Record) -> Vec<Link> {
 impl ApplyRun<'_> {
     /// Puts the neighbours in doubt that this apply has not locked. After a kill, the locks of the
     /// others have the same effect.
-    pub(super) async fn doubt_before_steps(&mut self) {
+    pub(super) async fn mark_before_steps(&mut self) {
         let records = std::mem::take(&mut self.neighbours.outside);
-        // If a write fails here, `doubt_after_steps` retries it and reports any failure.
-        self.doubt_all(records).await;
+        // If a write fails here, `mark_after_steps` retries it and reports any failure.
+        self.mark_all_for_refresh(records).await;
     }
 
     /// Puts the neighbours of the objects in doubt that were in fact lost.
-    pub(super) async fn doubt_after_steps(&self) {
+    pub(super) async fn mark_after_steps(&self) {
         let failures = match self.damaged().await {
-            Ok(records) => self.doubt_all(records).await,
+            Ok(records) => self.mark_all_for_refresh(records).await,
             Err(error) => vec![format!("the resources that used it ({error})")],
         };
         if failures.is_empty() {
@@ -216,10 +216,10 @@ impl ApplyRun<'_> {
     }
 
     /// Takes the refresh time from records. Returns the address and the reason for each failure.
-    async fn doubt_all(&self, mut records: Vec<Arc<Versioned<Record>>>) -> Vec<String> {
+    async fn mark_all_for_refresh(&self, mut records: Vec<Arc<Versioned<Record>>>) -> Vec<String> {
         records.retain(|record| record.refreshed_at.is_some());
         let failure = async |record: &Arc<Versioned<Record>>| {
-            let error = self.doubt(record).await.err()?;
+            let error = self.mark_for_refresh(record).await.err()?;
             Some(format!(
                 "{} ({})",
                 self.context.graph.spell(&record.addr),
@@ -234,7 +234,7 @@ impl ApplyRun<'_> {
         failures.into_iter().flatten().collect()
     }
 
-    async fn doubt(&self, read: &Versioned<Record>) -> Result<(), RunError> {
+    async fn mark_for_refresh(&self, read: &Versioned<Record>) -> Result<(), RunError> {
         let next = Record {
             refreshed_at: None,
             ..read.value.clone()
