@@ -19,7 +19,7 @@ use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
 use actix::{
     Actor, ActorFutureExt, AtomicResponse, Context, Handler, Message, MessageResult, WrapFuture,
 };
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Address, AttributePath, Data, Name};
 use pravo_plan::propagation::{DirtyReason, Outcome};
 use pravo_plan::{OutputValue, Triggers};
@@ -92,7 +92,7 @@ pub(crate) struct EvaluateTriggers(pub(crate) Address);
 #[rtype(result = "Result<Vec<Command>, SpecErrors>")]
 pub(crate) struct EvaluateCommands {
     pub(crate) change: Arc<pravo_plan::Change>,
-    pub(crate) when: When,
+    pub(crate) when: ProvisionerPhase,
     pub(crate) object: Arc<Data>,
 }
 

@@ -4,7 +4,7 @@ use crate::options::Options;
 use crate::run::RunError;
 use crate::trunk::is_ranked;
 use crate::writes::Writes;
-use pravo_model::{Holder, Lock, Newest, Outputs, Spelling};
+use pravo_model::{Holder, Lock, NewestJobMark, Outputs, Spelling};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 
@@ -26,7 +26,7 @@ pub struct LocksAndOutputs {
     pub(crate) locks: Vec<Versioned<Lock>>,
     pub(crate) running: Vec<RunningApply>,
     pub(crate) outputs: Option<Outputs>,
-    pub(crate) newest: Newest,
+    pub(crate) newest: NewestJobMark,
     /// True if they were read as [`Reading::InOrder`] says.
     pub(crate) is_in_order: bool,
 }
@@ -77,9 +77,9 @@ impl LocksAndOutputs {
 }
 
 /// Reads the mark of the newest job, unless this job can't be compared with it.
-async fn read_newest(locker: &Locker) -> Result<Newest, Error> {
+async fn read_newest(locker: &Locker) -> Result<NewestJobMark, Error> {
     if !is_ranked(locker.holder()) {
-        return Ok(Newest::default());
+        return Ok(NewestJobMark::default());
     }
     locker.state().newest().await
 }
@@ -120,7 +120,7 @@ impl Loaded {
     }
 
     /// Returns the mark of the newest job, if it was read.
-    pub fn newest(&self) -> Option<&Newest> {
+    pub fn newest(&self) -> Option<&NewestJobMark> {
         Some(&self.rest.as_ref()?.newest)
     }
 

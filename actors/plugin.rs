@@ -11,8 +11,8 @@ pub use early::EarlyPlugins;
 pub(crate) use masked::Masking;
 pub use mock::{Mocking, Validator};
 
-use pravo_model::schema::Unasked;
-use pravo_model::{Attributes, Commands, Data, Diagnostic, Mode, ProviderSchema};
+use pravo_model::schema::PluginCapabilities;
+use pravo_model::{Attributes, CommandHints, Data, Diagnostic, Mode, ProviderSchema};
 use pravo_provider::{
     Applied, ApplyRequest, CallError, Client, ImportKey, Imported, LaunchOptions, Located,
     MoveRequest, Opened, PlanRequest, Planned, Read, ReadData, ReadRequest, Renewed, Upgraded,
@@ -185,7 +185,7 @@ pub struct Processes {
     located: BTreeMap<String, Located>,
     options: LaunchOptions,
     /// The flags for the command that installs a missing plugin.
-    pub(crate) commands: Commands,
+    pub(crate) commands: CommandHints,
     /// The processes that may have been started already.
     pub early: std::sync::Weak<EarlyPlugins>,
 }
@@ -196,7 +196,7 @@ impl Processes {
         Self {
             located,
             options,
-            commands: Commands::default(),
+            commands: CommandHints::default(),
             early: Default::default(),
         }
     }
@@ -248,10 +248,13 @@ pub fn schema_of(located: &Located, options: &LaunchOptions) -> Result<ProviderS
         client.close().await;
         offer
             .map(|offer| ProviderSchema {
-                unasked: offer.capabilities.schema_optional.then(|| Unasked {
-                    plan_destroy: offer.capabilities.plan_destroy,
-                    meta: offer.meta.clone(),
-                }),
+                unasked: offer
+                    .capabilities
+                    .schema_optional
+                    .then(|| PluginCapabilities {
+                        plan_destroy: offer.capabilities.plan_destroy,
+                        meta: offer.meta.clone(),
+                    }),
                 ..(*offer.schema).clone()
             })
             .map_err(|e| e.to_string())

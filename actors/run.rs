@@ -2,7 +2,7 @@
 
 use crate::codes;
 use pravo_model::{
-    Address, Commands, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId,
+    Address, CommandHints, Diagnostic, Outputs, Revision, Severity, Spelling, TransactionId,
 };
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
@@ -56,7 +56,7 @@ impl RunError {
     }
 
     /// Creates the error for a stale plan, with a line for each reason.
-    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display], commands: &Commands) -> Self {
+    pub fn stale(is_saved: bool, reasons: &[impl fmt::Display], commands: &CommandHints) -> Self {
         let mut diagnostic = Diagnostic::error(if is_saved {
             // The command that saved the plan had flags of its own, which are not known here.
             "saved plan is stale; run \"pravo plan\" again:".to_owned()

@@ -13,7 +13,7 @@ use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
 use mortal::{Life, Mortal};
-use pravo_model::{ClockAndRng, Event, Holder, Host, Time};
+use pravo_model::{ClockAndRng, Event, Holder, HostId, Time};
 use pravo_plan::{Plan, Refresh};
 use pravo_store::{Locker, MemoryStore, Processes, State, block_on, moves};
 use std::collections::BTreeMap;
@@ -62,8 +62,8 @@ impl ClockAndRng for Clock {
 struct Present(String);
 
 impl Processes for Present {
-    fn host(&self) -> Host {
-        Host::new("here")
+    fn host(&self) -> HostId {
+        HostId::new("here")
     }
 
     fn start_of(&self, _: u32) -> Option<String> {
@@ -232,7 +232,7 @@ impl World {
     pub(crate) fn holder(&self) -> Holder {
         Holder {
             user: "tester".into(),
-            host: Host::default(),
+            host: HostId::default(),
             pid: 0,
             pid_start: None,
             command: "pravo apply".into(),

@@ -23,9 +23,9 @@ use actix::{
     ResponseFuture, WrapFuture,
 };
 use pravo_model::policy::Approval;
-use pravo_model::transaction::Scope;
+use pravo_model::transaction::ApplyScope;
 use pravo_model::{
-    Address, ClockAndRng, Diagnostic, Record, Revision, Spelling, Status, Time, Touched,
+    Address, ClockAndRng, Diagnostic, Record, Revision, Spelling, Status, Time, TouchedNode,
     Transaction as Log, TransactionId, TransactionKind,
 };
 use pravo_store::recovery::{Recovery, Refused};
@@ -48,7 +48,7 @@ pub(crate) struct Transaction {
     /// The log entry, between [`Begin`] and [`Close`].
     open: Option<OpenTransaction>,
     /// The changes so far, which reach the log when it is closed.
-    touched: Vec<Touched>,
+    touched: Vec<TouchedNode>,
     progress: Progress,
     /// The writes that have failed.
     refused: Vec<Refused>,
@@ -168,7 +168,7 @@ impl Actor for Transaction {
 #[derive(Message)]
 #[rtype(result = "Result<(), RunError>")]
 pub(crate) struct Begin {
-    pub(crate) scope: Scope,
+    pub(crate) scope: ApplyScope,
     /// The names of the outputs that it is going to set or remove.
     pub(crate) outputs: BTreeSet<String>,
 }
@@ -201,7 +201,7 @@ pub(crate) struct Append {
     /// The revision before the write.
     pub(crate) expects: Revision,
     /// The entry for the log. `None` between the halves of a replacement.
-    pub(crate) touched: Option<Touched>,
+    pub(crate) touched: Option<TouchedNode>,
 }
 
 /// A write to a record.
@@ -274,7 +274,7 @@ impl Handler<Appended> for Transaction {
 /// Notes what was done to a node without writing its record.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct Note(pub(crate) Touched);
+pub(crate) struct Note(pub(crate) TouchedNode);
 
 impl Handler<Note> for Transaction {
     type Result = ();

@@ -1,8 +1,8 @@
 //! Keeps the CI jobs of different commits in order when they apply to one state.
 //!
 //! Two jobs are ordered by git's ancestry. Their `-sequence` numbers decide only where git can't.
-//! The state keeps a *mark*, [`Newest`], with the newest job that has started and the last one
-//! that has finished. A job uses it in three steps:
+//! The state keeps a *mark*, [`NewestJobMark`], with the newest job that has started and the last
+//! one that has finished. A job uses it in three steps:
 //!
 //! 1. [`Rank::give_way`] stops the job if the mark names a newer one.
 //! 2. [`Rank::mark`] names this job in the mark, so that older jobs stop.
@@ -24,9 +24,9 @@ pub use stretch::{Role, Stretch};
 
 use crate::codes;
 use crate::run::{ErrorKind, RunError};
-use pravo_model::newest::{Finished, Sequence};
+use pravo_model::newest::{FinishedJob, NumberedJob};
 use pravo_model::transaction::short_hash;
-use pravo_model::{Diagnostic, Holder, Newest, Time};
+use pravo_model::{Diagnostic, Holder, NewestJobMark, Time};
 use pravo_store::RunningApply;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -143,7 +143,7 @@ impl<'a> Rank<'a> {
         }
     }
 
-    fn is_older_than(self, finished: &Finished) -> bool {
+    fn is_older_than(self, finished: &FinishedJob) -> bool {
         let relation = self.relation(finished.commit.as_deref());
         self.order(relation, finished.number) == Some(Ordering::Greater)
     }
@@ -170,34 +170,34 @@ impl<'a> Rank<'a> {
     }
 
     /// Returns true if the mark names this job as the newest.
-    pub(crate) fn is_marked(self, newest: &Newest) -> bool {
+    pub(crate) fn is_marked(self, newest: &NewestJobMark) -> bool {
         newest.commit.as_deref() == self.commit()
             && (!self.has_number() || newest.sequence.as_ref().is_some_and(|it| self.is_own(it)))
     }
 
-    fn is_own(self, sequence: &Sequence) -> bool {
+    fn is_own(self, sequence: &NumberedJob) -> bool {
         self.holder.sequence == Some(sequence.number) && sequence.commit.as_deref() == self.commit()
     }
 
     /// Returns the mark with this job as the newest.
-    pub(crate) fn mark(self, old: &Newest, now: Time) -> Newest {
+    pub(crate) fn mark(self, old: &NewestJobMark, now: Time) -> NewestJobMark {
         if self.is_marked(old) {
             return old.clone();
         }
 
         let commit = self.commit().map(str::to_owned);
-        let own = self.holder.sequence.map(|number| Sequence {
+        let own = self.holder.sequence.map(|number| NumberedJob {
             number,
             commit: commit.clone(),
             marked_at: Some(now),
         });
 
         // Without this field, the mark would be taken for that of a finished job.
-        let before_first = || Finished {
+        let before_first = || FinishedJob {
             first_commit_at: self.header().time,
-            ..Finished::default()
+            ..FinishedJob::default()
         };
-        Newest {
+        NewestJobMark {
             commit,
             sequence: own.or_else(|| old.sequence.clone()),
             finished: Some(old.last_finished().unwrap_or_else(before_first)),
@@ -206,17 +206,17 @@ impl<'a> Rank<'a> {
     }
 
     /// Returns the mark with this job as the last finished one, unless a newer one has finished.
-    pub(crate) fn finish(self, old: &Newest) -> Newest {
+    pub(crate) fn finish(self, old: &NewestJobMark) -> NewestJobMark {
         let last = old.last_finished();
         if !self.is_marked(old) && last.as_ref().is_none_or(|it| self.is_older_than(it)) {
             return old.clone();
         }
 
         let mut new = old.clone();
-        let mut finished = Finished {
+        let mut finished = FinishedJob {
             commit: self.commit().map(str::to_owned),
             number: self.holder.sequence,
-            ..Finished::default()
+            ..FinishedJob::default()
         };
         if let Some(own) = self.holder.sequence {
             new.attempts
@@ -230,7 +230,7 @@ impl<'a> Rank<'a> {
     }
 
     /// Fails if the mark has a higher number than this job.
-    pub(crate) fn refuse_if_superseded(self, newest: &Newest) -> Result<(), RunError> {
+    pub(crate) fn refuse_if_superseded(self, newest: &NewestJobMark) -> Result<(), RunError> {
         let (Some(own), Some(newer)) = (self.holder.sequence, &newest.sequence) else {
             return Ok(());
         };
@@ -260,7 +260,7 @@ impl<'a> Rank<'a> {
     }
 
     /// Says why the commit of another job can't contain that of this one, if that is certain.
-    fn why_not_contained(self, other: &Sequence) -> Option<&'static str> {
+    fn why_not_contained(self, other: &NumberedJob) -> Option<&'static str> {
         match self.relation(other.commit.as_deref()) {
             Relation::Same | Relation::Newer => None,
             Relation::Older => Some("a newer commit"),
@@ -275,7 +275,7 @@ impl<'a> Rank<'a> {
     }
 
     /// Fails if a newer job has started. It is called before any change.
-    pub(crate) fn give_way(self, newest: &Newest) -> Result<(), RunError> {
+    pub(crate) fn give_way(self, newest: &NewestJobMark) -> Result<(), RunError> {
         if self.trunk.allows_older {
             return Ok(());
         }
@@ -287,7 +287,7 @@ impl<'a> Rank<'a> {
     }
 
     /// Returns a warning if the mark has a newer commit than this job.
-    pub(crate) fn behind(self, newest: &Newest) -> Option<String> {
+    pub(crate) fn behind(self, newest: &NewestJobMark) -> Option<String> {
         let commit = newest.commit.as_deref()?;
         (self.relation(Some(commit)) == Relation::Newer).then(|| {
             let commit = short_hash(commit);

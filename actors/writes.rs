@@ -1,7 +1,7 @@
 //! Controls what a plan may write to the state, and tracks the moves and imports that it makes only
 //! in memory.
 
-use pravo_model::record::Moves;
+use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Record};
 use pravo_store::{Ending, LockError, Locker, Purpose, Records, Versioned};
 use std::cell::{Cell, RefCell};
@@ -65,7 +65,7 @@ impl Unwritten {
     }
 
     /// Returns the records as they would be after these moves.
-    pub(crate) fn move_records(&self, moves: &Moves, mut records: Records) -> Records {
+    pub(crate) fn move_records(&self, moves: &MoveBatch, mut records: Records) -> Records {
         let readers = records
             .values()
             .filter(|versioned| moves.is_followed_by(versioned));

@@ -4,7 +4,7 @@
 use crate::graph::ResourceGraph;
 use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
-use pravo_model::policy::{Approved, Demand, Rule};
+use pravo_model::policy::{Demand, GrantedApprovals, Rule};
 use pravo_model::text::one_line;
 use pravo_model::{Address, Data, Diagnostic, Mode, Spelling};
 use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
@@ -24,7 +24,7 @@ const MAX_CHARACTERS: usize = 300;
 #[derive(Debug)]
 pub struct PolicyChecker {
     /// The approvals that the apply has.
-    pub approved: Approved,
+    pub approved: GrantedApprovals,
     rules: Vec<(String, Rule)>,
     /// The document without its changes.
     frame: Value,
@@ -110,7 +110,7 @@ impl PolicyChecker {
             .flatten()
             .map(|entry| entry["addr"].as_str().unwrap_or_default().to_owned());
         Self {
-            approved: Approved::default(),
+            approved: GrantedApprovals::default(),
             rules,
             frame,
             spelling,

@@ -28,7 +28,7 @@ use crate::graph::{Typed, Wanted};
 use crate::node::context::NodeContext;
 use crate::plugin::Problem;
 use crate::run::{ErrorKind, RunError};
-use pravo_model::{Address, AttributePath, Data, Mode, Rare, Record, Severity, Spelling};
+use pravo_model::{Address, AttributePath, Data, Mode, Record, Severity, SparseBox, Spelling};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::propose::proposed_new;
 use pravo_plan::reach::{ReadCause, drift_in};
@@ -304,7 +304,7 @@ async fn plan_delete(
         before: (!gone).then(|| Arc::clone(&before)),
         after: None,
         reasons,
-        extras: Rare::default(),
+        extras: SparseBox::default(),
         read: None,
         gone,
         drifted: refreshed.found.is_some_and(ReadResult::is_drift),
@@ -554,7 +554,7 @@ fn entry(
         before: before.clone(),
         after: Some(Arc::clone(&planned)),
         reasons,
-        extras: Rare::from(ChangeExtras {
+        extras: SparseBox::from(ChangeExtras {
             requires_replace: proposal.requires_replace,
             write_only_set,
             ..ChangeExtras::default()

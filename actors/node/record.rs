@@ -5,7 +5,7 @@ use crate::evaluator::state::ProviderNow;
 use crate::graph::{Declared, ResourceGraph};
 use pravo_model::record::{Attributes, Mode};
 use pravo_model::transaction::Commit;
-use pravo_model::{AttributePath, Name, Opaque, Record, Time, TransactionId, json, sensitive};
+use pravo_model::{AttributePath, Name, PrivateData, Record, Time, TransactionId, json, sensitive};
 use pravo_plan::Triggers;
 use std::collections::BTreeSet;
 
@@ -60,7 +60,7 @@ impl Writer<'_> {
         origin.provider_version = self.graph.version(&resource_type.source).into();
         record.schema_version = node.typed.schema.version;
         record.attributes = Attributes::from_data(&object.data, &node.typed.kind)?;
-        record.extras.private = Opaque::new(object.private.clone());
+        record.extras.private = PrivateData::new(object.private.clone());
         record.dependencies = Box::from(&*node.dependencies);
         if decl.mode == Mode::Managed {
             record.add_uses(

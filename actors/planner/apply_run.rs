@@ -42,7 +42,7 @@ use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
 use mark_for_refresh::Neighbours;
 use node_task::{Job, take_jobs};
-use pravo_model::transaction::Renewal;
+use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
     TransactionKind,
@@ -237,7 +237,7 @@ struct ApplyRun<'a> {
     locks: HashMap<Address, Addr<Lock>>,
     intent: Arc<Intent>,
     /// The changes that it makes only because of `-replace`.
-    renewal: Option<Renewal>,
+    renewal: Option<ForcedChanges>,
     claim: Option<Claim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,

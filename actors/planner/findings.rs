@@ -8,7 +8,7 @@ use crate::node::plan::{Entry, Planned, WorkReport};
 use crate::record_index::Known;
 use crate::run::RunError;
 use by_index::ByIndex;
-use pravo_model::{Address, Data, Lock, Mode, Outputs, Rare, Time};
+use pravo_model::{Address, Data, Lock, Mode, Outputs, SparseBox, Time};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Action, PlannedState, ReadKind, Reason};
@@ -340,7 +340,7 @@ pub(super) fn bare(action: Action, reasons: Vec<Reason>, planned_state: PlannedS
         before: None,
         after: None,
         reasons,
-        extras: Rare::default(),
+        extras: SparseBox::default(),
         read: None,
         gone: false,
         drifted: false,

@@ -3,7 +3,7 @@
 use crate::graph::ResourceGraph;
 use crate::planner::context::RunContext;
 use crate::run::RunError;
-use pravo_model::transaction::Renewal;
+use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Event, Lock, LockKind, Mode, Outputs, Record, Revision, Spelling, hash,
 };
@@ -45,7 +45,7 @@ pub(super) fn renewal(
     fingerprint: &str,
     changes: &[Change],
     states: &BTreeMap<Address, Box<PlannedState>>,
-) -> Option<Renewal> {
+) -> Option<ForcedChanges> {
     let unedited = || changes.iter().filter(|it| !is_edited(it));
     let with_hash = |change: &Change| {
         let hash = states.get(&change.address)?.config_hash.as_deref()?;
@@ -64,7 +64,7 @@ pub(super) fn renewal(
         !replaced.contains_key(*node) && graph.index(node).is_some_and(|index| is_below[index])
     };
     let following = unedited().map(|it| &it.address).filter(follows);
-    Some(Renewal {
+    Some(ForcedChanges {
         following: following.cloned().collect(),
         replaced,
         fingerprint: fingerprint.to_owned(),
@@ -85,7 +85,7 @@ fn is_edited(change: &Change) -> bool {
 }
 
 /// Returns true if a plan changes more than `-replace` asks for, and so may undo another commit.
-pub(super) fn has_edits(plan: &Plan, renewal: Option<&Renewal>) -> bool {
+pub(super) fn has_edits(plan: &Plan, renewal: Option<&ForcedChanges>) -> bool {
     match renewal {
         Some(renewal) => !plan.policies.is_empty() || exceeds(&plan.changes, renewal),
         None => plan.has_changes(),
@@ -93,7 +93,7 @@ pub(super) fn has_edits(plan: &Plan, renewal: Option<&Renewal>) -> bool {
 }
 
 /// Returns true if a renewal does not explain all changes.
-pub(super) fn exceeds(changes: &[Change], renewal: &Renewal) -> bool {
+pub(super) fn exceeds(changes: &[Change], renewal: &ForcedChanges) -> bool {
     changes.iter().any(|change| {
         change.needs_consent() && !renewal.covers(&change.address, &renewal.fingerprint)
     })

@@ -53,7 +53,8 @@ use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
 use actix::{Actor, Addr};
 use pravo_model::{
-    Address, Data, Diagnostic, Event, Lock, Mode, Newest, Status, TransactionId, TransactionKind,
+    Address, Data, Diagnostic, Event, Lock, Mode, NewestJobMark, Status, TransactionId,
+    TransactionKind,
 };
 use pravo_plan::{Change, Plan, Reason, Refresh};
 use pravo_store::RunningApply;
@@ -102,7 +103,7 @@ struct PlanRun<'a> {
     /// The applies that held locks when the state was read.
     running: Vec<RunningApply>,
     /// The mark of the newest job at that time.
-    newest: Newest,
+    newest: NewestJobMark,
     /// True if the mark was read before the locks, and those before the records.
     is_read_in_order: bool,
     /// The records, and all that the nodes have reported so far.

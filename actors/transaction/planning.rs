@@ -10,7 +10,7 @@ use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
 };
-use pravo_model::{Action, Address, Lock, Record, Spelling, Touched};
+use pravo_model::{Action, Address, Lock, Record, Spelling, TouchedNode};
 use pravo_store::{Ending, Error, LockError, Locker, Purpose, State, Version, Versioned};
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub(crate) struct WriteBack {
     pub(crate) read: Versioned<Record>,
     pub(crate) next: Record,
     /// The entry for the log, if the write is worth one.
-    pub(crate) touched: Option<Touched>,
+    pub(crate) touched: Option<TouchedNode>,
 }
 
 /// Writes the record of an imported object under a brief lock.
@@ -81,7 +81,7 @@ impl Handler<Import> for Transaction {
 
     fn handle(&mut self, import: Import, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
-        let touched = Touched::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
+        let touched = TouchedNode::new(import.0.addr.clone(), Action::Import, 0, import.0.revision);
         let trunk = self.trunk.clone();
         let spelling = Arc::clone(&self.spelling);
         let work = async move { write_new(&locker, trunk.as_ref(), import.0, &spelling).await };
@@ -97,7 +97,7 @@ impl Handler<UndoImport> for Transaction {
 
     fn handle(&mut self, UndoImport(stored): UndoImport, _: &mut Self::Context) -> Self::Result {
         let locker = self.locker.clone();
-        let touched = Touched::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
+        let touched = TouchedNode::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
         let spelling = Arc::clone(&self.spelling);
         let work = async move {
             let held = locker.acquire(&stored.addr, &Purpose::default()).await;

@@ -1,8 +1,8 @@
 //! Tells which of the commits before a job's own may have had a job that has not run.
 
 use super::{Rank, Trunk};
-use pravo_model::newest::{Attempt, Finished};
-use pravo_model::{Holder, Newest};
+use pravo_model::newest::{FinishedJob, UnfinishedJob};
+use pravo_model::{Holder, NewestJobMark};
 
 /// The number of unfinished jobs that the mark remembers.
 const KEPT_ATTEMPTS: usize = 64;
@@ -10,12 +10,12 @@ const KEPT_ATTEMPTS: usize = 64;
 /// The history between the last finished job and this one.
 pub struct Stretch {
     /// The last finished job. It has neither a commit nor a number if there is none.
-    pub finished: Finished,
+    pub finished: FinishedJob,
     /// True if every job before this one has run.
     pub is_next: bool,
     /// True if this job's commit merges a branch into a commit up to which every job has run.
     pub merges_drafts: bool,
-    attempts: Vec<Attempt>,
+    attempts: Vec<UnfinishedJob>,
 }
 
 /// Says what a job has to make of an earlier commit.
@@ -53,7 +53,7 @@ impl Stretch {
 
 impl Trunk {
     /// Returns the history that the job of `holder` has to read, if there is any.
-    pub fn stretch(&self, holder: &Holder, newest: &Newest) -> Option<Stretch> {
+    pub fn stretch(&self, holder: &Holder, newest: &NewestJobMark) -> Option<Stretch> {
         let rank = Rank {
             trunk: self,
             holder,
@@ -70,7 +70,12 @@ impl Trunk {
     }
 
     /// Returns the mark with a note that the job of `holder` has run.
-    pub fn with_attempt(&self, holder: &Holder, old: &Newest, has_plan_failed: bool) -> Newest {
+    pub fn with_attempt(
+        &self,
+        holder: &Holder,
+        old: &NewestJobMark,
+        has_plan_failed: bool,
+    ) -> NewestJobMark {
         let rank = Rank {
             trunk: self,
             holder,
@@ -91,7 +96,7 @@ impl Trunk {
             .iter()
             .any(|it| it.number == number && !it.is_broken);
         new.attempts.retain(|it| it.number != number);
-        new.attempts.push(Attempt {
+        new.attempts.push(UnfinishedJob {
             number,
             commit: rank.commit().map(str::to_owned),
             is_next,
@@ -106,7 +111,7 @@ impl Trunk {
 }
 
 impl Rank<'_> {
-    fn stretch(self, newest: &Newest) -> Stretch {
+    fn stretch(self, newest: &NewestJobMark) -> Stretch {
         let last = newest.last_finished().unwrap_or_default();
         let mut finished = last.clone();
         if self.has_number() {

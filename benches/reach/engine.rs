@@ -9,7 +9,7 @@ use crate::chart::{Panel, Series, grouped};
 use crate::common::together::succeeded;
 use estate::{Estate, SHAPES, SOURCE};
 use pravo_actors::{Installed, Job, Loaded, Options, Session};
-use pravo_model::{ClockAndRng, Event, Holder, Host, Time};
+use pravo_model::{ClockAndRng, Event, Holder, HostId, Time};
 use pravo_plan::propagation::{DirtyReason, Outcome, Propagation};
 use pravo_store::{Locker, MemoryStore, State, SystemProcesses, block_on};
 use std::process::Command;
@@ -154,7 +154,7 @@ fn locker() -> Locker {
     let state = block_on(State::open_write(Arc::new(MemoryStore::new()), &Still));
     let holder = Holder {
         user: "bench".to_owned(),
-        host: Host::default(),
+        host: HostId::default(),
         pid: 0,
         pid_start: None,
         command: String::new(),

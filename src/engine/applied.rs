@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use pravo_actors::codes;
-use pravo_model::{Address, Commands, Outputs, TransactionId};
+use pravo_model::{Address, CommandHints, Outputs, TransactionId};
 use pravo_plan::Plan;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use serde_json::Value;
@@ -67,7 +67,7 @@ pub struct SavedProgress {
 
 impl Applied {
     /// Returns the facts that are known from the plan, before the apply consumes it.
-    pub(crate) fn expected(plan: &Plan, commands: &Commands) -> Self {
+    pub(crate) fn expected(plan: &Plan, commands: &CommandHints) -> Self {
         let imports = plan
             .changes
             .iter()

@@ -18,7 +18,7 @@ use crate::platform::{self, Machine, Platform};
 use crate::project::{Project, ProjectOptions};
 use pravo_actors::Ancestry;
 use pravo_model::transaction::Commit;
-use pravo_model::{ClockAndRng, Diagnostic, Holder, Host, Syntax, Time};
+use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, Syntax, Time};
 use pravo_plan::saved::TerraformInputs;
 use pravo_store::{Locker, State, SystemProcesses};
 use std::collections::BTreeSet;
@@ -135,7 +135,7 @@ impl Invocation {
 
         Holder {
             user: self.platform.user(),
-            host: Host::default(),
+            host: HostId::default(),
             pid: std::process::id(),
             pid_start: None,
             command: self.options.command.clone(),

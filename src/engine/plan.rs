@@ -30,7 +30,7 @@ use crate::state::{publish_after, publish_after_apply};
 use crate::{search, stored};
 use pravo_actors::{ApplyOptions, Writes};
 use pravo_model::Event;
-use pravo_model::policy::Approved;
+use pravo_model::policy::GrantedApprovals;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
@@ -327,7 +327,7 @@ impl Planned {
     }
 
     fn admit(&mut self) -> Result<ApplyOptions, Error> {
-        let approved = self.run.approvals_of_caller(Approved::Unstored)?;
+        let approved = self.run.approvals_of_caller(GrantedApprovals::Unstored)?;
         self.judge()?.admit(approved)
     }
 

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use pravo_model::Liveness;
+use pravo_model::ProcessStatus;
 use pravo_model::diagnostic::shell_word;
 use pravo_plan::saved::Saved;
 use pravo_store::{Processes, State, SystemProcesses};
@@ -149,7 +149,8 @@ impl PlanFile {
         // Under the lock no part can leave its marks and exit, which would look like a kill.
         let processes = SystemProcesses::new();
         saved.running.retain(|part| {
-            processes.liveness(&part.host, part.pid, part.pid_start.as_deref()) != Liveness::Gone
+            processes.liveness(&part.host, part.pid, part.pid_start.as_deref())
+                != ProcessStatus::Gone
         });
         work(saved)
     }

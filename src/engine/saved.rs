@@ -30,8 +30,8 @@ use crate::state::publish_after_apply;
 use pravo_actors::{Applied as Outcome, ErrorKind, Options, Trunk, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
-use pravo_model::policy::Approved;
-use pravo_model::{Commands, Diagnostic, Event, Spelling};
+use pravo_model::policy::GrantedApprovals;
+use pravo_model::{CommandHints, Diagnostic, Event, Spelling};
 use pravo_plan::saved::{PlanPart, Saved, Unselectable};
 use pravo_plan::{Header, Plan};
 use pravo_store::{Locker, State};
@@ -167,8 +167,8 @@ trait Source {
     fn current(&self, context: &Context, saved: &Saved, part: &PlanPart) -> Plan;
 
     /// Returns the approvals of the plan.
-    fn approved(&self) -> Approved {
-        Approved::Unstored
+    fn approved(&self) -> GrantedApprovals {
+        GrantedApprovals::Unstored
     }
 
     /// Adds what the log records of the plan.
@@ -309,7 +309,7 @@ fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::Cached
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &Saved, part: &PlanPart, commands: &Commands) -> Applied {
+fn expected_of(saved: &Saved, part: &PlanPart, commands: &CommandHints) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),

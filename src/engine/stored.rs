@@ -16,7 +16,7 @@ use crate::document::commands::{apply_command, command, tag_flags};
 use crate::error::Error;
 use crate::project::Project;
 use pravo_model::Time;
-use pravo_model::policy::{Involvement, Role};
+use pravo_model::policy::{ApproverInvolvement, Role};
 use pravo_model::text::one_line;
 use pravo_seal::Sealed;
 use pravo_store::Locker;
@@ -152,12 +152,14 @@ impl StoredPlan<'_> {
         })?;
 
         let why = match summary.involvement(&approval) {
-            Involvement::None => return Ok(approval.name),
-            Involvement::Changes => "a change of this plan was stored for you, so for that change",
-            Involvement::Whole if summary.key.as_ref() == Some(&approval.key) => {
+            ApproverInvolvement::None => return Ok(approval.name),
+            ApproverInvolvement::Changes => {
+                "a change of this plan was stored for you, so for that change"
+            }
+            ApproverInvolvement::Whole if summary.key.as_ref() == Some(&approval.key) => {
                 "you stored this plan, so"
             }
-            Involvement::Whole => "this plan was stored for you, so",
+            ApproverInvolvement::Whole => "this plan was stored for you, so",
         };
         context.warn(&format!(
             "{why} your approval counts only where a rule says self: true"

@@ -11,10 +11,10 @@ pub(crate) use places::{Declared, LeftOut, places};
 pub(crate) use whole::Whole;
 
 use pravo_model::hash::sha256_hex;
-use pravo_model::terraform::{InstanceName, Stamp, module_calls, source};
+use pravo_model::terraform::{InstanceName, TfstateVersion, module_calls, source};
 use pravo_model::{
-    Address, AttributePath, Attributes, Deposed, Mode, Opaque, Origin, Output, Outputs, PathStep,
-    Record, RecordExtras, Step, TransactionId,
+    Address, AttributePath, Attributes, Deposed, Mode, ObjectOrigin, Output, Outputs, PathStep,
+    PrivateData, Record, RecordExtras, Step, TransactionId,
 };
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -99,7 +99,7 @@ struct Object {
     schema_version: i64,
     attributes: Option<Attributes>,
     sensitive_attributes: Option<Vec<Vec<Value>>>,
-    private: Option<Opaque>,
+    private: Option<PrivateData>,
     create_before_destroy: bool,
     skip_destroy: bool,
     #[serde(alias = "depends_on")]
@@ -265,10 +265,10 @@ impl Resource {
         });
         let sensitive = object.sensitive_attributes.iter().flatten();
         Ok(Record {
-            origin: Arc::new(Origin {
+            origin: Arc::new(ObjectOrigin {
                 type_name: self.kind.as_str().into(),
                 provider: source(object.provider.as_ref().unwrap_or(&self.provider)).into(),
-                ..Origin::default()
+                ..ObjectOrigin::default()
             }),
             schema_version: object.schema_version,
             attributes: attributes(object)?,
@@ -310,7 +310,7 @@ fn check_format(text: &str) -> Result<(), String> {
 
 /// Returns the version of a state file, also of an encrypted one. A text that is no state file has
 /// only its digest.
-pub(crate) fn version_of(text: &str) -> Stamp {
+pub(crate) fn version_of(text: &str) -> TfstateVersion {
     #[derive(Default, Deserialize)]
     struct Version {
         lineage: String,
@@ -318,11 +318,11 @@ pub(crate) fn version_of(text: &str) -> Stamp {
     }
 
     let Version { lineage, serial } = serde_json::from_str(text).unwrap_or_default();
-    Stamp {
+    TfstateVersion {
         lineage,
         serial,
         sha256: sha256_hex(text.as_bytes()),
-        ..Stamp::default()
+        ..TfstateVersion::default()
     }
 }
 

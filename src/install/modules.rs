@@ -19,7 +19,7 @@ pub use bucket::{Buckets, Receiver};
 
 use crate::error::InstallError;
 use crate::{Event, Installer};
-use pravo_model::Commands;
+use pravo_model::CommandHints;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use source::{Package, Source};
@@ -123,7 +123,11 @@ impl Modules {
     ///
     /// # Errors
     /// Fails if no copy fits both the call and the lock file.
-    pub fn find(&self, wanted: Wanted<'_>, commands: &Commands) -> Result<String, InstallError> {
+    pub fn find(
+        &self,
+        wanted: Wanted<'_>,
+        commands: &CommandHints,
+    ) -> Result<String, InstallError> {
         let request = Request::parse(wanted)?;
         match self.copy_for(&request) {
             Some(copy) => Ok(copy.dir.clone()),
@@ -337,7 +341,7 @@ fn agree(one: &Option<String>, other: &Option<String>) -> bool {
     one.is_none() || other.is_none() || one == other
 }
 
-fn not_as_locked(what: &str, commands: &Commands) -> String {
+fn not_as_locked(what: &str, commands: &CommandHints) -> String {
     format!(
         "{what} in {LOCK_FILE}; if you trust the change, run {}",
         commands.quote("init -upgrade")

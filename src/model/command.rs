@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The moment at which a command runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum When {
+pub enum ProvisionerPhase {
     /// After an object is created.
     Create,
     /// Before an object is destroyed.
@@ -17,7 +17,7 @@ pub enum When {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlannedCommand {
     /// The moment at which it runs.
-    pub when: When,
+    pub when: ProvisionerPhase,
     /// The command after any interpreter. A part that is not known yet has its source text, and a
     /// secret one is hidden.
     pub text: String,

@@ -2,7 +2,7 @@
 //!
 //! A suggested command needs the flags of the running command, such as `-C` and `-t`. Without them
 //! it would reach another state. So whoever suggests a command hands its arguments to
-//! [`Commands::quote`], and nothing changes a finished message.
+//! [`CommandHints::quote`], and nothing changes a finished message.
 
 /// The commands that evaluate the root, and therefore need its variables.
 const PLANNING: [&str; 6] = ["plan", "apply", "destroy", "drift", "why", "import"];
@@ -24,7 +24,7 @@ const ON_FILES: [&str; 11] = [
 
 /// The flags that a suggested command has to repeat, each quoted for a shell. The default has none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Commands {
+pub struct CommandHints {
     /// The flag that selects the root.
     pub root: Option<String>,
     /// The flags that select its state: the tags and the workspace.
@@ -37,7 +37,7 @@ pub struct Commands {
     pub has_targets: bool,
 }
 
-impl Commands {
+impl CommandHints {
     /// Puts the flags before the arguments of a command: `-C dev state list` for `state list`.
     pub fn arguments(&self, command: &str) -> String {
         let name = command.split(' ').next().unwrap_or_default();
@@ -80,15 +80,15 @@ impl Commands {
 
 #[cfg(test)]
 mod tests {
-    use super::Commands;
+    use super::CommandHints;
 
     #[test]
     fn each_command_gets_the_flags_that_it_needs() {
-        let commands = Commands {
+        let commands = CommandHints {
             root: Some("-C dev".to_owned()),
             state: vec!["-t env=prod".to_owned()],
             planning: vec!["-var-file a.tfvars".to_owned()],
-            ..Commands::default()
+            ..CommandHints::default()
         };
         for (command, want) in [
             ("state mv a b", "-C dev -t env=prod state mv a b"),
@@ -96,8 +96,8 @@ mod tests {
             ("cue vet", "-C dev cue vet"),
         ] {
             assert_eq!(commands.arguments(command), want);
-            assert_eq!(Commands::default().arguments(command), command);
+            assert_eq!(CommandHints::default().arguments(command), command);
         }
-        assert_eq!(Commands::default().quote("init"), "\"pravo init\"");
+        assert_eq!(CommandHints::default().quote("init"), "\"pravo init\"");
     }
 }

@@ -85,9 +85,9 @@ pub fn random_id(clock: &dyn ClockAndRng) -> String {
 /// two machines with the same name, and the process namespace two containers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Host(String);
+pub struct HostId(String);
 
-impl Host {
+impl HostId {
     /// Creates a host from its name, or from its full text form.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
@@ -117,7 +117,7 @@ impl Host {
     }
 }
 
-impl fmt::Display for Host {
+impl fmt::Display for HostId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -129,7 +129,7 @@ pub struct Holder {
     /// The user of the operating system.
     pub user: String,
     /// The machine.
-    pub host: Host,
+    pub host: HostId,
     /// The process id on that machine.
     pub pid: u32,
     /// The start time of the process, in the operating system's format. This detects a reused
@@ -165,7 +165,7 @@ impl Holder {
     pub fn escaped(&self) -> Self {
         Self {
             user: one_line(&self.user),
-            host: Host(one_line(&self.host.0)),
+            host: HostId(one_line(&self.host.0)),
             command: one_line(&self.command),
             actor: self.actor.as_deref().map(one_line),
             reason: self.reason.as_deref().map(one_line),
@@ -176,7 +176,7 @@ impl Holder {
 
 /// The result of checking if a process is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Liveness {
+pub enum ProcessStatus {
     /// The process is running.
     Alive,
     /// The process has exited, or its id now belongs to another process.
@@ -190,7 +190,7 @@ pub const STALE_AFTER: std::time::Duration = std::time::Duration::from_secs(600)
 
 /// The status of a claim that its holder has to renew.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum LeaseStatus {
     /// The claim is held.
     Live,
     /// The holder is gone, so anyone may take the claim over.
@@ -202,17 +202,17 @@ pub enum Standing {
 
 /// Returns the status of a claim. If its process can't be checked, it is stale after ten minutes
 /// without renewal.
-pub fn lease_status(renewed_at: Option<Time>, liveness: Liveness, now: Time) -> Standing {
+pub fn lease_status(renewed_at: Option<Time>, liveness: ProcessStatus, now: Time) -> LeaseStatus {
     let renewed_at = match (liveness, renewed_at) {
-        (Liveness::Alive, _) => return Standing::Live,
-        (Liveness::Unknown, Some(renewed_at)) => renewed_at,
-        (Liveness::Gone, _) | (Liveness::Unknown, None) => return Standing::Stale,
+        (ProcessStatus::Alive, _) => return LeaseStatus::Live,
+        (ProcessStatus::Unknown, Some(renewed_at)) => renewed_at,
+        (ProcessStatus::Gone, _) | (ProcessStatus::Unknown, None) => return LeaseStatus::Stale,
     };
     if now.since(renewed_at) > STALE_AFTER {
-        Standing::Stale
+        LeaseStatus::Stale
     } else if renewed_at.since(now) > STALE_AFTER {
-        Standing::ClockAhead
+        LeaseStatus::ClockAhead
     } else {
-        Standing::Live
+        LeaseStatus::Live
     }
 }

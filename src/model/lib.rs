@@ -5,7 +5,8 @@
 //!   [`Type`], and [`hash`] computes its digest. An [`AttributePath`] points into it.
 //! - [`Schema`] describes a resource type.
 //! - [`Record`] is the state of one node, and [`Revision`] is its version.
-//! - [`Lock`], [`Transaction`], [`Outputs`], [`Newest`] and [`Meta`] are the other objects in a
+//! - [`Lock`], [`Transaction`], [`Outputs`], [`NewestJobMark`] and [`Meta`] are the other objects
+//! in a
 //!   state. [`Holder`] says who took a lock or ran a transaction.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.
@@ -43,30 +44,30 @@ pub mod transaction;
 
 pub use address::{Address, Groups, Step};
 pub use clock::ClockAndRng;
-pub use commands::Commands;
+pub use commands::CommandHints;
 pub use data::{Data, Entries};
 pub use diagnostic::{Diagnostic, Help, Label, Position, Severity, text};
 pub use event::{CallEvent, Event, Operation};
-pub use holder::{Holder, Host, Liveness, Standing, TransactionId};
+pub use holder::{Holder, HostId, LeaseStatus, ProcessStatus, TransactionId};
 pub use lock::{Lock, LockKind};
 pub use meta::{BucketLocation, Meta, StateLocation, StaticKeys};
-pub use newest::Newest;
+pub use newest::NewestJobMark;
 pub use number::Number;
-pub use output::{Output, OutputEdits, OutputNames, Outputs, Published};
+pub use output::{Output, OutputEdits, OutputNames, Outputs, PublishedOutputs};
 pub use path::{AttributePath, PathStep};
 pub use record::{
-    Attributes, Deposed, Fit, Mode, Opaque, Origin, ProviderConfig, Rare, Record, RecordExtras,
-    RecordedLifecycle, Revision, SecretOrigins, Usual,
+    Attributes, Deposed, Mode, ObjectOrigin, PrivateData, ProviderConfig, Record, RecordExtras,
+    RecordedLifecycle, Revision, RevisionMatch, SecretOrigins, SharedDefault, SparseBox,
 };
 pub use schema::sensitive;
 pub use schema::{
-    Attribute, AttributeKind, Block, Function, Misplaced, NestedBlock, Nesting, Parameter,
+    Attribute, AttributeKind, AttributePathError, Block, Function, NestedBlock, Nesting, Parameter,
     ProviderSchema, Schema, Type,
 };
 pub use spelling::Spelling;
 pub use syntax::{Syntax, Term};
 pub use time::Time;
-pub use transaction::{Action, Status, Touched, Transaction, TransactionKind};
+pub use transaction::{Action, Status, TouchedNode, Transaction, TransactionKind};
 
 /// A short text that many nodes repeat, such as the name of a type. Cloning it allocates nothing.
 pub type Name = smol_str::SmolStr;

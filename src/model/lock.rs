@@ -1,6 +1,6 @@
 //! Locks and reservations, which are stored as `locks/ADDRESS.lock`.
 
-use crate::holder::{Holder, Host, Liveness, Standing, lease_status};
+use crate::holder::{Holder, HostId, LeaseStatus, ProcessStatus, lease_status};
 use crate::json::{Fields, Writer};
 use crate::transaction::Commit;
 use crate::{Address, Spelling, Time, TransactionId};
@@ -50,7 +50,7 @@ impl Lock {
             addr,
             holder: Holder {
                 user: unknown(),
-                host: Host::new(unknown()),
+                host: HostId::new(unknown()),
                 pid: 0,
                 pid_start: Some(unknown()),
                 command: unknown(),
@@ -78,13 +78,13 @@ impl Lock {
 
     /// Returns the status of the lock. A reservation only ends when it expires. A lock is stale if
     /// its process is gone or, if that can't be checked, after ten minutes without renewal.
-    pub fn lease_status(&self, liveness: Liveness, now: Time) -> Standing {
+    pub fn lease_status(&self, liveness: ProcessStatus, now: Time) -> LeaseStatus {
         match (self.kind, self.expires) {
             (LockKind::Lock, _) => {
                 lease_status(self.renewed_at.or(Some(self.since)), liveness, now)
             }
-            (LockKind::Reservation, Some(expires)) if now < expires => Standing::Live,
-            (LockKind::Reservation, _) => Standing::Stale,
+            (LockKind::Reservation, Some(expires)) if now < expires => LeaseStatus::Live,
+            (LockKind::Reservation, _) => LeaseStatus::Stale,
         }
     }
 
@@ -188,7 +188,7 @@ impl Lock {
             addr: Address::parse(&fields.take::<String>("addr")?)?,
             holder: Holder {
                 user: fields.optional("user")?.unwrap_or_default(),
-                host: Host::new(fields.optional::<String>("host")?.unwrap_or_default()),
+                host: HostId::new(fields.optional::<String>("host")?.unwrap_or_default()),
                 pid: fields.optional("pid")?.unwrap_or_default(),
                 pid_start: fields.optional("pid_start")?,
                 command: fields.optional("command")?.unwrap_or_default(),

@@ -6,14 +6,14 @@ mod dialect;
 mod location;
 mod tfstate_sync;
 
-pub use backends::{Purpose, Setting, SettingKind, settings_of};
+pub use backends::{BackendSetting, SettingKind, SettingSupport, settings_of};
 pub use cloud::{Cloud, CloudSettings};
 pub use dialect::Dialect;
 pub use location::{
     AssumeRole, BucketLocation, Encryption, StateLocation, StaticKeys, is_account_name,
     is_bucket_name, is_endpoint, is_plain_name, is_prefix,
 };
-pub use tfstate_sync::{Publication, TakeOver};
+pub use tfstate_sync::{PublishedVersions, TfstateSync};
 
 use crate::json::{Fields, Writer};
 use crate::{ClockAndRng, OutputNames, Time, holder};
@@ -43,7 +43,7 @@ pub struct Meta {
     /// True if the state is sealed.
     pub sealed: bool,
     /// The sync record for Terraform's state, if this is the state of a Terraform folder.
-    pub terraform: Option<TakeOver>,
+    pub terraform: Option<TfstateSync>,
     /// The outputs of other states that its objects may hold.
     pub reads: StatesRead,
     /// Fields written by a newer pravo.

@@ -5,24 +5,24 @@ use serde::{Deserialize, Serialize};
 
 /// The mark by which an older job sees that a newer one has come, even one that changed nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Newest {
+pub struct NewestJobMark {
     /// The commit of the last such job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
     /// The highest `-sequence`. A job without that flag leaves it as it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sequence: Option<Sequence>,
+    pub sequence: Option<NumberedJob>,
     /// The last job that has left no work. Earlier releases did not note it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub finished: Option<Finished>,
+    pub finished: Option<FinishedJob>,
     /// The jobs with a number that have run since then, the lowest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attempts: Vec<Attempt>,
+    pub attempts: Vec<UnfinishedJob>,
 }
 
 /// A job that has had its turn and has not finished. It is at work, has failed or was killed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Attempt {
+pub struct UnfinishedJob {
     /// The value of `-sequence`.
     pub number: u64,
     /// Its commit, if it ran in a repository.
@@ -35,7 +35,7 @@ pub struct Attempt {
 
 /// A job that has a number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sequence {
+pub struct NumberedJob {
     /// The value of `-sequence`.
     pub number: u64,
     /// Its commit, if it ran in a repository.
@@ -49,7 +49,7 @@ pub struct Sequence {
 /// A job that has applied all of its commit. The commits after it may have been skipped. Until
 /// there is such a job, it has neither a commit nor a number.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finished {
+pub struct FinishedJob {
     /// Its commit, if it ran in a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<String>,
@@ -64,13 +64,13 @@ pub struct Finished {
     pub first_commit_at: Option<Time>,
 }
 
-impl Newest {
+impl NewestJobMark {
     /// Returns the last finished job. The mark of an earlier release is taken for that of one.
-    pub fn last_finished(&self) -> Option<Finished> {
-        let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| Finished {
+    pub fn last_finished(&self) -> Option<FinishedJob> {
+        let marked = (self.commit.is_some() || self.sequence.is_some()).then(|| FinishedJob {
             commit: self.commit.clone(),
             number: self.sequence.as_ref().map(|it| it.number),
-            ..Finished::default()
+            ..FinishedJob::default()
         });
         self.finished.clone().or(marked)
     }

@@ -130,7 +130,7 @@ impl OutputNames {
 
 /// The outputs of a root as other roots see them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Published {
+pub struct PublishedOutputs {
     /// The values by name.
     pub values: Map<String, Value>,
     /// The names of the sensitive outputs, whose values are left out.
@@ -141,7 +141,7 @@ pub struct Published {
     pub planned: BTreeMap<String, Data>,
 }
 
-impl Published {
+impl PublishedOutputs {
     /// Returns the name under which other roots see an output: the label of a top-level one, and
     /// the address of any other.
     pub fn name_of(address: &str) -> String {
@@ -168,10 +168,10 @@ impl Published {
 
 impl Outputs {
     /// Returns the outputs for other roots.
-    pub fn published(self) -> Published {
-        let mut published = Published::default();
+    pub fn published(self) -> PublishedOutputs {
+        let mut published = PublishedOutputs::default();
         for (address, output) in self.0 {
-            let name = Published::name_of(&address);
+            let name = PublishedOutputs::name_of(&address);
             if output.sensitive {
                 published.sensitive.push(name)
             } else {

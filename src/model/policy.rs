@@ -2,7 +2,7 @@
 
 mod approvals;
 
-pub use approvals::{Approval, Approved, Demand, Involvement, Role};
+pub use approvals::{Approval, ApproverInvolvement, Demand, GrantedApprovals, Role};
 
 use crate::transaction::Authorship;
 use crate::{Address, Time, TransactionId, hash};

@@ -6,11 +6,11 @@ mod packed;
 mod provider;
 mod rare;
 
-pub use attributes::{Attributes, Opaque};
-pub use moves::{Departure, Moves, Trail};
-pub use packed::Packed;
+pub use attributes::{Attributes, PrivateData};
+pub use moves::{MoveBatch, MoveHistory, PendingMove};
+pub use packed::PackedRecords;
 pub use provider::{ProviderConfig, SecretOrigins};
-pub use rare::{Rare, Usual};
+pub use rare::{SharedDefault, SparseBox};
 
 use crate::json::{Fields, Writer};
 use crate::{Address, Name, Time, TransactionId};
@@ -57,11 +57,11 @@ pub struct Revision {
 
 /// The result of comparing a record's revision with the expected one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fit {
+pub enum RevisionMatch {
     /// The revision is as expected.
     Same,
     /// The record has been written, created or removed since.
-    Moved,
+    Changed,
     /// The record was removed and created again. Its count may be the expected one.
     Recreated,
 }
@@ -74,11 +74,11 @@ impl Revision {
 
     /// Compares with the expected revision. If either has no generation, only the counts are
     /// compared.
-    pub fn fit(&self, expected: &Self) -> Fit {
+    pub fn fit(&self, expected: &Self) -> RevisionMatch {
         match (&self.generation, &expected.generation) {
-            (Some(a), Some(b)) if a != b => Fit::Recreated,
-            _ if self.count == expected.count => Fit::Same,
-            _ => Fit::Moved,
+            (Some(a), Some(b)) if a != b => RevisionMatch::Recreated,
+            _ if self.count == expected.count => RevisionMatch::Same,
+            _ => RevisionMatch::Changed,
         }
     }
 }
@@ -126,7 +126,7 @@ pub struct Deposed {
     /// The attributes of the old object.
     pub attributes: Attributes,
     /// The provider's private data.
-    pub private: Option<Opaque>,
+    pub private: Option<PrivateData>,
     /// The schema version of the attributes.
     pub schema_version: i64,
     /// The key of its provider instance, or empty if that is the same as the record's.
@@ -147,7 +147,7 @@ pub struct Record {
     /// Resource or data source.
     pub mode: Mode,
     /// Its type and provider, which many records share.
-    pub origin: Arc<Origin>,
+    pub origin: Arc<ObjectOrigin>,
     /// The last step of the path; an index as digits.
     pub name: Name,
     /// The schema version of the type.
@@ -182,12 +182,12 @@ pub struct Record {
     /// True if a replacement is created before the old object is destroyed.
     pub create_before_destroy: bool,
     /// The fields that many records do not have.
-    pub extras: Rare<RecordExtras>,
+    pub extras: SparseBox<RecordExtras>,
 }
 
 /// The type and the provider of a recorded object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Origin {
+pub struct ObjectOrigin {
     /// The resource type, such as `local_file`.
     #[serde(rename = "kind")]
     pub type_name: Name,
@@ -203,7 +203,7 @@ pub struct Origin {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RecordExtras {
     /// The provider's private data for the object.
-    pub private: Option<Opaque>,
+    pub private: Option<PrivateData>,
     /// The configuration of the provider instance.
     pub provider_config: ProviderConfig,
     /// The time at which drift was first found.
@@ -227,9 +227,9 @@ pub struct RecordExtras {
     /// The addresses that plans have moved it from since the last apply, oldest first.
     pub moved_from: Vec<Address>,
     /// The move that has begun to take it to another address.
-    pub departure: Option<Box<Departure>>,
+    pub departure: Option<Box<PendingMove>>,
     /// The earlier revisions that differ from this one only by the moves of plans.
-    pub trail: Option<Box<Trail>>,
+    pub trail: Option<Box<MoveHistory>>,
     /// The map keys that `ignore_changes` named. The configuration hash does not show them.
     pub ignored_keys: Vec<String>,
     /// The module with its block, if that has provisioners with `when = destroy`. It is the name in
@@ -251,7 +251,7 @@ pub struct RecordExtras {
     pub rest: Option<Box<Map<String, Value>>>,
 }
 
-impl Usual for RecordExtras {
+impl SharedDefault for RecordExtras {
     const USUAL: &'static Self = &Self {
         private: None,
         provider_config: ProviderConfig::EMPTY,
@@ -282,22 +282,22 @@ impl Record {
     /// Creates a record that has only its address, mode and type.
     pub fn new(addr: Address, mode: Mode, kind: impl Into<Name>) -> Self {
         let name = addr.name().into();
-        let origin = Arc::new(Origin {
+        let origin = Arc::new(ObjectOrigin {
             type_name: kind.into(),
-            ..Origin::default()
+            ..ObjectOrigin::default()
         });
         Self::bare(addr, mode, origin, name, Attributes::default())
     }
 
     /// Returns a mutable reference to its origin, which is no longer shared with other records.
-    pub fn origin_mut(&mut self) -> &mut Origin {
+    pub fn origin_mut(&mut self) -> &mut ObjectOrigin {
         Arc::make_mut(&mut self.origin)
     }
 
     fn bare(
         addr: Address,
         mode: Mode,
-        origin: Arc<Origin>,
+        origin: Arc<ObjectOrigin>,
         name: Name,
         attributes: Attributes,
     ) -> Self {
@@ -321,7 +321,7 @@ impl Record {
             prevent_destroy: false,
             forget: false,
             create_before_destroy: false,
-            extras: Rare::default(),
+            extras: SparseBox::default(),
         }
     }
 
@@ -545,7 +545,7 @@ impl Record {
             fields.take("provider")?,
         );
         let attributes = fields.take("attributes")?;
-        let origin = Arc::new(Origin {
+        let origin = Arc::new(ObjectOrigin {
             type_name: kind,
             provider,
             provider_key: fields.optional("provider_key")?.unwrap_or_default(),

@@ -6,8 +6,8 @@ mod sensitive;
 
 pub use sensitive::sensitive;
 
-pub use locate::Misplaced;
-pub use members::Members;
+pub use locate::AttributePathError;
+pub use members::ObjectSchema;
 
 use crate::Mode;
 use serde::{Deserialize, Serialize};
@@ -136,7 +136,7 @@ pub struct ProviderSchema {
     /// The other facts that calls need. `None` if the plugin must be asked for its schema before
     /// any call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unasked: Option<Unasked>,
+    pub unasked: Option<PluginCapabilities>,
 }
 
 impl ProviderSchema {
@@ -151,7 +151,7 @@ impl ProviderSchema {
 
 /// The facts that are needed to call a plugin without asking for its schema first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unasked {
+pub struct PluginCapabilities {
     /// True if the provider wants to plan destroys too.
     pub plan_destroy: bool,
     /// The schema of `provider_meta`, which each call carries. It is rarely used.

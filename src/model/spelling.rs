@@ -6,7 +6,7 @@
 use crate::address::pattern;
 use crate::diagnostic::shell_word;
 use crate::terraform::{END_OF_KEY, InstanceName, key_text};
-use crate::{Address, Commands, Mode, Step, Syntax, Term};
+use crate::{Address, CommandHints, Mode, Step, Syntax, Term};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Spells addresses whose modes and types are not at hand, and the commands that take them.
@@ -20,7 +20,7 @@ pub struct Spelling {
     /// The name that the root gives each provider instance, by its key in records.
     pub providers: BTreeMap<String, String>,
     /// The flags for the commands that messages suggest.
-    pub commands: Commands,
+    pub commands: CommandHints,
 }
 
 impl Spelling {

@@ -4,7 +4,7 @@
 
 use crate::address::push_label;
 use crate::{Address, Mode, Step};
-use crate::{Commands, Spelling, terraform};
+use crate::{CommandHints, Spelling, terraform};
 use serde::{Deserialize, Serialize};
 
 /// The language whose words a message uses. Plan files hold it as the flag `is_terraform`.
@@ -153,7 +153,7 @@ impl Syntax {
     }
 
     /// Returns the way out of a problem.
-    pub fn advice(self, problem: Problem, commands: &Commands) -> String {
+    pub fn advice(self, problem: Problem, commands: &CommandHints) -> String {
         let text = match (self, problem) {
             (Self::Cue, Problem::ProtectedDestroy) => {
                 "set $lifecycle: prevent_destroy: false first to allow destroying it"

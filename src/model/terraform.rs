@@ -22,7 +22,7 @@ pub const TAKEN_OVER: &str = "tfstate";
 
 /// Identifies one version of a state file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct TfstateVersion {
     /// Its lineage.
     pub lineage: String,
     /// Its serial number.
@@ -36,7 +36,7 @@ pub struct Stamp {
     pub is_from_server: bool,
 }
 
-impl Stamp {
+impl TfstateVersion {
     /// Returns true if two files have the same lineage and serial number, whatever their text.
     pub fn is_same_version(&self, other: &Self) -> bool {
         self.lineage == other.lineage && self.serial == other.serial

@@ -4,9 +4,9 @@ mod authorship;
 mod scope;
 
 pub use authorship::{Authorship, Commit, short_hash};
-pub use scope::{Renewal, Scope};
+pub use scope::{ApplyScope, ForcedChanges};
 
-use crate::holder::{Holder, Host, Liveness, Standing, lease_status};
+use crate::holder::{Holder, HostId, LeaseStatus, ProcessStatus, lease_status};
 use crate::json::{Fields, Writer};
 use crate::policy::Approval;
 use crate::{Address, Time, TransactionId};
@@ -177,7 +177,7 @@ impl fmt::Display for Action {
 
 /// A node that a run touched.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Touched {
+pub struct TouchedNode {
     /// The node.
     pub addr: Address,
     /// The action.
@@ -217,13 +217,13 @@ pub struct Transaction {
     /// The counts, as printed; empty while it runs.
     pub summary: String,
     /// The nodes it touched.
-    pub changes: Vec<Touched>,
+    pub changes: Vec<TouchedNode>,
     /// The names of the outputs that its plan sets or removes. Earlier releases did not note them.
     pub outputs: BTreeSet<String>,
     /// The nodes that it is working on; only while it runs.
     pub running: BTreeSet<Address>,
     /// The nodes that an apply concerns; only while it runs.
-    pub scope: Option<Scope>,
+    pub scope: Option<ApplyScope>,
     /// The nodes whose changes failed.
     pub failed: BTreeSet<Address>,
     /// The time of the last heartbeat. It is set only while the run is in progress.
@@ -276,7 +276,7 @@ impl Transaction {
         self.renewed_at = None;
         self.running.clear();
         self.scope = None;
-        self.holder.host = Host::new(self.holder.host.name());
+        self.holder.host = HostId::new(self.holder.host.name());
     }
 
     /// Returns true if it took over Terraform's state. The log has that as an import, and only the
@@ -287,9 +287,10 @@ impl Transaction {
 
     /// Returns true if the status is `Running` although the process is gone or has stopped its
     /// heartbeat. A live lock of the run overrides this.
-    pub fn is_interrupted(&self, liveness: Liveness, now: Time) -> bool {
+    pub fn is_interrupted(&self, liveness: ProcessStatus, now: Time) -> bool {
         let renewed_at = self.renewed_at.or(Some(self.started));
-        self.status == Status::Running && lease_status(renewed_at, liveness, now) == Standing::Stale
+        self.status == Status::Running
+            && lease_status(renewed_at, liveness, now) == LeaseStatus::Stale
     }
 
     /// Returns the canonical text of the transaction.
@@ -341,7 +342,7 @@ impl Transaction {
             out.put("signer", serde_json::json!(signer));
         }
         out.put_rest(&self.rest);
-        let mut changes: Vec<&Touched> = self.changes.iter().collect();
+        let mut changes: Vec<&TouchedNode> = self.changes.iter().collect();
         changes.sort_by(|a, b| a.addr.cmp(&b.addr));
         out.text_with("changes", &changes)
     }
@@ -353,10 +354,10 @@ impl Transaction {
     pub fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         let changes: Option<Vec<&RawValue>> = fields.optional("changes")?;
-        let changes: Result<Vec<Touched>, String> = changes
+        let changes: Result<Vec<TouchedNode>, String> = changes
             .unwrap_or_default()
             .into_iter()
-            .map(|raw| Touched::parse(raw.get()))
+            .map(|raw| TouchedNode::parse(raw.get()))
             .collect();
         let dirty = fields.optional("dirty")?.unwrap_or_default();
         Ok(Self {
@@ -364,7 +365,7 @@ impl Transaction {
             kind: fields.take("kind")?,
             holder: Holder {
                 user: fields.optional("user")?.unwrap_or_default(),
-                host: Host::new(fields.optional::<String>("host")?.unwrap_or_default()),
+                host: HostId::new(fields.optional::<String>("host")?.unwrap_or_default()),
                 pid: fields.optional("pid")?.unwrap_or_default(),
                 pid_start: fields.optional("pid_start")?,
                 command: fields.optional("command")?.unwrap_or_default(),
@@ -395,7 +396,7 @@ impl Transaction {
     }
 }
 
-impl Serialize for Touched {
+impl Serialize for TouchedNode {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut out = serializer.serialize_map(None)?;
         out.serialize_entry("addr", &self.addr)?;
@@ -415,7 +416,7 @@ impl Serialize for Touched {
     }
 }
 
-impl Touched {
+impl TouchedNode {
     /// Creates an entry for a node.
     pub fn new(addr: Address, action: Action, before: u64, after: u64) -> Self {
         Self {

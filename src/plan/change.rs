@@ -5,7 +5,9 @@ use crate::{Path, Reason};
 use pravo_model::command::PlannedCommand;
 use pravo_model::schema::Block;
 use pravo_model::transaction::Authorship;
-use pravo_model::{Address, Data, Mode, Name, Rare, Syntax, Term, TransactionId, Usual};
+use pravo_model::{
+    Address, Data, Mode, Name, SharedDefault, SparseBox, Syntax, Term, TransactionId,
+};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -116,7 +118,7 @@ pub struct Change {
     pub order: Order,
     /// The fields that most changes leave empty.
     #[serde(flatten)]
-    pub extras: Rare<ChangeExtras>,
+    pub extras: SparseBox<ChangeExtras>,
 }
 
 /// The fields of a [`Change`] that most changes leave empty.
@@ -171,7 +173,7 @@ pub struct ChangeExtras {
     pub applied: Option<TransactionId>,
 }
 
-impl Usual for ChangeExtras {
+impl SharedDefault for ChangeExtras {
     const USUAL: &'static Self = &Self {
         requires_replace: Vec::new(),
         write_only_set: Vec::new(),

@@ -4,7 +4,7 @@ use crate::saved::closure;
 use crate::{Action, Change, Plan, Reason};
 use pravo_model::schema::Schema;
 use pravo_model::{
-    Address, Attributes, Data, Opaque, ProviderConfig, Record, Time, TransactionId, json,
+    Address, Attributes, Data, PrivateData, ProviderConfig, Record, Time, TransactionId, json,
 };
 
 /// The result of comparing a read with the record.
@@ -146,7 +146,7 @@ pub fn read_back(
         next.generation = Some(read.txn.clone());
     }
     if !read.object.is_null() {
-        next.extras.private = Opaque::new(read.private.to_vec());
+        next.extras.private = PrivateData::new(read.private.to_vec());
         next.gone = false;
         if let Some((identity, version)) = &read.identity {
             next.extras.identity = Some(identity.clone());

@@ -8,7 +8,7 @@
 
 mod sets;
 
-use pravo_model::schema::{Attribute, AttributeKind, Block, Members, Nesting};
+use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, ObjectSchema};
 use pravo_model::{Data, Entries};
 use sets::PriorSet;
 
@@ -35,7 +35,7 @@ fn missing_part(whole: &Data) -> &'static Data {
 }
 
 /// Fills the gaps of one configured object, and of the objects inside it.
-fn inherit(members: Members<'_>, prior: &Data, object: &mut Data) {
+fn inherit(members: ObjectSchema<'_>, prior: &Data, object: &mut Data) {
     let Data::Map(entries) = object else {
         return;
     };
@@ -56,7 +56,7 @@ fn inherit(members: Members<'_>, prior: &Data, object: &mut Data) {
 }
 
 /// Lets each object of a block or nested attribute inherit from its counterpart in `prior`.
-fn inherit_each(nesting: Nesting, members: Members<'_>, prior: &Data, value: &mut Data) {
+fn inherit_each(nesting: Nesting, members: ObjectSchema<'_>, prior: &Data, value: &mut Data) {
     let no_counterpart = missing_part(prior);
 
     match (nesting, value) {

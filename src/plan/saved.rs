@@ -12,7 +12,7 @@ pub use running::RunningPart;
 use crate::{Change, Plan};
 use pravo_model::meta::Dialect;
 use pravo_model::{
-    Address, Block, Data, Published, Record, Revision, Spelling, Time, TransactionId,
+    Address, Block, Data, PublishedOutputs, Record, Revision, Spelling, Time, TransactionId,
 };
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +35,7 @@ pub struct Inputs {
     pub environment: BTreeMap<String, Option<String>>,
     /// The outputs that `#RemoteOutputs` read, by the full name of their state.
     #[serde(default)]
-    pub remote: BTreeMap<String, Published>,
+    pub remote: BTreeMap<String, PublishedOutputs>,
     /// The names that were read there. Earlier releases did not note them, and kept all outputs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub remote_names: BTreeMap<String, pravo_model::OutputNames>,

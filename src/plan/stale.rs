@@ -1,7 +1,7 @@
 //! Checks if a plan is stale by comparing the revisions of records.
 
 use crate::{Action, Change, Plan};
-use pravo_model::record::{Fit, Revision};
+use pravo_model::record::{Revision, RevisionMatch};
 use pravo_model::{Address, Mode, Record, Spelling};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -22,7 +22,7 @@ impl Stale {
     /// Returns the reason why the plan is stale, in the spelling of a root.
     pub fn text(&self, spelling: &Spelling) -> String {
         let address = spelling.of(&self.address);
-        let mut text = if self.found.fit(&self.expected) == Fit::Recreated {
+        let mut text = if self.found.fit(&self.expected) == RevisionMatch::Recreated {
             format!("{address} was removed and created again since the plan was made")
         } else if self.found.count == self.expected.count {
             format!("another plan has moved a different record to {address}")

@@ -16,7 +16,7 @@ pub use version::{Constraint, Version};
 use crate::lock::{Lock, LockFile, Locked};
 use crate::package::{self, INSTALLED, Package, platform};
 use config::{Config, Method, PluginSource};
-use pravo_model::{Commands, ProviderSchema};
+use pravo_model::{CommandHints, ProviderSchema};
 use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -49,7 +49,7 @@ pub struct Options {
     /// The directory in which the checksums of packages are cached.
     pub checksums: Option<PathBuf>,
     /// The flags for the commands that errors suggest.
-    pub commands: Commands,
+    pub commands: CommandHints,
 }
 
 /// The kind of location in which a plugin was found.
@@ -337,7 +337,7 @@ fn mirrored(
     source: &Source,
     wanted: &Constraint,
     methods: &[Method],
-    commands: &Commands,
+    commands: &CommandHints,
     looked: &mut Vec<String>,
 ) -> Option<Located> {
     let mut best: Option<(Version, PathBuf)> = None;

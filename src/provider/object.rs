@@ -1,6 +1,6 @@
 //! Fills in the values of absent blocks and attributes.
 
-use pravo_model::schema::Members;
+use pravo_model::schema::ObjectSchema;
 use pravo_model::{AttributeKind, Block, Data, Entries, NestedBlock, Nesting};
 
 /// Returns the value of an absent block: null attributes, and empty lists of blocks.
@@ -78,7 +78,7 @@ fn fits_legacy_sdk(nested: &NestedBlock) -> bool {
     nested.nesting != Nesting::Map && !has_dynamic(nested.block.members())
 }
 
-fn has_dynamic(members: Members<'_>) -> bool {
+fn has_dynamic(members: ObjectSchema<'_>) -> bool {
     let mut kinds = members.attributes.iter().map(|it| &it.kind);
     kinds.any(|it| matches!(it, AttributeKind::Value(kind) if kind.has_dynamic()))
         || members.nested().any(|(_, _, inner)| has_dynamic(inner))

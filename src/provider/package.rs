@@ -10,7 +10,7 @@ use crate::{Source, Version};
 use aws_lc_rs::digest;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use pravo_model::Commands;
+use pravo_model::CommandHints;
 use pravo_model::hash::hex;
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,7 +29,7 @@ pub struct Package {
     /// The checksums of the lock file.
     pub hashes: BTreeSet<String>,
     lock_file: LockFile,
-    commands: Commands,
+    commands: CommandHints,
     /// The directory for [`cached_checksum`].
     cache: Option<PathBuf>,
     /// The result of the check, which runs only once.

@@ -19,7 +19,7 @@ use super::signs::Signs;
 use super::text;
 use cue::Cue;
 use pravo_model::Syntax;
-use pravo_model::command::{PlannedCommand, When};
+use pravo_model::command::{PlannedCommand, ProvisionerPhase};
 use pravo_model::policy::PolicyChange;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::reason::Wording;
@@ -217,8 +217,8 @@ fn push_change(
 /// Writes the command of a provisioner as a comment.
 fn push_command(out: &mut String, command: &PlannedCommand, comment: &str) {
     let moment = match command.when {
-        When::Create => "after the create",
-        When::Destroy => "before the destroy",
+        ProvisionerPhase::Create => "after the create",
+        ProvisionerPhase::Destroy => "before the destroy",
     };
     let lines = Vec::from_iter(command.text.lines().map(pravo_model::text::one_line));
     let text = lines.join(&format!("\n{comment}   "));

@@ -25,7 +25,7 @@ pub struct Access {
     /// The time, by which the end of the log is found.
     pub now: pravo_model::Time,
     /// The flags for the commands that messages suggest.
-    pub commands: pravo_model::Commands,
+    pub commands: pravo_model::CommandHints,
 }
 
 /// The work on the state's objects that has to be finished.

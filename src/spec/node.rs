@@ -6,7 +6,7 @@ pub use reads::AttributeReads;
 
 use crate::{Age, Lifecycle, NodeView, Position};
 use pravo_model::command::ActionTrigger;
-use pravo_model::{Address, Data, Mode, Name, Rare, Usual};
+use pravo_model::{Address, Data, Mode, Name, SharedDefault, SparseBox};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub struct NodeDecl {
     /// The position of its declaration.
     pub position: Option<Position>,
     /// The fields that most nodes leave empty.
-    pub extras: Rare<NodeExtras>,
+    pub extras: SparseBox<NodeExtras>,
 }
 
 /// The fields of a [`NodeDecl`] that most nodes leave empty.
@@ -61,7 +61,7 @@ pub struct NodeExtras {
     pub sees_local_changes: bool,
 }
 
-impl Usual for NodeExtras {
+impl SharedDefault for NodeExtras {
     const USUAL: &'static Self = &Self {
         refresh: None,
         lifecycle: Lifecycle::NONE,

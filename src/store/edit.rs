@@ -8,7 +8,7 @@ pub(crate) mod take_over;
 use crate::recovery::{PutBack, Recovery};
 use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
 use pravo_model::{
-    Action, Address, OutputEdits, Record, Status, Touched, Transaction, TransactionId,
+    Action, Address, OutputEdits, Record, Status, TouchedNode, Transaction, TransactionId,
     TransactionKind,
 };
 use std::collections::BTreeSet;
@@ -22,7 +22,7 @@ struct Edit {
     locker: Locker,
     txn: TransactionId,
     /// Its changes, for the log.
-    touched: Vec<Touched>,
+    touched: Vec<TouchedNode>,
     held: Vec<HeldLock>,
     /// The nodes on which an apply that stopped had left its lock.
     left: BTreeSet<Address>,
@@ -153,7 +153,7 @@ impl Edit {
 
     fn note(&mut self, addr: &Address, action: Action, before: u64, after: u64) {
         self.done.insert(addr.clone());
-        let touched = Touched::new(addr.clone(), action, before, after);
+        let touched = TouchedNode::new(addr.clone(), action, before, after);
         self.touched.push(touched);
     }
 

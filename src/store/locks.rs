@@ -46,7 +46,7 @@ pub use shared::{Entry, SharedLock, StoppedJobs};
 
 use crate::{Processes, State, Version, Versioned, mutex};
 use pravo_model::{
-    ClockAndRng, Holder, Liveness, Lock, LockKind, Standing, Status, TransactionId, hash,
+    ClockAndRng, Holder, LeaseStatus, Lock, LockKind, ProcessStatus, Status, TransactionId, hash,
 };
 use read::{lock_key, locked_by};
 use std::collections::BTreeSet;
@@ -112,9 +112,9 @@ impl Locker {
     }
 
     /// Returns the status of a lock, checking its process if that is on this machine.
-    pub fn lease_status(&self, lock: &Lock) -> Standing {
+    pub fn lease_status(&self, lock: &Lock) -> LeaseStatus {
         if lock.kind == LockKind::Lock && mutex::lock(&self.given_up).contains(&lock.nonce) {
-            return Standing::Stale;
+            return LeaseStatus::Stale;
         }
         lock.lease_status(self.liveness(&lock.holder), self.clock.now())
     }
@@ -135,7 +135,7 @@ impl Locker {
     ) -> Result<(), LockError> {
         let mut live = locks
             .into_iter()
-            .filter(|lock| blocks(lock) && self.lease_status(lock) != Standing::Stale);
+            .filter(|lock| blocks(lock) && self.lease_status(lock) != LeaseStatus::Stale);
 
         match live.next() {
             Some(lock) => Err(LockError::Held {
@@ -147,7 +147,7 @@ impl Locker {
     }
 
     /// Checks if the process of a holder is running.
-    pub fn liveness(&self, holder: &Holder) -> Liveness {
+    pub fn liveness(&self, holder: &Holder) -> ProcessStatus {
         let Holder {
             host,
             pid,
@@ -161,7 +161,7 @@ impl Locker {
     pub fn is_reserved_by_other(&self, lock: &Lock) -> bool {
         lock.kind == LockKind::Reservation
             && !lock.is_reserved_by(self.holder.who())
-            && self.lease_status(lock) != Standing::Stale
+            && self.lease_status(lock) != LeaseStatus::Stale
     }
 
     /// Returns true if a transaction is recorded as running, but has neither a live lock in `locks`
@@ -178,7 +178,7 @@ impl Locker {
         let mut own_locks = locks
             .iter()
             .filter(|lock| lock.txn.as_ref() == Some(&transaction.id));
-        if own_locks.any(|lock| self.lease_status(lock) != Standing::Stale) {
+        if own_locks.any(|lock| self.lease_status(lock) != LeaseStatus::Stale) {
             return false;
         }
 
@@ -190,7 +190,7 @@ impl Locker {
     /// its lock over.
     pub fn stopped_apply_of<'a>(&self, lock: &'a Lock) -> Option<&'a TransactionId> {
         let is_left_behind =
-            lock.kind == LockKind::Reservation || self.lease_status(lock) == Standing::Stale;
+            lock.kind == LockKind::Reservation || self.lease_status(lock) == LeaseStatus::Stale;
         if is_left_behind {
             lock.txn.as_ref()
         } else {

@@ -9,7 +9,7 @@ mod bsd;
 #[cfg(not(target_os = "linux"))]
 use bsd as system;
 
-use pravo_model::{Host, Liveness};
+use pravo_model::{HostId, ProcessStatus};
 use rustix::io::Errno;
 use rustix::process::{Pid, test_kill_process};
 
@@ -19,7 +19,7 @@ const IN_UTC: &str = " UTC";
 /// Provides information about the processes on this machine.
 pub trait Processes: Send + Sync + 'static {
     /// Returns this machine, with its boot id and process namespace if they are known.
-    fn host(&self) -> Host;
+    fn host(&self) -> HostId;
 
     /// Returns the start time of a process in the system's format, or an empty string if the system
     /// does not report it. Returns `None` if the process does not exist or is a zombie.
@@ -27,31 +27,31 @@ pub trait Processes: Send + Sync + 'static {
 
     /// Checks if a recorded process is still running. That is only possible on the same machine,
     /// and needs the start time, because process ids are reused.
-    fn liveness(&self, host: &Host, pid: u32, start: Option<&str>) -> Liveness {
+    fn liveness(&self, host: &HostId, pid: u32, start: Option<&str>) -> ProcessStatus {
         let own = self.host();
         if pid == 0 || !own.is_same(host) {
-            return Liveness::Unknown;
+            return ProcessStatus::Unknown;
         }
         let is_gone = match (self.start_of(pid), start) {
             (None, _) => true,
             (Some(now), Some(then)) if !now.is_empty() && !then.is_empty() => {
                 if now == then {
-                    return Liveness::Alive;
+                    return ProcessStatus::Alive;
                 }
                 now.ends_with(IN_UTC) == then.ends_with(IN_UTC)
             }
             (Some(_), _) => false,
         };
         if is_gone && is_certainly_same(&own, host) {
-            return Liveness::Gone;
+            return ProcessStatus::Gone;
         }
-        Liveness::Unknown
+        ProcessStatus::Unknown
     }
 }
 
 /// Returns true if two hosts agree in every part that both have. That leaves it open if their name
 /// or their boot could not be found out.
-fn is_certainly_same(one: &Host, other: &Host) -> bool {
+fn is_certainly_same(one: &HostId, other: &HostId) -> bool {
     let pairs = one.as_str().split('/').zip(other.as_str().split('/'));
     pairs
         .enumerate()
@@ -61,7 +61,7 @@ fn is_certainly_same(one: &Host, other: &Host) -> bool {
 /// The processes of this machine.
 #[derive(Clone, Debug)]
 pub struct SystemProcesses {
-    host: Host,
+    host: HostId,
 }
 
 impl SystemProcesses {
@@ -72,9 +72,9 @@ impl SystemProcesses {
             .to_string_lossy()
             .into_owned();
         let name = name.replace('/', "-");
-        let host = Host::known(&name, &system::boot(), &system::namespace());
+        let host = HostId::known(&name, &system::boot(), &system::namespace());
         // Clones of a running machine differ only in this.
-        let host = Host::new(format!("{host}/{}", system::boot_time()));
+        let host = HostId::new(format!("{host}/{}", system::boot_time()));
         Self { host }
     }
 }
@@ -86,7 +86,7 @@ impl Default for SystemProcesses {
 }
 
 impl Processes for SystemProcesses {
-    fn host(&self) -> Host {
+    fn host(&self) -> HostId {
         self.host.clone()
     }
 
@@ -106,8 +106,8 @@ mod tests {
     struct Machine(&'static str, Option<&'static str>);
 
     impl Processes for Machine {
-        fn host(&self) -> Host {
-            Host::new(self.0)
+        fn host(&self) -> HostId {
+            HostId::new(self.0)
         }
 
         fn start_of(&self, _: u32) -> Option<String> {
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn a_process_is_gone_only_if_that_is_certain() {
-        use Liveness::{Alive, Gone, Unknown};
+        use ProcessStatus::{Alive, Gone, Unknown};
         let here = "a/boot/ns/100";
         for (machine, host, start, want) in [
             (Machine(here, None), here, "5", Gone),
@@ -133,7 +133,7 @@ mod tests {
             (Machine(here, Some("8:00 UTC")), here, "9:00 UTC", Gone),
             (Machine(here, Some("8:00 UTC")), here, "9:00", Unknown),
         ] {
-            let found = machine.liveness(&Host::new(host), 7, Some(start));
+            let found = machine.liveness(&HostId::new(host), 7, Some(start));
             assert_eq!(found, want, "{} {:?} {host} {start}", machine.0, machine.1);
         }
     }

@@ -1,7 +1,7 @@
 //! A fake clock and fake machines, for the tests of this crate.
 
 use crate::Processes;
-use pravo_model::{Address, Attributes, ClockAndRng, Host, Mode, Record, Time};
+use pravo_model::{Address, Attributes, ClockAndRng, HostId, Mode, Record, Time};
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
@@ -55,8 +55,8 @@ impl Machine {
 }
 
 impl Processes for Machine {
-    fn host(&self) -> Host {
-        Host::known("here", "boot", "1")
+    fn host(&self) -> HostId {
+        HostId::known("here", "boot", "1")
     }
 
     fn start_of(&self, pid: u32) -> Option<String> {

@@ -1,7 +1,7 @@
 //! The traits through which an evaluation reaches the world.
 
 use crate::module::resource::Category;
-use pravo_model::{Commands, Data, Entries, OutputNames, ProviderSchema, Time};
+use pravo_model::{CommandHints, Data, Entries, OutputNames, ProviderSchema, Time};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -29,8 +29,8 @@ pub trait Host: Send + Sync {
     fn start_directory(&self) -> String;
 
     /// Returns the flags for the commands that errors suggest.
-    fn commands(&self) -> Commands {
-        Commands::default()
+    fn commands(&self) -> CommandHints {
+        CommandHints::default()
     }
 
     /// Passes on a file piece by piece. It may stop once that was more than `limit` bytes.

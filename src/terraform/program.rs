@@ -22,7 +22,7 @@ use crate::module::resource::{Category, Resource};
 use crate::moves::Moves;
 use content::Content;
 use graph::{Graph, Symbol};
-use pravo_model::schema::Misplaced;
+use pravo_model::schema::AttributePathError;
 use pravo_model::{
     Attribute, AttributeKind, AttributePath, Block, Diagnostic, OutputNames, PathStep,
     ProviderSchema, Type,
@@ -272,9 +272,12 @@ impl Program {
 
 /// Returns the part that an entry of `ignore_changes` stands for. OpenTofu allows a key in quotes
 /// after a list: at the end of the path it means the whole list, and elsewhere nothing.
-fn ignored_part(schema: &Block, path: &AttributePath) -> Result<Option<AttributePath>, Misplaced> {
+fn ignored_part(
+    schema: &Block,
+    path: &AttributePath,
+) -> Result<Option<AttributePath>, AttributePathError> {
     let why = match schema.locate(path) {
-        Err(why @ (Misplaced::Missing | Misplaced::InSet)) => why,
+        Err(why @ (AttributePathError::Missing | AttributePathError::InSet)) => why,
         _ => return Ok(Some(path.clone())),
     };
 

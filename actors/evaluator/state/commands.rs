@@ -2,7 +2,7 @@
 
 use super::EvalState;
 use pravo_model::Data;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_plan::Change;
 use pravo_spec::SpecErrors;
 use pravo_spec::terraform::{Command, Provisioned};
@@ -12,10 +12,10 @@ impl EvalState {
     pub(crate) fn commands(
         &mut self,
         change: &Change,
-        when: When,
+        when: ProvisionerPhase,
         object: &Data,
     ) -> Result<Vec<Command>, SpecErrors> {
-        if when == When::Create {
+        if when == ProvisionerPhase::Create {
             let graph = Arc::clone(&self.graph);
             let index = self.index(&change.address)?;
             self.fill(graph.graph.upstream(index))?;

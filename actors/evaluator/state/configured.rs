@@ -2,7 +2,7 @@
 
 use super::{EvalState, PublishedValue};
 use crate::graph::skipped::Arguments;
-use pravo_model::schema::{Members, Nesting};
+use pravo_model::schema::{Nesting, ObjectSchema};
 use pravo_model::{Data, Mode, Record, hash};
 use pravo_plan::propose::proposed_new;
 
@@ -80,7 +80,7 @@ impl EvalState {
 }
 
 /// Returns true if an object has each configured value, and no other that a user could have set.
-fn shows(members: Members<'_>, config: &Data, object: &Data) -> bool {
+fn shows(members: ObjectSchema<'_>, config: &Data, object: &Data) -> bool {
     let values = |name| [config, object].map(|it| it.get(name).unwrap_or(&Data::Null).untyped());
 
     let has_attributes = members.attributes.iter().all(|it| match values(&it.name) {

@@ -3,7 +3,7 @@
 use super::EvalState;
 use crate::graph::Instance;
 use crate::graph::ephemerals::Reader;
-use pravo_model::schema::Members;
+use pravo_model::schema::ObjectSchema;
 use pravo_model::{
     Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
 };
@@ -190,7 +190,7 @@ impl EvalState {
 }
 
 /// Removes the names of sessions from an object, or from each object of a list.
-fn clear_session_labels(members: Members<'_>, value: &mut Data) {
+fn clear_session_labels(members: ObjectSchema<'_>, value: &mut Data) {
     match value {
         Data::List(items) => {
             for item in items {

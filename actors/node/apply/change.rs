@@ -17,7 +17,7 @@ use crate::node::ask::{Object, Proposal, ResourceClient, identity_of};
 use crate::node::record::Succession;
 use crate::node::stored::{Stored, shown_pair};
 use crate::transaction::Write;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Action as LoggedAction, Data, Diagnostic, Operation, Record};
 use pravo_plan::{Action, Order};
 use pravo_provider::ApplyRequest;
@@ -422,7 +422,7 @@ impl Run<'_> {
             .record(node, &result.object, inputs.provider, hash, old, succession)
             .map_err(|error| self.unrecordable(&error))?;
         record.extras.configured.clone_from(&result.configured);
-        record.tainted = is_create && (has_failed || self.has_commands(When::Create));
+        record.tainted = is_create && (has_failed || self.has_commands(ProvisionerPhase::Create));
 
         if self.work.subject.ends_first() {
             record.extras.deposed.clear();

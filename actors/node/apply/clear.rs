@@ -11,7 +11,8 @@ use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::transaction::Write;
 use pravo_model::{
-    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, Touched, syntax,
+    Action as LoggedAction, Address, Data, Deposed, Diagnostic, Operation, Record, TouchedNode,
+    syntax,
 };
 use pravo_plan::decide::same;
 use pravo_plan::drift::{ReadBack, ReadResult, read_back};
@@ -204,7 +205,7 @@ impl Run<'_> {
         };
         let next = read_back(&versioned, &within.typed.schema, &read);
         let next = next.map_err(|error| self.unrecordable(&error))?;
-        let touched = Touched::new(
+        let touched = TouchedNode::new(
             successor.clone(),
             LoggedAction::Drift,
             versioned.revision,

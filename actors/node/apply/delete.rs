@@ -8,7 +8,7 @@ use crate::graph::Declared;
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::instance::instance_of;
 use crate::transaction::Write;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Action as LoggedAction, Data, Operation, Record};
 use pravo_provider::ApplyRequest;
 use std::sync::Arc;
@@ -57,8 +57,8 @@ impl Run<'_> {
         }
 
         self.confirm_lock().await?;
-        if self.has_commands(When::Destroy) {
-            Box::pin(self.run_commands(When::Destroy, &prior.data)).await?;
+        if self.has_commands(ProvisionerPhase::Destroy) {
+            Box::pin(self.run_commands(ProvisionerPhase::Destroy, &prior.data)).await?;
             self.confirm_lock().await?;
         }
         self.destroy(&client, &prior, private, operation).await?;

@@ -6,7 +6,7 @@ use crate::node::ask::{Object, ResourceClient};
 use crate::node::record::Succession;
 use crate::run::RunError;
 use crate::transaction::Write;
-use pravo_model::{Action as LoggedAction, Diagnostic, Record, Touched};
+use pravo_model::{Action as LoggedAction, Diagnostic, Record, TouchedNode};
 use pravo_plan::Action;
 
 impl Run<'_> {
@@ -27,7 +27,7 @@ impl Run<'_> {
             self.report.keep_lock = true;
             self.report.touched = true;
             let before = self.recorded().map_or(0, |record| record.revision);
-            let mut touched = Touched::new(self.address.clone(), done, before, 0);
+            let mut touched = TouchedNode::new(self.address.clone(), done, before, 0);
             touched.unknown = true;
             self.note(touched).await;
             return self.orphan_hint(stopped);
@@ -90,7 +90,7 @@ impl Run<'_> {
         Some(record)
     }
 
-    async fn note(&mut self, touched: Touched) {
+    async fn note(&mut self, touched: TouchedNode) {
         self.report.logged = true;
         let sent = self
             .work
@@ -115,7 +115,7 @@ impl Run<'_> {
         let attributes = pravo_model::Attributes::from_data(&object.data, &asked.typed.kind);
         record.attributes = attributes.map_err(|error| self.unrecordable(&error))?;
         record.schema_version = asked.typed.schema.version;
-        record.extras.private = pravo_model::Opaque::new(object.private);
+        record.extras.private = pravo_model::PrivateData::new(object.private);
         record.config_hash.clear();
         record.refreshed_at = None;
         let old = stored.value;

@@ -18,7 +18,7 @@ use crate::node::record::{Succession, Writer};
 use crate::run::RunError;
 use crate::transaction::{Append, Write};
 use pravo_model::{
-    Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, Touched,
+    Action as LoggedAction, Data, Diagnostic, Mode, Operation, Record, Revision, TouchedNode,
 };
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::has_other_provider_config;
@@ -31,7 +31,7 @@ impl Run<'_> {
     pub(super) async fn append(
         &mut self,
         mut write: Write,
-        touched: Option<Touched>,
+        touched: Option<TouchedNode>,
     ) -> Result<Option<Version>, Stopped> {
         if let Write::Put(record, _) = &mut write {
             self.context.evaluator.note_secrets(record).await;
@@ -354,9 +354,9 @@ impl Run<'_> {
     }
 
     /// Returns the entry for the log of a write that leads to the revision `after`.
-    pub(super) fn touched(&self, action: LoggedAction, after: u64) -> Touched {
+    pub(super) fn touched(&self, action: LoggedAction, after: u64) -> TouchedNode {
         let before = self.recorded().map_or(0, |record| record.revision);
-        Touched::new(self.address.clone(), action, before, after)
+        TouchedNode::new(self.address.clone(), action, before, after)
     }
 }
 

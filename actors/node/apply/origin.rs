@@ -9,7 +9,7 @@ use crate::graph::{Declared, is_foreign};
 use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use crate::run::RunError;
-use pravo_model::{Attributes, Data, Mode, Name, Opaque};
+use pravo_model::{Attributes, Data, Mode, Name, PrivateData};
 use pravo_plan::Reason;
 use pravo_plan::reach::has_other_provider_config;
 
@@ -131,7 +131,7 @@ impl Run<'_> {
         record.attributes = attributes.map_err(|error| self.unrecordable(&error))?;
         record.schema_version = node.typed.schema.version;
         record.config_hash.clear();
-        record.extras.private = Opaque::new(planned_state.private.to_vec());
+        record.extras.private = PrivateData::new(planned_state.private.to_vec());
         record.extras.provider_config = provider.summary.clone();
         record.extras.configured = None;
         (

@@ -8,7 +8,7 @@ use crate::evaluator::{EvaluateCommands, KnownSecrets};
 use crate::node::record::Succession;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::Write;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Action as LoggedAction, Data, Diagnostic, Event, Operation, Record, Severity};
 use pravo_spec::terraform::Command;
 use pravo_store::Versioned;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 const LAST_LINES: usize = 20;
 
 impl Run<'_> {
-    pub(super) fn has_commands(&self, when: When) -> bool {
+    pub(super) fn has_commands(&self, when: ProvisionerPhase) -> bool {
         self.work
             .subject
             .change
@@ -35,7 +35,7 @@ impl Run<'_> {
         tainted: Versioned<Record>,
         object: &Data,
     ) -> Result<(), Stopped> {
-        self.run_commands(When::Create, object).await?;
+        self.run_commands(ProvisionerPhase::Create, object).await?;
 
         let mut record = Record {
             tainted: false,
@@ -50,7 +50,11 @@ impl Run<'_> {
         Ok(())
     }
 
-    pub(super) async fn run_commands(&mut self, when: When, object: &Data) -> Result<(), Stopped> {
+    pub(super) async fn run_commands(
+        &mut self,
+        when: ProvisionerPhase,
+        object: &Data,
+    ) -> Result<(), Stopped> {
         let change = Arc::clone(&self.work.subject.change);
         let asked = EvaluateCommands {
             change: Arc::clone(&change),
@@ -117,8 +121,8 @@ impl Run<'_> {
         });
 
         let operation = match command.planned.when {
-            When::Create => Operation::Create,
-            When::Destroy => Operation::Delete,
+            ProvisionerPhase::Create => Operation::Create,
+            ProvisionerPhase::Destroy => Operation::Delete,
         };
         let problem = match context
             .progress

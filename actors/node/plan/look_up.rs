@@ -8,7 +8,7 @@ use crate::node::convert::refusal;
 use crate::plugin::Problem;
 use crate::provider::Question;
 use crate::transaction::ClearLock;
-use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, Rare};
+use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, SparseBox};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::normal::canonical;
 use pravo_plan::reach::ReadCause;
@@ -159,7 +159,7 @@ fn answered(
         before: recorded.map(Arc::new),
         after: Some(Arc::clone(&answer)),
         reasons,
-        extras: Rare::default(),
+        extras: SparseBox::default(),
         read,
         gone: false,
         drifted: false,

@@ -8,7 +8,7 @@ use crate::provider::ProviderRef;
 use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
-use pravo_model::{Address, Data, Mode, Name, Rare, Record, Time, TransactionId};
+use pravo_model::{Address, Data, Mode, Name, Record, SparseBox, Time, TransactionId};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::{ReadCause, has_other_provider_config, only_lacks_hash};
 use pravo_plan::{Action, Age, ChangeExtras, PlannedState, ReadKind, Reason};
@@ -210,7 +210,7 @@ pub(crate) struct Entry {
     pub(crate) after: Option<Arc<Data>>,
     pub(crate) reasons: Vec<Reason>,
     /// The paths that force a replacement, and the write-only ones that are set.
-    pub(crate) extras: Rare<ChangeExtras>,
+    pub(crate) extras: SparseBox<ChangeExtras>,
     pub(crate) read: Option<ReadKind>,
     pub(crate) gone: bool,
     pub(crate) drifted: bool,

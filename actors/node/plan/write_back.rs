@@ -4,7 +4,7 @@ use super::{Aim, PlanWork, Planned, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
-use pravo_model::{Action as Done, Record, Touched};
+use pravo_model::{Action as Done, Record, TouchedNode};
 use pravo_plan::Age;
 use pravo_plan::reach::ReadCause;
 use pravo_store::Versioned;
@@ -45,7 +45,7 @@ impl Refreshed {
         };
         let message = WriteBack {
             read: Versioned::clone(read),
-            touched: Some(Touched::new(
+            touched: Some(TouchedNode::new(
                 stored.addr.clone(),
                 done,
                 read.revision,

@@ -8,7 +8,7 @@ use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::record_index::Known;
 use crate::run::RunError;
-use pravo_model::transaction::Scope;
+use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
 use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale;
@@ -91,7 +91,7 @@ fn may_end_in_destroy(
     plan: &Plan,
     records: &Known,
     apply: &RunningApply,
-    scope: &Scope,
+    scope: &ApplyScope,
 ) -> bool {
     let graph = &context.graph;
     let changes = plan

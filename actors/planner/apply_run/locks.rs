@@ -5,7 +5,7 @@ use crate::graph::ResourceGraph;
 use crate::lock::{HandOver, Lock};
 use crate::planner::others;
 use crate::run::RunError;
-use pravo_model::transaction::Scope;
+use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
 use pravo_plan::{Action, Change, Plan};
 use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
@@ -95,11 +95,11 @@ impl ApplyRun<'_> {
     }
 
     /// Returns the nodes that the transaction lists while it runs.
-    pub(super) fn scope(&self) -> Scope {
+    pub(super) fn scope(&self) -> ApplyScope {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         let lookups = subjects.filter(|it| it.change.mode == Mode::Data);
 
-        Scope {
+        ApplyScope {
             holds: self.jobs.iter().map(|job| job.address.clone()).collect(),
             lookups: lookups.map(|it| it.change.address.clone()).collect(),
             uses: self.intent.uses.clone(),

@@ -3,7 +3,7 @@
 use super::ApplyRun;
 use crate::run::RunError;
 use crate::transaction::Note;
-use pravo_model::{Action, Touched};
+use pravo_model::{Action, TouchedNode};
 
 impl ApplyRun<'_> {
     /// Refuses the plan if another apply has changed one of its policies.
@@ -41,7 +41,7 @@ impl ApplyRun<'_> {
             } else {
                 0
             };
-            let note = Note(Touched::new(
+            let note = Note(TouchedNode::new(
                 change.addr.clone(),
                 Action::Policy,
                 change.version,

@@ -12,7 +12,7 @@ use crate::run::RunError;
 use crate::supervision::{Who, post};
 use crate::transaction::{Advance, Note};
 use actix::Addr;
-use pravo_model::{Action, Event, Touched};
+use pravo_model::{Action, Event, TouchedNode};
 use pravo_plan::order::{Order, Step};
 use pravo_plan::propagation::{Propagation, Visit};
 use std::collections::HashMap;
@@ -184,7 +184,7 @@ impl ApplyRun<'_> {
 
         // The log has one line for a replacement. Without its second half it is logged as a delete.
         if !is_logged && let Some(revision) = first.destroyed_revision {
-            let touched = Touched::new(job.address.clone(), Action::Delete, revision, 0);
+            let touched = TouchedNode::new(job.address.clone(), Action::Delete, revision, 0);
             if self.transaction.send(Note(touched)).await.is_err() {
                 tracing::debug!("the transaction ended before a note");
             }

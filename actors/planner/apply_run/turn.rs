@@ -13,8 +13,8 @@ use crate::planner::others;
 use crate::run::RunError;
 use crate::trunk::{Rank, Relation, is_ranked, older_commit};
 use pravo_model::policy::{PolicyChange, Rules};
-use pravo_model::transaction::Renewal;
-use pravo_model::{Address, Newest, Time};
+use pravo_model::transaction::ForcedChanges;
+use pravo_model::{Address, NewestJobMark, Time};
 use pravo_plan::Plan;
 use pravo_store::{Locker, RunningApply, Survey};
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub(super) struct Claim<'a> {
     /// True if the plan changes more than `-replace` asks for.
     has_edits: bool,
     /// The mark that a reader of the plan was warned of.
-    accepted: Option<Newest>,
+    accepted: Option<NewestJobMark>,
     /// True if the plan is one that writes the mark.
     is_whole: bool,
 }
@@ -43,12 +43,12 @@ impl<'a> Claim<'a> {
     pub(super) fn of(
         context: &'a RunContext,
         plan: &Plan,
-        renewal: Option<&Renewal>,
+        renewal: Option<&ForcedChanges>,
     ) -> Option<Self> {
         Self::new(context.rank()?, plan, renewal)
     }
 
-    fn new(rank: Rank<'a>, plan: &Plan, renewal: Option<&Renewal>) -> Option<Self> {
+    fn new(rank: Rank<'a>, plan: &Plan, renewal: Option<&ForcedChanges>) -> Option<Self> {
         is_ranked(rank.holder).then(|| Self {
             rank,
             has_edits: others::has_edits(plan, renewal),
@@ -58,13 +58,13 @@ impl<'a> Claim<'a> {
     }
 
     /// Fails if a newer job has come, whose work this one must leave alone.
-    pub(super) fn check(&self, newest: &Newest) -> Result<(), RunError> {
+    pub(super) fn check(&self, newest: &NewestJobMark) -> Result<(), RunError> {
         // With `-allow-older`, only a whole plan has lowered the number in the mark.
         if self.is_whole || !self.rank.trunk.allows_older {
             self.rank.refuse_if_superseded(newest)?;
         }
 
-        let is_accepted = |it: &Newest| it.commit == newest.commit;
+        let is_accepted = |it: &NewestJobMark| it.commit == newest.commit;
         let is_wanted =
             self.rank.trunk.allows_older || self.accepted.as_ref().is_some_and(is_accepted);
         match self.rank.behind(newest) {
@@ -75,7 +75,7 @@ impl<'a> Claim<'a> {
 
     /// Marks this job as the newest. Returns true if it has to answer for the work of older ones.
     async fn mark(&self, locker: &Locker, now: Time) -> Result<bool, RunError> {
-        let next = |old: &Newest| self.next_mark(old, now);
+        let next = |old: &NewestJobMark| self.next_mark(old, now);
         let old = locker.state().update_newest(next).await?;
 
         // Without `-sequence`, a job takes over only if it is unattended and its commit descends
@@ -86,7 +86,7 @@ impl<'a> Claim<'a> {
     }
 
     /// Returns the mark after this job has taken up the whole root.
-    fn next_mark(&self, old: &Newest, now: Time) -> Result<Newest, RunError> {
+    fn next_mark(&self, old: &NewestJobMark, now: Time) -> Result<NewestJobMark, RunError> {
         if !self.rank.trunk.allows_older {
             self.check(old)?;
             if !self.has_edits && self.rank.behind(old).is_some() {
@@ -171,7 +171,7 @@ pub(super) async fn note_attempt(context: &RunContext, plan: &Plan) -> Result<()
         return Ok(());
     };
 
-    let next = |old: &Newest| Ok(rank.trunk.with_attempt(rank.holder, old, false));
+    let next = |old: &NewestJobMark| Ok(rank.trunk.with_attempt(rank.holder, old, false));
     context.locker.state().update_newest(next).await.map(drop)
 }
 
@@ -197,7 +197,7 @@ async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(
         return Ok(());
     }
 
-    let next = |old: &Newest| Ok::<_, RunError>(rank.finish(old));
+    let next = |old: &NewestJobMark| Ok::<_, RunError>(rank.finish(old));
     locker.state().update_newest(next).await.map(drop)
 }
 

@@ -6,7 +6,7 @@ use crate::evaluator::EvaluateCommands;
 use crate::planner::context::RunContext;
 use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
-use pravo_model::command::{ActionTrigger, When};
+use pravo_model::command::{ActionTrigger, ProvisionerPhase};
 use pravo_model::{Diagnostic, Spelling};
 use pravo_plan::{Action, Change, Order};
 use std::sync::Arc;
@@ -49,12 +49,12 @@ pub(super) async fn add(
             .before
             .clone()
             .filter(|_| destroys)
-            .map(|it| (When::Destroy, it));
+            .map(|it| (ProvisionerPhase::Destroy, it));
         let new = change
             .after
             .clone()
             .filter(|_| creates)
-            .map(|it| (When::Create, it));
+            .map(|it| (ProvisionerPhase::Create, it));
 
         for (when, object) in old.into_iter().chain(new) {
             let asked = EvaluateCommands {

@@ -8,7 +8,7 @@ use crate::plugin::Problem;
 use crate::record_index::Known;
 use crate::run::RunError;
 use crate::transaction;
-use pravo_model::record::Moves;
+use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Diagnostic, Mode, Record, Spelling, Term};
 use pravo_plan::Reason;
 use pravo_plan::decide::same::is_copy;
@@ -83,7 +83,8 @@ impl PlanRun<'_> {
         let unwritten = &self.context.nodes.unwritten;
         if is_whole && !older.is_empty() || !unwritten.may_write(&self.context.locker, first).await
         {
-            let moves = Moves::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
+            let moves =
+                MoveBatch::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
             let records = self.findings.records.all();
             let records = self.context.nodes.unwritten.move_records(&moves, records);
             self.findings.records = Known::new(&self.context.graph, records);

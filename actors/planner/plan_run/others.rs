@@ -8,7 +8,7 @@ use crate::planner::others::{self, MAX_NAMED};
 use crate::run::RunError;
 use crate::trunk::Rank;
 use pravo_model::Address;
-use pravo_model::transaction::Renewal;
+use pravo_model::transaction::ForcedChanges;
 use pravo_plan::saved::{closure, reversed};
 use pravo_plan::{Action, Plan, Reason};
 use pravo_store::RunningApply;
@@ -60,7 +60,7 @@ impl PlanRun<'_> {
     }
 
     /// Returns true if this plan may want anything of these nodes that a renewal does not do.
-    fn has_own_work(&self, nodes: &BTreeSet<&Address>, renewal: &Renewal) -> bool {
+    fn has_own_work(&self, nodes: &BTreeSet<&Address>, renewal: &ForcedChanges) -> bool {
         let graph = &self.context.graph;
         let is_own = |node: &&Address| {
             let Some(entry) = self.entry_of(node) else {

@@ -10,7 +10,7 @@ use crate::{
     Relation, Replay, Role, RunError, Session, Skipped, Trunk, codes,
 };
 use pravo_model::transaction::Commit;
-use pravo_model::{ClockAndRng, Diagnostic, Holder, Host, Liveness};
+use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, ProcessStatus};
 use pravo_store::Processes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -95,19 +95,19 @@ struct Process {
 }
 
 impl Processes for Process {
-    fn host(&self) -> Host {
-        Host::new(&self.name)
+    fn host(&self) -> HostId {
+        HostId::new(&self.name)
     }
 
     fn start_of(&self, _: u32) -> Option<String> {
         Some(self.name.clone())
     }
 
-    fn liveness(&self, _: &Host, _: u32, start: Option<&str>) -> Liveness {
+    fn liveness(&self, _: &HostId, _: u32, start: Option<&str>) -> ProcessStatus {
         if start.is_some_and(|name| self.living.lock().unwrap().contains(name)) {
-            Liveness::Alive
+            ProcessStatus::Alive
         } else {
-            Liveness::Gone
+            ProcessStatus::Gone
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A specification without text: the `input` of each node reads the `id` of those above it.
 
 use super::provider::{KIND, object, schema};
-use pravo_model::{Address, Attributes, Data, Mode, Origin, Record, Schema, Time, hash};
+use pravo_model::{Address, Attributes, Data, Mode, ObjectOrigin, Record, Schema, Time, hash};
 use pravo_plan::order::Graph;
 use pravo_spec::saved::{Configured, InputDigest, Subject};
 use pravo_spec::{
@@ -81,7 +81,7 @@ impl Estate {
         let block = &schema().resources[KIND].block;
         let hash = hash::config_hash(&object(Data::Null, "made".into()), block, &[]).unwrap();
         // Has the shape of what a directory gives: a shared origin, and versions of 22 characters.
-        let origin = Arc::new(Origin {
+        let origin = Arc::new(ObjectOrigin {
             type_name: KIND.into(),
             provider: SOURCE.into(),
             provider_key: KEY.into(),

@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, options};
 use crate::storage::{Storage, Unreadable};
 use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
-use pravo_model::meta::TakeOver;
+use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::LockInfo;
 use pravo_spec::terraform::{Backend, Server, Tfstate};
 use std::time::Duration;
@@ -61,7 +61,7 @@ pub(crate) fn holder(storage: &Storage, place: &Tfstate, server: &Server) -> Opt
 
 /// Returns true if a state was taken over from a pulled copy of a server's file, and was never
 /// published. pravo then does not insist on reaching the server.
-pub(crate) fn is_of_copy(place: &Tfstate, link: &TakeOver) -> bool {
+pub(crate) fn is_of_copy(place: &Tfstate, link: &TfstateSync) -> bool {
     let is_from_server = link.tfstate.as_ref().is_some_and(|it| it.is_from_server);
     place.server.is_some() && link.has_finished_import() && !is_from_server && !link.has_written()
 }

@@ -2,7 +2,7 @@
 
 use super::{Context, Upstream};
 use crate::platform;
-use pravo_model::{OutputNames, Published, StateLocation};
+use pravo_model::{OutputNames, PublishedOutputs, StateLocation};
 use pravo_spec::{ExternalValues, RemoteRead};
 use std::env::VarError;
 
@@ -15,7 +15,7 @@ impl ExternalValues for Context {
         }
     }
 
-    fn outputs(&self, location: &StateLocation) -> Result<Published, String> {
+    fn outputs(&self, location: &StateLocation) -> Result<PublishedOutputs, String> {
         self.pinned_outputs(&Upstream::State(location.clone()))
     }
 

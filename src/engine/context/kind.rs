@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::Unreadable;
 use pravo_model::meta::Dialect;
-use pravo_model::{Address, Diagnostic, Published, Record, StateLocation};
+use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
@@ -103,7 +103,11 @@ pub(crate) trait RootKind: Sync {
     fn installation(&self, context: &Context) -> Arc<dyn Installation>;
 
     /// Reads the outputs that a `terraform_remote_state` in the root asks for.
-    fn remote_state(&self, context: &Context, place: &Tfstate) -> Result<Published, Unreadable>;
+    fn remote_state(
+        &self,
+        context: &Context,
+        place: &Tfstate,
+    ) -> Result<PublishedOutputs, Unreadable>;
 }
 
 /// The facts about a folder that an operation finds out once.

@@ -9,13 +9,16 @@ use crate::other_roots::{Next, NextOutput};
 use crate::platform::git::Bases;
 use crate::storage::Unreadable;
 use pravo_model::json::type_to_json;
-use pravo_model::{Data, Published};
+use pravo_model::{Data, PublishedOutputs};
 use pravo_spec::RemoteRead;
 use serde_json::{Value, json};
 
 impl Context {
     /// Reads the outputs of a state, with all changes that a root of the same command plans there.
-    pub(super) fn read_with_planned(&self, upstream: &Upstream) -> Result<Published, Unreadable> {
+    pub(super) fn read_with_planned(
+        &self,
+        upstream: &Upstream,
+    ) -> Result<PublishedOutputs, Unreadable> {
         let next = match &self.other_roots {
             Some(others) => others.next_outputs(&upstream.id(self))?,
             None => None,
@@ -25,7 +28,7 @@ impl Context {
         };
 
         let mut published = match upstream.read(self) {
-            Err(Unreadable::Missing(_)) if next.are_first => Published::default(),
+            Err(Unreadable::Missing(_)) if next.are_first => PublishedOutputs::default(),
             other => other?,
         };
         for (address, output) in &next.changed {
@@ -75,8 +78,8 @@ impl Context {
 }
 
 /// CUE gets only the name of a sensitive output.
-fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutput) {
-    let name = Published::name_of(address);
+fn lay_over_for_cue(published: &mut PublishedOutputs, address: &str, output: &NextOutput) {
+    let name = PublishedOutputs::name_of(address);
     let is_sensitive = output.is_sensitive || published.sensitive.contains(&name);
 
     if output.value == Next::Typed {
@@ -98,7 +101,7 @@ fn lay_over_for_cue(published: &mut Published, address: &str, output: &NextOutpu
 }
 
 /// A folder gets the value of a sensitive output too, and hides it.
-fn lay_over_for_folder(published: &mut Published, address: &str, output: &NextOutput) {
+fn lay_over_for_folder(published: &mut PublishedOutputs, address: &str, output: &NextOutput) {
     let name = name_of(address);
     if output.value == Next::Removed {
         published.values.shift_remove(&name);

@@ -7,7 +7,7 @@ use super::Context;
 use crate::other_roots::StateId;
 use crate::storage::Unreadable;
 use pravo_actors::RunError;
-use pravo_model::{Address, Output, OutputNames, Published, StateLocation, json};
+use pravo_model::{Address, Output, OutputNames, PublishedOutputs, StateLocation, json};
 use pravo_plan::saved::Inputs;
 use pravo_spec::RemoteSource;
 use pravo_spec::terraform::{Place, Tfstate};
@@ -30,7 +30,7 @@ pub(crate) enum Upstream {
 /// All that a command knows about other roots. Each map has the keys of [`Upstream::key`].
 #[derive(Default)]
 pub(super) struct Reads {
-    outputs: BTreeMap<String, Published>,
+    outputs: BTreeMap<String, PublishedOutputs>,
     names: BTreeMap<String, OutputNames>,
     /// The states that the evaluation has asked for.
     asked: BTreeMap<String, Upstream>,
@@ -89,7 +89,7 @@ impl Upstream {
         }
     }
 
-    pub(super) fn read(&self, context: &Context) -> Result<Published, Unreadable> {
+    pub(super) fn read(&self, context: &Context) -> Result<PublishedOutputs, Unreadable> {
         let read = || match self {
             Self::State(location) => Ok(context.storage.read_outputs(location)?.published()),
             Self::File(place) => context.kind.remote_state(context, place),
@@ -101,7 +101,7 @@ impl Upstream {
     }
 
     /// Returns the value of an output without its type, and true if it is sensitive.
-    fn output<'a>(&self, all: &'a Published, name: &String) -> Option<(&'a Value, bool)> {
+    fn output<'a>(&self, all: &'a PublishedOutputs, name: &String) -> Option<(&'a Value, bool)> {
         match (self, all.values.get(name)) {
             (_, None) => all.sensitive.contains(name).then_some((&Value::Null, true)),
             (Self::State(_), Some(value)) => Some((value, false)),
@@ -109,8 +109,13 @@ impl Upstream {
         }
     }
 
-    fn has_same_type(&self, then: &Published, now: &Published, name: &String) -> bool {
-        let kind = |all: &Published| match self {
+    fn has_same_type(
+        &self,
+        then: &PublishedOutputs,
+        now: &PublishedOutputs,
+        name: &String,
+    ) -> bool {
+        let kind = |all: &PublishedOutputs| match self {
             Self::State(_) => None,
             Self::File(_) => json::type_from_json(&all.values.get(name)?["type"]).ok(),
         };
@@ -118,7 +123,12 @@ impl Upstream {
     }
 
     /// Says how one output differs, without its values.
-    fn difference(&self, then: &Published, now: &Published, name: &String) -> Option<String> {
+    fn difference(
+        &self,
+        then: &PublishedOutputs,
+        now: &PublishedOutputs,
+        name: &String,
+    ) -> Option<String> {
         let change = match (self.output(then, name), self.output(now, name)) {
             (old, new) if old == new && self.has_same_type(then, now, name) => return None,
             (None, _) => "is new",
@@ -142,7 +152,7 @@ impl std::fmt::Display for Upstream {
 
 impl Context {
     /// Returns the outputs that this command or its saved plan has of a state, and else reads them.
-    pub(crate) fn pinned_outputs(&self, upstream: &Upstream) -> Result<Published, String> {
+    pub(crate) fn pinned_outputs(&self, upstream: &Upstream) -> Result<PublishedOutputs, String> {
         let key = upstream.key();
         if !self.reads().asked.contains_key(&key) {
             if let Err(failure) = self.read_first(upstream) {
@@ -295,7 +305,7 @@ impl Context {
 
         let now = match upstream.read(self) {
             Ok(now) => now,
-            Err(Unreadable::Missing(_)) => Published::default(),
+            Err(Unreadable::Missing(_)) => PublishedOutputs::default(),
             Err(Unreadable::Denied(why)) => {
                 self.warn_once(format!(
                     "the plan keeps the outputs of {upstream}, which may have changed: {why}"

@@ -2,7 +2,7 @@
 
 use super::Verdict;
 use super::commands::{apply_command, command, only_command};
-use pravo_model::policy::{Approved, Demand, Role};
+use pravo_model::policy::{Demand, GrantedApprovals, Role};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Time};
 use pravo_store::plans::{Counts, PlanStatus, Progress, Summary};
@@ -41,7 +41,7 @@ pub struct Review {
     /// The differences between the plan and this checkout and state, or `None` if they are not
     /// known.
     pub differences: Option<Vec<String>>,
-    pub(crate) approved: Approved,
+    pub(crate) approved: GrantedApprovals,
     pub(crate) summary: Summary,
     pub(crate) progress: Progress,
 }

@@ -3,15 +3,15 @@
 use super::Invocation;
 use crate::project::Project;
 use pravo_model::diagnostic::shell_word;
-use pravo_model::{Commands, Spelling};
+use pravo_model::{CommandHints, Spelling};
 use pravo_spec::generate::generated_sources;
 use pravo_terraform::Assignment;
 
 impl Invocation {
     /// Returns the flags with which another command reaches the same root and state.
-    pub(crate) fn commands(&self) -> Commands {
+    pub(crate) fn commands(&self) -> CommandHints {
         let options = &self.options;
-        let mut commands = Commands::default();
+        let mut commands = CommandHints::default();
         if !options.suggests_flags {
             return commands;
         }

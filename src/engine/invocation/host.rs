@@ -10,7 +10,7 @@ use std::io::{self, ErrorKind, Read};
 use std::sync::Arc;
 
 impl Host for Invocation {
-    fn commands(&self) -> pravo_model::Commands {
+    fn commands(&self) -> pravo_model::CommandHints {
         Self::commands(self)
     }
 

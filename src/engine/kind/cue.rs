@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
 use crate::storage::Unreadable;
-use pravo_model::{Diagnostic, Published, Severity};
+use pravo_model::{Diagnostic, PublishedOutputs, Severity};
 use pravo_plan::Plan;
 use pravo_plan::saved::TerraformInputs;
 use pravo_render::terraform_json::Surroundings;
@@ -120,7 +120,11 @@ impl RootKind for Cue {
         Arc::new(Installed::new(context))
     }
 
-    fn remote_state(&self, context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+    fn remote_state(
+        &self,
+        context: &Context,
+        place: &Tfstate,
+    ) -> Result<PublishedOutputs, Unreadable> {
         remote_state::published(context, place)
     }
 

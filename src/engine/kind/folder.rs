@@ -38,7 +38,7 @@ use initialised::Initialised;
 use installation::Installed;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_model::terraform::InstanceName;
-use pravo_model::{Address, Diagnostic, Published, Record, StateLocation};
+use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
 use pravo_plan::{Plan, Refresh};
 use pravo_render::terraform_json::Surroundings;
@@ -166,7 +166,11 @@ impl RootKind for TerraformFolder {
         Arc::new(Installed::new(context))
     }
 
-    fn remote_state(&self, context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+    fn remote_state(
+        &self,
+        context: &Context,
+        place: &Tfstate,
+    ) -> Result<PublishedOutputs, Unreadable> {
         remote_state::published(context, place)
     }
 

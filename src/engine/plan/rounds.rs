@@ -9,7 +9,7 @@ use crate::platform::git::Snapshots;
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::policies::NamedRules;
-use pravo_model::{Address, Commands, Diagnostic, Event, Revision, Time};
+use pravo_model::{Address, CommandHints, Diagnostic, Event, Revision, Time};
 use pravo_plan::Change;
 use pravo_plan::saved::Saved;
 use std::collections::BTreeMap;
@@ -140,7 +140,7 @@ impl Project {
     }
 }
 
-fn unfinished(rest: &str, commands: &Commands) -> Error {
+fn unfinished(rest: &str, commands: &CommandHints) -> Error {
     let summary = format!("work is left that further applies have not finished: {rest}");
     let help = format!("run {} to see what it waits for", commands.quote("plan"));
     Error::Failed(vec![Diagnostic::error(summary).with_help(help)])

@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::project::Project;
 use crate::retry;
 use pravo_model::transaction::short_hash;
-use pravo_model::{Event, Newest};
+use pravo_model::{Event, NewestJobMark};
 use pravo_plan::saved::Selection;
 use std::time::{Duration, Instant};
 
@@ -89,8 +89,9 @@ pub(super) fn note_failure(context: &Context, options: &PlanOptions, error: &Err
 
     let is_of_commit = !options.cancel.is_cancelled();
     let noted = context.writing_locker().and_then(|locker| {
-        let next =
-            |old: &Newest| Ok::<_, Error>(trunk.with_attempt(locker.holder(), old, is_of_commit));
+        let next = |old: &NewestJobMark| {
+            Ok::<_, Error>(trunk.with_attempt(locker.holder(), old, is_of_commit))
+        };
         context.wait(locker.state().update_newest(next))
     });
 

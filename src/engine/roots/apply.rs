@@ -18,7 +18,7 @@ use crate::other_roots::NextOutputs;
 use crate::parallel::{self, Ending};
 use crate::plan::{Earlier, MAX_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
-use pravo_model::Published;
+use pravo_model::PublishedOutputs;
 use pravo_plan::cover::{self, Unshown};
 use pravo_plan::some_of;
 use std::collections::BTreeSet;
@@ -407,8 +407,11 @@ fn declined() -> Error {
 impl Progress {
     fn note(&mut self, document: &PlanDocument) {
         let plan = document.plan();
-        self.changed_outputs
-            .extend(plan.outputs.to_write().map(|it| Published::name_of(it)));
+        self.changed_outputs.extend(
+            plan.outputs
+                .to_write()
+                .map(|it| PublishedOutputs::name_of(it)),
+        );
         self.held_outputs = plan.outputs.facts.held.keys().cloned().collect();
         self.leaves_work = !plan.postponed.open.is_empty();
     }

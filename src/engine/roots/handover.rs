@@ -5,7 +5,9 @@
 use crate::error::Error;
 use crate::plan::Planned;
 use pravo_actors::codes;
-use pravo_model::{Block, Commands, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax};
+use pravo_model::{
+    Block, CommandHints, Data, Diagnostic, Mode, Name, ProviderConfig, Record, Syntax,
+};
 use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::decide::same;
 use pravo_plan::{Action, Change, Plan};
@@ -117,7 +119,7 @@ impl Objects {
         &self,
         other: &Self,
         dir: &str,
-        commands: &Commands,
+        commands: &CommandHints,
     ) -> Vec<Diagnostic> {
         let forget = format!(
             "have this root forget the object: with a removed block that says destroy = false, or \

@@ -12,7 +12,7 @@ use crate::parallel::{self, Edges, Ending};
 use crate::plan::Planned;
 use pravo_actors::{PreviewedTurn, codes};
 use pravo_model::policy::Rules;
-use pravo_model::{Commands, Diagnostic, StateLocation};
+use pravo_model::{CommandHints, Diagnostic, StateLocation};
 use pravo_store::{Locker, State};
 
 /// The facts about a root that its mark needs, and that its preview has found.
@@ -185,7 +185,7 @@ fn open_for_mark(context: &Context, root: &Markable) -> Result<State, Error> {
     Ok(opened.state)
 }
 
-fn left_behind(own: u64, upstream: &str, commands: &Commands) -> Error {
+fn left_behind(own: u64, upstream: &str, commands: &CommandHints) -> Error {
     let summary = format!(
         "a newer job has taken over {upstream} from job {own}, but not this root, which reads it"
     );

@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::other_roots::{Next, NextOutput, NextOutputs};
 use crate::plan::Planned;
 use crate::why::{Explanation, explain};
-use pravo_model::{Address, Data, Published};
+use pravo_model::{Address, Data, PublishedOutputs};
 use pravo_plan::{ChangedOutput, Plan, Reason};
 use pravo_spec::ExternalValues;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -101,7 +101,7 @@ impl Origins {
 
             let origin = ChangedOutput {
                 root: dir.to_owned(),
-                name: Published::name_of(address),
+                name: PublishedOutputs::name_of(address),
                 causes: BTreeSet::from_iter(own.chain(inherited))
                     .into_iter()
                     .collect(),

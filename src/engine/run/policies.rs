@@ -13,7 +13,7 @@ use crate::document::{Verdict, text_of};
 use crate::error::Error;
 use crate::validate::rule_warnings;
 use pravo_actors::{ApplyOptions, PolicyChecker, Session, Trial, codes};
-use pravo_model::policy::{Approved, Demand, Policies, PolicyChange, Role, Rule};
+use pravo_model::policy::{Demand, GrantedApprovals, Policies, PolicyChange, Role, Rule};
 use pravo_model::{Address, Diagnostic, Event};
 use pravo_plan::{Change, Plan};
 use std::path::PathBuf;
@@ -142,12 +142,15 @@ impl Run {
     ///
     /// # Errors
     /// Fails if the caller may only read.
-    pub(crate) fn approvals_of_caller(&self, of_plan: Approved) -> Result<Approved, Error> {
+    pub(crate) fn approvals_of_caller(
+        &self,
+        of_plan: GrantedApprovals,
+    ) -> Result<GrantedApprovals, Error> {
         let Some(seal) = &self.seal else {
-            return Ok(Approved::Unsealed);
+            return Ok(GrantedApprovals::Unsealed);
         };
         if seal.acting_as(Role::Writer)?.role == Role::Admin {
-            return Ok(Approved::Admin);
+            return Ok(GrantedApprovals::Admin);
         }
         Ok(of_plan)
     }
@@ -272,7 +275,7 @@ impl Judgement {
     ///
     /// # Errors
     /// Returns the refusals, or an error about missing approvals.
-    pub(crate) fn admit(self, approved: Approved) -> Result<ApplyOptions, Error> {
+    pub(crate) fn admit(self, approved: GrantedApprovals) -> Result<ApplyOptions, Error> {
         self.fail_if_refused()?;
 
         if let Some(lack) = self.demand.and_then(|demand| approved.lack(&demand)) {

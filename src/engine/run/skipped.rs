@@ -15,8 +15,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
 use pravo_actors::{Content, Gap, Replay, Role, Skipped, Stretch, Trunk};
-use pravo_model::Newest;
-use pravo_model::newest::Finished;
+use pravo_model::NewestJobMark;
+use pravo_model::newest::FinishedJob;
 use pravo_model::transaction::short_hash;
 use reader::{Read, Reader};
 use std::collections::HashMap;
@@ -32,7 +32,7 @@ const MISSING: &str = "unknown";
 pub(super) fn replay(
     start: &Start<'_>,
     trunk: &Trunk,
-    newest: &Newest,
+    newest: &NewestJobMark,
 ) -> Result<Option<Skipped>, Error> {
     let holder = start.context.holder();
     let Some(stretch) = trunk.stretch(&holder, newest) else {
@@ -88,7 +88,7 @@ pub(super) fn replay(
 /// Returns the commits up to this job's own, or the gap if any of them is missing.
 pub(crate) fn find_history(
     context: &Context,
-    finished: &Finished,
+    finished: &FinishedJob,
     own: Option<&str>,
 ) -> Result<(Git, Range), Gap> {
     let stretch = match (&finished.commit, finished.number) {

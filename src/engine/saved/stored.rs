@@ -9,7 +9,7 @@ use crate::platform;
 use crate::stored::{PlanStore, refuse_other_tags, unclaimed};
 use pravo_actors::ApplyOptions;
 use pravo_model::Diagnostic;
-use pravo_model::policy::{Approval, Approved, Role};
+use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanPart, Saved, Selection};
 use pravo_store::plans::{Claim, PlanStatus, Summary, Unclaimed};
@@ -165,7 +165,7 @@ impl Source for Claimed<'_> {
         plan
     }
 
-    fn approved(&self) -> Approved {
+    fn approved(&self) -> GrantedApprovals {
         self.summary.approved(&self.approvals)
     }
 

@@ -10,7 +10,7 @@ use crate::parallel;
 use crate::plan::Planned;
 use crate::platform::git::checkout_of;
 use crate::project::Project;
-use pravo_model::{OutputNames, Published};
+use pravo_model::{OutputNames, PublishedOutputs};
 use pravo_plan::{Change, Plan, some_of};
 use pravo_render::text::counted;
 use pravo_terraform::Assignment;
@@ -88,9 +88,9 @@ impl AtRisk {
         let mut at_risk = Self::default();
         for (address, output) in &plan.outputs.changed {
             if output.after.is_none() {
-                at_risk.removed.push(Published::name_of(address));
+                at_risk.removed.push(PublishedOutputs::name_of(address));
             } else if destroys && output.before.is_some() && output.before != output.after {
-                at_risk.changed.push(Published::name_of(address));
+                at_risk.changed.push(PublishedOutputs::name_of(address));
             }
         }
         Some(at_risk).filter(|it| !it.removed.is_empty() || !it.changed.is_empty())

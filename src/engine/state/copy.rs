@@ -7,8 +7,8 @@ use crate::error::Error;
 use crate::kind::folder::take_over::sync_of;
 use crate::state::publish_after;
 use crate::storage::Storage;
-use pravo_model::meta::TakeOver;
-use pravo_model::{Standing, StateLocation};
+use pravo_model::meta::TfstateSync;
+use pravo_model::{LeaseStatus, StateLocation};
 use pravo_store::{Copied, Overwrite, State};
 use std::path::{Path, PathBuf};
 
@@ -137,7 +137,7 @@ fn push_into(
     // The records now stand in the same relation to Terraform's state as those of the copy. But a
     // state that publishes has read the present file, which may be newer than the copy.
     context.wait(locker.state().change_sync(|own| {
-        *own = TakeOver {
+        *own = TfstateSync {
             place: own.place.clone().or(theirs.place.clone()),
             dialect: theirs.dialect,
             ..publisher.unwrap_or(theirs).clone()
@@ -193,7 +193,7 @@ fn report(
         .iter()
         .filter(|lock| lock.txn.is_some())
     {
-        let how = if locker.lease_status(lock) == Standing::Stale {
+        let how = if locker.lease_status(lock) == LeaseStatus::Stale {
             "stopped"
         } else {
             "is at work"

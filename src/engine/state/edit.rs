@@ -8,7 +8,7 @@ use crate::kind::folder::take_over::sync_of;
 use crate::project::Project;
 use crate::state::publish_after;
 use pravo_actors::plugins::Source;
-use pravo_model::record::Moves;
+use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Mode, Record, Spelling};
 use pravo_store::recovery::{PutBack, Recovery};
 use pravo_store::{Records, State, Versioned};
@@ -182,7 +182,7 @@ impl StateEditor {
             let (mut target, moves) = prepare(&edited.state)?;
             let locker = edited.locker()?;
 
-            let renames = Moves::confirmed(addresses_of(moves.clone()));
+            let renames = MoveBatch::confirmed(addresses_of(moves.clone()));
             let leaving = moves.iter().map(|(it, _)| &it.value);
             for record in &records_for_file(context, &edited.state, leaving) {
                 other.wait(target.state.put_record(&renames.apply(record), None))?;

@@ -10,8 +10,8 @@ use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::sync_of;
 use crate::tfstate::{self, Restored, Whole};
 use pravo_model::hash::sha256_hex;
-use pravo_model::meta::TakeOver;
-use pravo_model::terraform::{LockInfo, Stamp};
+use pravo_model::meta::TfstateSync;
+use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_model::{TransactionId, json};
 use pravo_spec::terraform::Tfstate;
 use pravo_store::State;
@@ -39,7 +39,7 @@ impl StateFile {
             return Ok(None);
         };
 
-        let mut file = match read_text(context, &place, &TakeOver::default())? {
+        let mut file = match read_text(context, &place, &TfstateSync::default())? {
             Some(text) => {
                 Whole::parse_as_written(&text).map_err(|problem| format!("{place} {problem}"))?
             }
@@ -111,9 +111,9 @@ impl StateFile {
 /// Returns the first version of a new file.
 fn empty(context: &Context) -> Whole {
     let mut file = Whole::default();
-    file.stamp = Stamp {
+    file.stamp = TfstateVersion {
         lineage: TransactionId::make(&*context.clock()).to_string(),
-        ..Stamp::default()
+        ..TfstateVersion::default()
     };
     file
 }

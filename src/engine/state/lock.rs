@@ -6,7 +6,7 @@ use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::state::publish_after;
 use pravo_model::{
-    Action, Address, Liveness, LockKind, Standing, Status, Time, Touched, Transaction,
+    Action, Address, LeaseStatus, LockKind, ProcessStatus, Status, Time, TouchedNode, Transaction,
     TransactionId, TransactionKind,
 };
 use pravo_store::{Locker, Released, Unlocked, Versioned};
@@ -15,7 +15,7 @@ use pravo_store::{Locker, Released, Unlocked, Versioned};
 #[derive(Clone)]
 pub struct Lock {
     lock: pravo_model::Lock,
-    lease_status: Standing,
+    lease_status: LeaseStatus,
 }
 
 /// A lock that [`StateEditor::unlock`] has released.
@@ -38,7 +38,7 @@ pub struct TfstateLock {
 }
 
 impl Lock {
-    pub(super) fn new(lock: pravo_model::Lock, lease_status: Standing) -> Self {
+    pub(super) fn new(lock: pravo_model::Lock, lease_status: LeaseStatus) -> Self {
         Self { lock, lease_status }
     }
 
@@ -74,12 +74,12 @@ impl Lock {
 
     /// Returns true if its command is gone or it has expired, so that anybody may take it over.
     pub fn is_stale(&self) -> bool {
-        self.lease_status == Standing::Stale
+        self.lease_status == LeaseStatus::Stale
     }
 
     /// Returns true if it was renewed at a time in the future, so that it won't become stale.
     pub fn is_clock_ahead(&self) -> bool {
-        self.lease_status == Standing::ClockAhead
+        self.lease_status == LeaseStatus::ClockAhead
     }
 
     /// Returns true if its content was lost in a power cut, so that its holder is not known.
@@ -192,7 +192,7 @@ impl StateEditor {
 
         let described = released.into_iter().map(|it| ReleasedLock {
             address: it.addr,
-            lock: it.lock.map(|lock| Lock::new(*lock, Standing::Live)),
+            lock: it.lock.map(|lock| Lock::new(*lock, LeaseStatus::Live)),
         });
         Ok(described.collect())
     }
@@ -212,7 +212,7 @@ fn one(
         }
         Unlocked::Live(lock) => {
             let advice = match locker.liveness(&lock.holder) {
-                Liveness::Alive => {
+                ProcessStatus::Alive => {
                     "that command still runs: stop it, or release its lock with -force"
                 }
                 _ => {
@@ -235,9 +235,9 @@ fn record(context: &Context, locker: &Locker, released: &[Released]) -> Result<(
     let mut edit = Transaction::new(id, TransactionKind::Edit, locker.holder().clone(), now);
     edit.changes = released
         .iter()
-        .map(|released| Touched {
+        .map(|released| TouchedNode {
             unknown: released.is_create_in_doubt,
-            ..Touched::new(released.addr.clone(), Action::Unlock, 0, 0)
+            ..TouchedNode::new(released.addr.clone(), Action::Unlock, 0, 0)
         })
         .collect();
     let summary = match released.len() {

@@ -6,7 +6,7 @@ pub use transaction::{Caller, LoggedChange, Transaction, TransactionStatus};
 
 use super::{Listing, Lock, State};
 use crate::error::Error;
-use pravo_model::{Standing, Status};
+use pravo_model::{LeaseStatus, Status};
 use pravo_store::{LogCursor, Versioned};
 use std::collections::HashMap;
 
@@ -90,7 +90,7 @@ impl State {
             survey
                 .skipped
                 .into_iter()
-                .map(|it| Lock::new(it, Standing::Live)),
+                .map(|it| Lock::new(it, LeaseStatus::Live)),
         );
 
         Ok(Activity {

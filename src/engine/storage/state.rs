@@ -6,7 +6,7 @@ use crate::platform;
 use pravo_bucket::{Bucket, Logins, Options, Traffic};
 use pravo_model::meta::Cloud;
 use pravo_model::time::brief_span;
-use pravo_model::{BucketLocation, Event, Lock, LockKind, Standing, StateLocation};
+use pravo_model::{BucketLocation, Event, LeaseStatus, Lock, LockKind, StateLocation};
 use pravo_store::{DirStore, IndexOptions, Locker, ObjectStore, RECORDS, State};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -237,7 +237,7 @@ impl Storage {
     pub(crate) fn running_apply(&self, locker: &Locker) -> Result<Option<Lock>, Error> {
         Ok(self
             .locks_of_applies(locker.state())?
-            .find(|lock| locker.lease_status(lock) != Standing::Stale))
+            .find(|lock| locker.lease_status(lock) != LeaseStatus::Stale))
     }
 
     /// Fails if an apply holds a lock. `after_kill` is the command that helps if it was cut off.

@@ -6,7 +6,7 @@ use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
 use pravo_actors::{ApplyOptions, Goal, Options, Session};
 use pravo_model::mock::is_mock;
-use pravo_model::{Address, Diagnostic, Liveness, Mode};
+use pravo_model::{Address, Diagnostic, Mode, ProcessStatus};
 use pravo_spec::CachedConfig;
 use pravo_spec::suite::TestPhase;
 use pravo_store::{Locker, MemoryStore, State};
@@ -35,15 +35,15 @@ impl Runner<'_> {
 
             let liveness = manifest
                 .holder()
-                .map_or(Liveness::Unknown, |it| locker.liveness(&it));
+                .map_or(ProcessStatus::Unknown, |it| locker.liveness(&it));
             match (liveness, self.options.only_cleans_up) {
-                (Liveness::Gone, _) | (Liveness::Unknown, true) => {
+                (ProcessStatus::Gone, _) | (ProcessStatus::Unknown, true) => {
                     self.destroy(&manifest, self.prepare_again(&manifest), &mut cleanup);
                 }
-                (Liveness::Alive, _) => cleanup.diagnostics.push(Diagnostic::warning(format!(
+                (ProcessStatus::Alive, _) => cleanup.diagnostics.push(Diagnostic::warning(format!(
                     "another command is running {path}, so its objects are left to it"
                 ))),
-                (Liveness::Unknown, false) => cleanup.diagnostics.push(Diagnostic::warning(format!(
+                (ProcessStatus::Unknown, false) => cleanup.diagnostics.push(Diagnostic::warning(format!(
                     "a command on another machine has objects of {path}; if it has ended, run {}",
                     self.context.command(
                     "test -cleanup"

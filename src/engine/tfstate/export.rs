@@ -3,11 +3,11 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use pravo_model::meta::Dialect;
-use pravo_model::record::{Attributes, Opaque};
+use pravo_model::record::{Attributes, PrivateData};
 use pravo_model::terraform::{
-    InstanceName, Names, ProviderName, ProviderNames, Stamp, output_names, valid_label,
+    InstanceName, Names, ProviderName, ProviderNames, TfstateVersion, output_names, valid_label,
 };
-use pravo_model::{AttributePath, Commands, Mode, Outputs, PathStep, Record, Step};
+use pravo_model::{AttributePath, CommandHints, Mode, Outputs, PathStep, Record, Step};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ pub(crate) struct Restored {
     /// The tool whose host a provider gets if the stamp does not have it.
     pub(crate) dialect: Dialect,
     /// The lineage, the serial number and the sources to write.
-    pub(crate) stamp: Stamp,
+    pub(crate) stamp: TfstateVersion,
 }
 
 /// A state file, and the names that things have in it.
@@ -46,7 +46,7 @@ pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
     restored: &Restored,
-    commands: &Commands,
+    commands: &CommandHints,
 ) -> Result<Export, String> {
     let names = Names::of(
         records
@@ -135,7 +135,7 @@ pub(crate) fn export(
 fn check_one_provider<'a>(
     block: &InstanceName,
     instances: impl Iterator<Item = (&'a Record, ProviderName)>,
-    commands: &Commands,
+    commands: &CommandHints,
 ) -> Result<(), String> {
     let mut configurations =
         instances.map(|(record, name)| (record, ProviderName { each: None, ..name }));
@@ -196,7 +196,7 @@ fn objects(record: &Record, key: &Option<Step>, creates_first: bool, names: &Nam
         .iter()
         .filter_map(|text| AttributePath::parse(text));
     let paths = Vec::from_iter(paths.map(|path| Value::from_iter(path.0.iter().map(step))));
-    let object = |version: i64, attributes: &Attributes, private: &Option<Opaque>| {
+    let object = |version: i64, attributes: &Attributes, private: &Option<PrivateData>| {
         json!({
             "index_key": key,
             "schema_version": version,

@@ -4,7 +4,7 @@
 use super::{File, Tfstate, check_format, path, repeats, unreadable};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::Dialect;
-use pravo_model::terraform::{ProviderName, Stamp, TAKEN_OVER, source};
+use pravo_model::terraform::{ProviderName, TAKEN_OVER, TfstateVersion, source};
 use pravo_model::{Address, Mode, Outputs, Record};
 use pravo_plan::decide::same;
 use pravo_store::TakenOver;
@@ -17,7 +17,7 @@ const MAX_WHOLE_BLOCK: usize = 16;
 #[derive(Debug, Default)]
 pub(crate) struct Whole {
     /// Its version.
-    pub(crate) stamp: Stamp,
+    pub(crate) stamp: TfstateVersion,
     /// The records of its resources and data sources, without their dependencies.
     pub(crate) records: BTreeMap<Address, Record>,
     /// Its outputs.
@@ -54,11 +54,11 @@ impl Whole {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;
         let mut state = Tfstate::of_file(&file)?;
-        let stamp = Stamp {
+        let stamp = TfstateVersion {
             lineage: file.lineage.clone(),
             serial: file.serial,
             sha256: sha256_hex(text.as_bytes()),
-            ..Stamp::default()
+            ..TfstateVersion::default()
         };
         let mut whole = Self {
             stamp,

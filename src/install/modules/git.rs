@@ -5,7 +5,7 @@ use super::source::take_parameter;
 use crate::error::InstallError;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use pravo_model::Commands;
+use pravo_model::CommandHints;
 use pravo_model::diagnostic::shell_word;
 use std::ffi::OsString;
 use std::fs;
@@ -39,7 +39,7 @@ pub(super) fn check_out(
     locked: Option<&str>,
     directory: &Path,
     environment: &[(OsString, OsString)],
-    commands: &Commands,
+    commands: &CommandHints,
 ) -> Result<String, InstallError> {
     let mut url = url.clone();
     let mut take = |name| take_parameter(&mut url, name).filter(|it| !it.is_empty());

@@ -48,13 +48,13 @@ fn the_text_is_canonical_and_unknown_fields_survive() {
 #[test]
 fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_renewal() {
     let lock = Lock::parse(LOCK.as_bytes()).unwrap();
-    use Liveness::{Alive, Gone, Unknown};
+    use ProcessStatus::{Alive, Gone, Unknown};
     for (liveness, minute, lease_status) in [
-        (Alive, 12, Standing::Live),
-        (Alive, 13, Standing::Live),
-        (Unknown, 12, Standing::Live),
-        (Unknown, 13, Standing::Stale),
-        (Gone, 0, Standing::Stale),
+        (Alive, 12, LeaseStatus::Live),
+        (Alive, 13, LeaseStatus::Live),
+        (Unknown, 12, LeaseStatus::Live),
+        (Unknown, 13, LeaseStatus::Stale),
+        (Gone, 0, LeaseStatus::Stale),
     ] {
         assert_eq!(
             lock.lease_status(liveness, at(minute)),
@@ -64,17 +64,23 @@ fn a_lock_ends_with_its_process_or_where_nobody_can_tell_ten_minutes_after_its_r
     }
     let mut ahead = lock;
     ahead.renewed_at = Some(at(60));
-    assert_eq!(ahead.lease_status(Unknown, at(51)), Standing::Live);
-    assert_eq!(ahead.lease_status(Unknown, at(10)), Standing::ClockAhead);
-    assert_eq!(ahead.lease_status(Gone, at(10)), Standing::Stale);
-    assert_eq!(ahead.lease_status(Alive, at(10)), Standing::Live);
+    assert_eq!(ahead.lease_status(Unknown, at(51)), LeaseStatus::Live);
+    assert_eq!(ahead.lease_status(Unknown, at(10)), LeaseStatus::ClockAhead);
+    assert_eq!(ahead.lease_status(Gone, at(10)), LeaseStatus::Stale);
+    assert_eq!(ahead.lease_status(Alive, at(10)), LeaseStatus::Live);
 }
 
 #[test]
 fn a_reservation_ends_by_its_expiry_alone() {
     let lock = Lock::parse(RESERVATION.as_bytes()).unwrap();
-    assert_eq!(lock.lease_status(Liveness::Gone, at(14)), Standing::Live);
-    assert_eq!(lock.lease_status(Liveness::Alive, at(15)), Standing::Stale);
+    assert_eq!(
+        lock.lease_status(ProcessStatus::Gone, at(14)),
+        LeaseStatus::Live
+    );
+    assert_eq!(
+        lock.lease_status(ProcessStatus::Alive, at(15)),
+        LeaseStatus::Stale
+    );
     assert!(lock.is_reserved_by("ci") && !lock.is_reserved_by("u"));
 }
 
@@ -101,9 +107,9 @@ fn machines_are_one_when_nothing_known_of_both_differs() {
         ("ci-1", "ci-2", false),
         ("", "", false),
     ] {
-        assert_eq!(Host::new(a).is_same(&Host::new(b)), same, "{a} {b}");
+        assert_eq!(HostId::new(a).is_same(&HostId::new(b)), same, "{a} {b}");
     }
-    assert_eq!(Host::new("ci-1/b/n").name(), "ci-1");
+    assert_eq!(HostId::new("ci-1/b/n").name(), "ci-1");
 }
 
 #[test]

@@ -9,7 +9,7 @@ use SettingKind::{Flag, List, Map, Secret, Text};
 
 /// A setting of a backend.
 #[derive(Clone, Copy)]
-pub struct Setting {
+pub struct BackendSetting {
     /// The name of its field.
     pub name: &'static str,
     /// The type of its value.
@@ -19,10 +19,10 @@ pub struct Setting {
     /// The value that it has if nothing sets it, for a backend that is no bucket.
     pub default: Option<&'static str>,
     /// Says if pravo uses, ignores or refuses it.
-    pub purpose: Purpose,
+    pub purpose: SettingSupport,
 }
 
-/// The type of a [`Setting`].
+/// The type of a [`BackendSetting`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SettingKind {
     /// A string.
@@ -37,9 +37,9 @@ pub enum SettingKind {
     Map,
 }
 
-/// Says if pravo uses, ignores or refuses a [`Setting`].
+/// Says if pravo uses, ignores or refuses a [`BackendSetting`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Purpose {
+pub enum SettingSupport {
     /// It says which state is meant.
     Place,
     /// It says how to reach the state, and pravo obeys it.
@@ -54,7 +54,7 @@ pub enum Purpose {
 }
 
 /// Returns the settings of a backend, or `None` if pravo does not know it.
-pub fn settings_of(backend: &str) -> Option<&'static [Setting]> {
+pub fn settings_of(backend: &str) -> Option<&'static [BackendSetting]> {
     Some(match backend {
         "local" => LOCAL,
         "s3" => S3,
@@ -73,7 +73,7 @@ pub fn settings_of(backend: &str) -> Option<&'static [Setting]> {
     })
 }
 
-const LOCAL: &[Setting] = &[place("path"), place("workspace_dir")];
+const LOCAL: &[BackendSetting] = &[place("path"), place("workspace_dir")];
 
 const USE_SECRET: &str = "use a client secret or OIDC";
 const USE_SEAL: &str = "use a key that the store manages, or seal the state";
@@ -81,7 +81,7 @@ const USE_ACCOUNT_URL: &str = "set AZURE_STORAGE_SERVICE_ENDPOINT to the URL of 
 const USE_VARIABLE: &str = "set the variable of the same name, with AWS_ before it";
 
 /// The SDK of AWS reads the variables for credentials, the region and certificates itself.
-const S3: &[Setting] = &[
+const S3: &[BackendSetting] = &[
     place("bucket"),
     place("key"),
     place("workspace_key_prefix"),
@@ -166,7 +166,7 @@ const S3: &[Setting] = &[
 
 /// The variables of client certificates and of `metadata_host` are refused only by a login that
 /// would use them, because they may be meant for the provider.
-const AZURE: &[Setting] = &[
+const AZURE: &[BackendSetting] = &[
     place("storage_account_name"),
     place("container_name"),
     place("key"),
@@ -219,7 +219,7 @@ const AZURE: &[Setting] = &[
     refused("encryption_scope", USE_SEAL).or(&["ARM_ENCRYPTION_SCOPE", "ARM_ENCYRPTION_SCOPE"]),
 ];
 
-const GOOGLE: &[Setting] = &[
+const GOOGLE: &[BackendSetting] = &[
     place("bucket"),
     place("prefix"),
     place("storage_custom_endpoint").or(&[
@@ -240,7 +240,7 @@ const GOOGLE: &[Setting] = &[
         .or(&["GOOGLE_BACKEND_UNIVERSE_DOMAIN"]),
 ];
 
-const CLOUD: &[Setting] = &[
+const CLOUD: &[BackendSetting] = &[
     place("hostname")
         .or(&["TF_CLOUD_HOSTNAME"])
         .unless_set("app.terraform.io"),
@@ -254,7 +254,7 @@ const CLOUD: &[Setting] = &[
 ];
 
 /// This backend reads none of the variables of `cloud`.
-const REMOTE: &[Setting] = &[
+const REMOTE: &[BackendSetting] = &[
     place("hostname").unless_set("app.terraform.io"),
     place("organization"),
     place("workspaces.name"),
@@ -262,13 +262,13 @@ const REMOTE: &[Setting] = &[
     access("token", Secret),
 ];
 
-const CONSUL: &[Setting] = &[
+const CONSUL: &[BackendSetting] = &[
     place("address").or(&["CONSUL_HTTP_ADDR"]),
     place("datacenter"),
     place("path"),
 ];
 
-const COS: &[Setting] = &[
+const COS: &[BackendSetting] = &[
     place("bucket"),
     place("prefix"),
     place("key").unless_set("terraform.tfstate"),
@@ -276,7 +276,7 @@ const COS: &[Setting] = &[
 
 const USE_PASSWORD: &str = "log in with a password or a header";
 
-const HTTP: &[Setting] = &[
+const HTTP: &[BackendSetting] = &[
     place("address").or(&["TF_HTTP_ADDRESS"]),
     access("update_method", Text)
         .or(&["TF_HTTP_UPDATE_METHOD"])
@@ -306,7 +306,7 @@ const HTTP: &[Setting] = &[
     refused("client_private_key_pem", USE_PASSWORD).or(&["TF_HTTP_CLIENT_PRIVATE_KEY_PEM"]),
 ];
 
-const KUBERNETES: &[Setting] = &[
+const KUBERNETES: &[BackendSetting] = &[
     place("host").or(&["KUBE_HOST"]),
     place("config_context").or(&["KUBE_CTX"]),
     place("config_context_cluster").or(&["KUBE_CTX_CLUSTER"]),
@@ -316,21 +316,21 @@ const KUBERNETES: &[Setting] = &[
     place("secret_suffix"),
 ];
 
-const OCI: &[Setting] = &[
+const OCI: &[BackendSetting] = &[
     place("namespace"),
     place("bucket"),
     place("key").unless_set("terraform.tfstate"),
     place("workspace_key_prefix").unless_set("tf-state-env"),
 ];
 
-const OSS: &[Setting] = &[
+const OSS: &[BackendSetting] = &[
     place("bucket"),
     place("prefix").unless_set("env:"),
     place("key").unless_set("terraform.tfstate"),
 ];
 
 /// Without a `conn_str`, the client of PostgreSQL takes the server from its own variables.
-const POSTGRES: &[Setting] = &[
+const POSTGRES: &[BackendSetting] = &[
     place("conn_str").or(&["PG_CONN_STR"]),
     place("conn_str.host").or(&["PGHOST"]),
     place("conn_str.port").or(&["PGPORT"]),
@@ -343,28 +343,28 @@ const POSTGRES: &[Setting] = &[
         .unless_set("states"),
 ];
 
-const fn place(name: &'static str) -> Setting {
-    Setting::new(name, Text, Purpose::Place)
+const fn place(name: &'static str) -> BackendSetting {
+    BackendSetting::new(name, Text, SettingSupport::Place)
 }
 
-const fn access(name: &'static str, kind: SettingKind) -> Setting {
-    Setting::new(name, kind, Purpose::Access)
+const fn access(name: &'static str, kind: SettingKind) -> BackendSetting {
+    BackendSetting::new(name, kind, SettingSupport::Access)
 }
 
-const fn publishing(name: &'static str, kind: SettingKind) -> Setting {
-    Setting::new(name, kind, Purpose::Publishing)
+const fn publishing(name: &'static str, kind: SettingKind) -> BackendSetting {
+    BackendSetting::new(name, kind, SettingSupport::Publishing)
 }
 
-const fn unneeded(name: &'static str) -> Setting {
-    Setting::new(name, Text, Purpose::Unneeded)
+const fn unneeded(name: &'static str) -> BackendSetting {
+    BackendSetting::new(name, Text, SettingSupport::Unneeded)
 }
 
-const fn refused(name: &'static str, advice: &'static str) -> Setting {
-    Setting::new(name, Secret, Purpose::Refused(advice))
+const fn refused(name: &'static str, advice: &'static str) -> BackendSetting {
+    BackendSetting::new(name, Secret, SettingSupport::Refused(advice))
 }
 
-impl Setting {
-    const fn new(name: &'static str, kind: SettingKind, purpose: Purpose) -> Self {
+impl BackendSetting {
+    const fn new(name: &'static str, kind: SettingKind, purpose: SettingSupport) -> Self {
         Self {
             name,
             kind,

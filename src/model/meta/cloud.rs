@@ -3,7 +3,7 @@
 //! The settings have the names and the variables of Terraform's backends.
 
 use super::backends::SettingKind::{Flag, List, Map, Secret, Text};
-use super::backends::{Purpose, Setting, settings_of};
+use super::backends::{BackendSetting, SettingSupport, settings_of};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -33,7 +33,7 @@ impl Cloud {
 
     /// Returns the optional settings of its logins that `$settings.state` has too. Those of AWS are
     /// fields of the location.
-    pub fn settings(self) -> impl Iterator<Item = &'static Setting> {
+    pub fn settings(self) -> impl Iterator<Item = &'static BackendSetting> {
         let all = match self {
             Self::Aws => None,
             Self::Azure => settings_of("azurerm"),
@@ -41,11 +41,11 @@ impl Cloud {
         };
         all.into_iter()
             .flatten()
-            .filter(|setting| setting.purpose == Purpose::Access && setting.kind != List)
+            .filter(|setting| setting.purpose == SettingSupport::Access && setting.kind != List)
     }
 
     /// Returns the one of these settings that has a name.
-    pub fn setting(self, name: &str) -> Option<&'static Setting> {
+    pub fn setting(self, name: &str) -> Option<&'static BackendSetting> {
         self.settings().find(|setting| setting.name == name)
     }
 }
@@ -61,7 +61,7 @@ pub struct CloudSettings {
 
 impl CloudSettings {
     /// Sets a value.
-    pub fn insert(&mut self, setting: &Setting, value: String) {
+    pub fn insert(&mut self, setting: &BackendSetting, value: String) {
         let values = match setting.kind {
             Secret => &mut self.secret,
             Text | Flag | List | Map => &mut self.plain,

@@ -3,7 +3,7 @@
 
 use super::Dialect;
 use crate::TransactionId;
-use crate::terraform::Stamp;
+use crate::terraform::TfstateVersion;
 use serde::{Deserialize, Serialize};
 
 /// The distance between two serial numbers. A Terraform that works from the earlier version without
@@ -23,7 +23,7 @@ const KEPT_DIGESTS: usize = 64;
 /// Relates the state of a folder to the versions of Terraform's state file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct TakeOver {
+pub struct TfstateSync {
     /// The workspace that the state belongs to.
     pub workspace: String,
     /// The digest of the place in Terraform's backend that it belongs to. Earlier releases wrote
@@ -35,7 +35,7 @@ pub struct TakeOver {
     pub dialect: Option<Dialect>,
     /// The version of the state file that was imported last. It has no digest while an import is
     /// unfinished.
-    pub tfstate: Option<Stamp>,
+    pub tfstate: Option<TfstateVersion>,
     /// True if pravo has begun an apply or an edit since then.
     pub has_changes: bool,
     /// The lineage and the serial number of a file that holds all these changes.
@@ -47,7 +47,7 @@ pub struct TakeOver {
     pub publishes: bool,
     /// The versions of the state file that pravo has written since the import.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub published: Option<Publication>,
+    pub published: Option<PublishedVersions>,
     /// The highest serial number that was given out since the import. Earlier releases wrote none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub highest_serial: Option<u64>,
@@ -62,11 +62,11 @@ pub struct TakeOver {
 /// The versions of Terraform's state file that pravo has written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Publication {
+pub struct PublishedVersions {
     /// The serial number of the newest confirmed version.
     pub serial: u64,
-    /// The highest number of [`TakeOver::begin_version`] whose records are in the file. It is above
-    /// the serial number if the file had them already.
+    /// The highest number of [`TfstateSync::begin_version`] whose records are in the file. It is
+    /// above the serial number if the file had them already.
     pub covered: u64,
     /// True if pravo has begun an apply or an edit since the last `begin_version`.
     pub is_outdated: bool,
@@ -77,7 +77,7 @@ pub struct Publication {
     pub has_replaced_import: bool,
 }
 
-impl TakeOver {
+impl TfstateSync {
     /// Returns true if the file with this digest is the last one that pravo has imported or
     /// written.
     pub fn knows(&self, digest: &str) -> bool {
@@ -119,7 +119,7 @@ impl TakeOver {
     }
 
     /// Returns true if importing a version of the file loses nothing that pravo has done.
-    pub fn is_superseded_by(&self, file: &Stamp) -> bool {
+    pub fn is_superseded_by(&self, file: &TfstateVersion) -> bool {
         let follows =
             |(lineage, serial): &(String, u64)| file.lineage == *lineage && file.serial >= *serial;
         !self.has_changes || self.exported.as_ref().is_some_and(follows)
@@ -148,7 +148,7 @@ impl TakeOver {
     }
 
     /// Notes that the records win over a version of the file.
-    pub fn prefer_records_to(&mut self, file: &Stamp) {
+    pub fn prefer_records_to(&mut self, file: &TfstateVersion) {
         self.tfstate = Some(file.clone());
         if let Some(published) = &mut self.published {
             published.digests.clear();
@@ -158,7 +158,7 @@ impl TakeOver {
     }
 
     /// Notes an export, and returns its serial number. `pulled` is the version that a pull has.
-    pub fn note_export(&mut self, pulled: &Stamp) -> u64 {
+    pub fn note_export(&mut self, pulled: &TfstateVersion) -> u64 {
         let is_first = self.exports == 0 && self.published.is_none();
         let step = if is_first { EXPORT_STEP } else { SERIAL_STEP };
         let serial = self.take_serial(pulled.serial, step);
@@ -171,7 +171,7 @@ impl TakeOver {
 
     /// Notes that the records are about to be read for the next version, and returns its serial
     /// number.
-    pub fn begin_version(&mut self, pulled: &Stamp) -> u64 {
+    pub fn begin_version(&mut self, pulled: &TfstateVersion) -> u64 {
         self.published.get_or_insert_default().is_outdated = false;
         self.take_serial(pulled.serial, SERIAL_STEP)
     }
@@ -181,14 +181,14 @@ impl TakeOver {
         self.published.as_ref().map(|it| it.covered.max(it.serial))
     }
 
-    /// Returns true if nothing has begun since [`TakeOver::begin_version`] gave out a number.
+    /// Returns true if nothing has begun since [`TfstateSync::begin_version`] gave out a number.
     pub fn is_undisturbed_since(&self, serial: u64) -> bool {
         let is_outdated = self.published.as_ref().is_none_or(|it| it.is_outdated);
         !is_outdated && self.highest_serial == Some(serial)
     }
 
     /// Notes a version that is about to replace the `present` one.
-    pub fn announce(&mut self, version: &Stamp, present: Option<&Stamp>) {
+    pub fn announce(&mut self, version: &TfstateVersion, present: Option<&TfstateVersion>) {
         let digests = &mut self.published.get_or_insert_default().digests;
         digests.push(version.sha256.clone());
 
@@ -205,7 +205,12 @@ impl TakeOver {
     ///
     /// The versions that were announced before it are forgotten, since their writes are over or
     /// depend on a file that is gone. Where each checkout has its own file, they stay known.
-    pub fn confirm(&mut self, version: &Stamp, begun: u64, is_in_each_checkout: bool) -> bool {
+    pub fn confirm(
+        &mut self,
+        version: &TfstateVersion,
+        begun: u64,
+        is_in_each_checkout: bool,
+    ) -> bool {
         let published = self.published.get_or_insert_default();
         let Some(position) = published
             .digests

@@ -107,7 +107,7 @@ pub struct Approval {
 
 /// The part that an approver had in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Involvement {
+pub enum ApproverInvolvement {
     /// The approver wrote none of it.
     None,
     /// The approver wrote changes of it, and vouches only for those of others.
@@ -118,7 +118,7 @@ pub enum Involvement {
 
 /// The approvals that an apply has.
 #[derive(Clone, Debug, Default)]
-pub enum Approved {
+pub enum GrantedApprovals {
     /// There are none, because the state has no keys.
     #[default]
     Unsealed,
@@ -131,13 +131,13 @@ pub enum Approved {
         /// The id of the plan.
         id: String,
         /// For each distinct key its role, and its part in the plan.
-        keys: Vec<(Role, Involvement)>,
+        keys: Vec<(Role, ApproverInvolvement)>,
         /// The name of the approver who counts as an author because of `--actor`, if any.
         actor: Option<String>,
     },
 }
 
-impl Approved {
+impl GrantedApprovals {
     /// Returns how many of the approvals count for a demand.
     pub fn count(&self, demand: &Demand) -> usize {
         let Self::Stored { keys, .. } = self else {
@@ -150,7 +150,7 @@ impl Approved {
 
         // The work of each author has the approvals of all the other authors.
         let count = |wanted| eligible.clone().filter(|(_, part)| *part == wanted).count();
-        count(Involvement::None) + count(Involvement::Changes).saturating_sub(1)
+        count(ApproverInvolvement::None) + count(ApproverInvolvement::Changes).saturating_sub(1)
     }
 
     /// Returns a message about the missing approvals, or `None` if the demand is met.

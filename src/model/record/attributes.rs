@@ -113,9 +113,9 @@ impl<'de> Deserialize<'de> for Attributes {
 
 /// A provider's private bytes, which are stored as base64. `Debug` does not show them.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Opaque(Vec<u8>);
+pub struct PrivateData(Vec<u8>);
 
-impl Opaque {
+impl PrivateData {
     /// Wraps the bytes. Returns `None` if they are empty.
     pub fn new(bytes: Vec<u8>) -> Option<Self> {
         (!bytes.is_empty()).then_some(Self(bytes))
@@ -127,19 +127,19 @@ impl Opaque {
     }
 }
 
-impl fmt::Display for Opaque {
+impl fmt::Display for PrivateData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&STANDARD.encode(&self.0))
     }
 }
 
-impl fmt::Debug for Opaque {
+impl fmt::Debug for PrivateData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Opaque({} bytes)", self.0.len())
     }
 }
 
-impl<'de> Deserialize<'de> for Opaque {
+impl<'de> Deserialize<'de> for PrivateData {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let bytes = STANDARD

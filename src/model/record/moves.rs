@@ -1,13 +1,13 @@
 //! Updates moved records, and the records that depend on them.
 
-use super::{Fit, Mode, Record, Revision};
+use super::{Mode, Record, Revision, RevisionMatch};
 use crate::{Address, Groups};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The mark on a record that is being moved. It stays only if the command is killed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Departure {
+pub struct PendingMove {
     /// The new address.
     pub to: Address,
     /// True if a person asked for the move, and false if a plan makes it.
@@ -16,14 +16,14 @@ pub struct Departure {
 
 /// The addresses that a record has had since anything but the move of a plan last changed it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Trail {
+pub struct MoveHistory {
     /// The first revision at each address.
     since: BTreeMap<Address, u64>,
     /// The revision that the last move wrote. Any other change ends the trail.
     until: u64,
 }
 
-impl Trail {
+impl MoveHistory {
     /// Returns the addresses.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
         self.since.keys()
@@ -32,7 +32,7 @@ impl Trail {
 
 /// Records that move together.
 #[derive(Clone, Debug)]
-pub struct Moves {
+pub struct MoveBatch {
     /// The new addresses, by the old ones.
     addresses: BTreeMap<Address, Address>,
     /// The same mapping as strings, including the enclosing structs that were renamed too.
@@ -42,7 +42,7 @@ pub struct Moves {
     is_confirmed: bool,
 }
 
-impl Moves {
+impl MoveBatch {
     /// Returns moves that a person asked for, each from an old address to a new one.
     pub fn confirmed(moves: impl IntoIterator<Item = (Address, Address)>) -> Self {
         let addresses: BTreeMap<Address, Address> = moves.into_iter().collect();
@@ -95,15 +95,15 @@ impl Moves {
     }
 
     /// Returns the mark for a record that is about to move.
-    pub fn departure(&self, from: &Address) -> Option<Departure> {
-        Some(Departure {
+    pub fn departure(&self, from: &Address) -> Option<PendingMove> {
+        Some(PendingMove {
             to: self.addresses.get(from)?.clone(),
             confirmed: self.is_confirmed,
         })
     }
 
     /// Returns the trail for the next revision of a record that these moves change.
-    pub fn trail(&self, record: &Record) -> Option<Trail> {
+    pub fn trail(&self, record: &Record) -> Option<MoveHistory> {
         if self.is_confirmed {
             return None;
         }
@@ -165,8 +165,8 @@ impl Moves {
         BTreeSet::from_iter(moved).into_iter().cloned().collect()
     }
 
-    /// Like [`Moves::follow`], for an object that also uses groups. The list gains the records that
-    /// leave them, and loses those that move into them.
+    /// Like [`MoveBatch::follow`], for an object that also uses groups. The list gains the records
+    /// that leave them, and loses those that move into them.
     fn follow_beside(&self, groups: &Groups<'_>, used: &[Address]) -> Vec<Address> {
         let mut all = BTreeSet::from_iter(self.leaving(groups));
         for address in used {
@@ -215,21 +215,21 @@ impl Moves {
 
 impl Record {
     /// Returns its trail, if the move of a plan was the last thing to change it.
-    pub fn trail(&self) -> Option<&Trail> {
+    pub fn trail(&self) -> Option<&MoveHistory> {
         let trail = self.extras.trail.as_deref();
         trail.filter(|trail| trail.until == self.revision)
     }
 
     /// Returns true if it has this revision, or had it here before plans moved it or what it uses.
     pub fn fits(&self, expected: &Revision) -> bool {
-        self.at().fit(expected) == Fit::Same || self.was_at(&self.addr, expected)
+        self.at().fit(expected) == RevisionMatch::Same || self.was_at(&self.addr, expected)
     }
 
     /// Returns true if it had this address and revision, and only moves of plans changed it since.
     pub fn was_at(&self, address: &Address, expected: &Revision) -> bool {
         let since = self.trail().and_then(|trail| trail.since.get(address));
         since.is_some_and(|since| (*since..self.revision).contains(&expected.count))
-            && self.at().fit(expected) != Fit::Recreated
+            && self.at().fit(expected) != RevisionMatch::Recreated
     }
 
     /// Returns its address, followed by those that plans have moved it from since the last apply.

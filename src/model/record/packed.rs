@@ -1,7 +1,7 @@
 //! Many records in a form that is read several times faster than their JSON. Only the build that
 //! packed them reads them, from a file that nobody else can write.
 
-use super::{Attributes, Mode, Opaque, Origin, ProviderConfig, Record, RecordExtras};
+use super::{Attributes, Mode, ObjectOrigin, PrivateData, ProviderConfig, Record, RecordExtras};
 use crate::{Address, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
@@ -9,11 +9,11 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 /// The type and the provider of a record, with the configuration of that provider.
-type Instance = (Arc<Origin>, ProviderConfig);
+type Instance = (Arc<ObjectOrigin>, ProviderConfig);
 
 /// Records, with what they repeat in tables.
 #[derive(Serialize, Deserialize)]
-pub struct Packed<'a> {
+pub struct PackedRecords<'a> {
     origins: Vec<Instance>,
     transactions: Vec<TransactionId>,
     #[serde(borrow)]
@@ -43,7 +43,7 @@ struct Entry<'a> {
     text: Option<String>,
 }
 
-impl<'a> Packed<'a> {
+impl<'a> PackedRecords<'a> {
     /// Packs records.
     pub fn new(records: impl IntoIterator<Item = &'a Record>) -> Self {
         let (mut origins, mut transactions) = (Table::new(), Table::new());
@@ -92,7 +92,11 @@ impl<'a> Entry<'a> {
             schema_version: record.schema_version,
             revision: record.revision,
             attributes: record.attributes.text(),
-            private: record.extras.private.as_ref().map_or(&[], Opaque::bytes),
+            private: record
+                .extras
+                .private
+                .as_ref()
+                .map_or(&[], PrivateData::bytes),
             dependencies: record.dependencies.iter().map(Address::as_str).collect(),
             also_uses: record
                 .extras
@@ -131,7 +135,7 @@ impl<'a> Entry<'a> {
             Attributes::restored(self.attributes),
         );
         let extras = RecordExtras {
-            private: Opaque::new(self.private.to_vec()),
+            private: PrivateData::new(self.private.to_vec()),
             provider_config,
             commit: self.commit.map(Into::into),
             files: self.files.map(Into::into),

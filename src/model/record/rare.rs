@@ -5,29 +5,29 @@ use std::fmt;
 use std::ops::{Deref, DerefMut};
 
 /// A group of fields that nearly always has the same value.
-pub trait Usual: Clone + PartialEq + 'static {
-    /// The value that [`Rare`] keeps without an allocation.
+pub trait SharedDefault: Clone + PartialEq + 'static {
+    /// The value that [`SparseBox`] keeps without an allocation.
     const USUAL: &'static Self;
 }
 
 /// A value that takes one word while it is the usual one. It is read, written, compared and
 /// serialised as the value itself. A mutable borrow allocates it.
 #[derive(Clone)]
-pub struct Rare<T>(Option<Box<T>>);
+pub struct SparseBox<T>(Option<Box<T>>);
 
-impl<T> Default for Rare<T> {
+impl<T> Default for SparseBox<T> {
     fn default() -> Self {
         Self(None)
     }
 }
 
-impl<T: Usual> From<T> for Rare<T> {
+impl<T: SharedDefault> From<T> for SparseBox<T> {
     fn from(value: T) -> Self {
         Self((value != *T::USUAL).then(|| Box::new(value)))
     }
 }
 
-impl<T: Usual> Deref for Rare<T> {
+impl<T: SharedDefault> Deref for SparseBox<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -35,33 +35,33 @@ impl<T: Usual> Deref for Rare<T> {
     }
 }
 
-impl<T: Usual> DerefMut for Rare<T> {
+impl<T: SharedDefault> DerefMut for SparseBox<T> {
     fn deref_mut(&mut self) -> &mut T {
         self.0.get_or_insert_with(|| Box::new(T::USUAL.clone()))
     }
 }
 
-impl<T: Usual> PartialEq for Rare<T> {
+impl<T: SharedDefault> PartialEq for SparseBox<T> {
     fn eq(&self, other: &Self) -> bool {
         **self == **other
     }
 }
 
-impl<T: Usual + Eq> Eq for Rare<T> {}
+impl<T: SharedDefault + Eq> Eq for SparseBox<T> {}
 
-impl<T: Usual + fmt::Debug> fmt::Debug for Rare<T> {
+impl<T: SharedDefault + fmt::Debug> fmt::Debug for SparseBox<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         T::fmt(self, f)
     }
 }
 
-impl<T: Usual + Serialize> Serialize for Rare<T> {
+impl<T: SharedDefault + Serialize> Serialize for SparseBox<T> {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         T::serialize(self, to)
     }
 }
 
-impl<'de, T: Usual + Deserialize<'de>> Deserialize<'de> for Rare<T> {
+impl<'de, T: SharedDefault + Deserialize<'de>> Deserialize<'de> for SparseBox<T> {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         T::deserialize(from).map(Self::from)
     }
@@ -69,27 +69,27 @@ impl<'de, T: Usual + Deserialize<'de>> Deserialize<'de> for Rare<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Rare, Usual};
+    use super::{SharedDefault, SparseBox};
 
-    impl Usual for Vec<u8> {
+    impl SharedDefault for Vec<u8> {
         const USUAL: &'static Self = &Vec::new();
     }
 
     #[test]
     fn the_usual_value_takes_no_allocation() {
-        assert!(Rare::from(Vec::new()).0.is_none());
-        let read: Rare<Vec<u8>> = serde_json::from_str("[]").unwrap();
+        assert!(SparseBox::from(Vec::new()).0.is_none());
+        let read: SparseBox<Vec<u8>> = serde_json::from_str("[]").unwrap();
         assert!(read.0.is_none());
     }
 
     #[test]
     fn values_are_equal_however_they_are_kept() {
-        let mut written = Rare::<Vec<u8>>::default();
+        let mut written = SparseBox::<Vec<u8>>::default();
         written.push(1);
-        assert_eq!(written, Rare::from(vec![1]));
-        assert_ne!(written, Rare::default());
+        assert_eq!(written, SparseBox::from(vec![1]));
+        assert_ne!(written, SparseBox::default());
         assert_eq!(serde_json::to_string(&written).unwrap(), "[1]");
         written.clear();
-        assert_eq!(written, Rare::default());
+        assert_eq!(written, SparseBox::default());
     }
 }

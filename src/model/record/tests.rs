@@ -135,13 +135,13 @@ fn what_a_plan_expects_is_compared_with_count_and_generation() {
         generation: generation.map(|id| TransactionId::parse(id).unwrap()),
     };
     for (found, expected, fit) in [
-        (at(1, Some("a")), at(1, Some("a")), Fit::Same),
-        (at(2, Some("a")), at(1, Some("a")), Fit::Moved),
-        (at(1, Some("b")), at(1, Some("a")), Fit::Recreated),
-        (at(1, None), at(1, Some("a")), Fit::Same),
-        (at(1, Some("a")), at(1, None), Fit::Same),
-        (at(1, Some("a")), Revision::none(), Fit::Moved),
-        (Revision::none(), Revision::none(), Fit::Same),
+        (at(1, Some("a")), at(1, Some("a")), RevisionMatch::Same),
+        (at(2, Some("a")), at(1, Some("a")), RevisionMatch::Changed),
+        (at(1, Some("b")), at(1, Some("a")), RevisionMatch::Recreated),
+        (at(1, None), at(1, Some("a")), RevisionMatch::Same),
+        (at(1, Some("a")), at(1, None), RevisionMatch::Same),
+        (at(1, Some("a")), Revision::none(), RevisionMatch::Changed),
+        (Revision::none(), Revision::none(), RevisionMatch::Same),
     ] {
         assert_eq!(found.fit(&expected), fit, "{found:?} {expected:?}");
     }
@@ -191,7 +191,7 @@ tainted: flags[1],
 prevent_destroy: flags[2],
 forget: flags[3],
 create_before_destroy: flags[4],
-extras: RecordExtras { private: Opaque::new(private), drifted_at: time(3), ..Default::default() }.into(),
+extras: RecordExtras { private: PrivateData::new(private), drifted_at: time(3), ..Default::default() }.into(),
 ..Record::new(address, if flags[0] { Mode::Managed } else { Mode::Data }, kind)}
     }
 }

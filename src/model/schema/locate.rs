@@ -6,7 +6,7 @@ use std::fmt;
 
 /// The reason why a path does not name a configurable attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Misplaced {
+pub enum AttributePathError {
     /// The schema has no such name.
     Missing,
     /// Only the provider sets it.
@@ -15,7 +15,7 @@ pub enum Misplaced {
     InSet,
 }
 
-impl fmt::Display for Misplaced {
+impl fmt::Display for AttributePathError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Missing => "the provider has no such attribute",
@@ -51,7 +51,7 @@ impl Block {
     ///
     /// # Errors
     /// Fails if the path does not name anything that a configuration can set.
-    pub fn locate(&self, path: &AttributePath) -> Result<AttributePath, Misplaced> {
+    pub fn locate(&self, path: &AttributePath) -> Result<AttributePath, AttributePathError> {
         let mut at = Part::One(Object::Block(self));
         let mut steps = Vec::with_capacity(path.0.len());
         for step in &path.0 {
@@ -71,11 +71,11 @@ impl<'a> Part<'a> {
         }
     }
 
-    fn step(self, step: &PathStep) -> Result<(Self, PathStep), Misplaced> {
+    fn step(self, step: &PathStep) -> Result<(Self, PathStep), AttributePathError> {
         use PathStep::{Attribute, Index, Key};
         let found = match (self, step) {
             (Self::Many(Nesting::Set, _) | Self::Value(Type::Set(_)), _) => {
-                return Err(Misplaced::InSet);
+                return Err(AttributePathError::InSet);
             }
             (Self::One(object), Attribute(name) | Key(name)) => {
                 return Ok((object.part(name)?, Attribute(name.clone())));
@@ -97,19 +97,19 @@ impl<'a> Part<'a> {
         };
         found
             .map(|part| (part, step.clone()))
-            .ok_or(Misplaced::Missing)
+            .ok_or(AttributePathError::Missing)
     }
 }
 
 impl<'a> Object<'a> {
-    fn part(self, name: &str) -> Result<Part<'a>, Misplaced> {
+    fn part(self, name: &str) -> Result<Part<'a>, AttributePathError> {
         let attributes = match self {
             Self::Block(block) => &block.attributes,
             Self::Nested(attributes) => attributes,
         };
         if let Some(attribute) = attributes.iter().find(|a| a.name == name) {
             return match &attribute.kind {
-                _ if attribute.is_only_computed() => Err(Misplaced::Computed),
+                _ if attribute.is_only_computed() => Err(AttributePathError::Computed),
                 AttributeKind::Value(kind) => Ok(Part::Value(kind)),
                 AttributeKind::Nested(nesting, inner) => {
                     Ok(Part::new(*nesting, Object::Nested(inner)))
@@ -120,7 +120,7 @@ impl<'a> Object<'a> {
             Self::Block(block) => block.nested(name),
             Self::Nested(_) => None,
         };
-        let nested = nested.ok_or(Misplaced::Missing)?;
+        let nested = nested.ok_or(AttributePathError::Missing)?;
         Ok(Part::new(nested.nesting, Object::Block(&nested.block)))
     }
 }

@@ -4,7 +4,7 @@ use super::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 
 /// The schema of one object.
 #[derive(Clone, Copy, Debug)]
-pub struct Members<'a> {
+pub struct ObjectSchema<'a> {
     /// Its attributes.
     pub attributes: &'a [Attribute],
     /// Its blocks. An object of a nested type has none.
@@ -13,15 +13,15 @@ pub struct Members<'a> {
 
 impl Block {
     /// Returns the attributes and the nested blocks.
-    pub fn members(&self) -> Members<'_> {
-        Members {
+    pub fn members(&self) -> ObjectSchema<'_> {
+        ObjectSchema {
             attributes: &self.attributes,
             blocks: &self.blocks,
         }
     }
 }
 
-impl<'a> Members<'a> {
+impl<'a> ObjectSchema<'a> {
     /// Returns the members of an object of a nested type.
     pub fn of(attributes: &'a [Attribute]) -> Self {
         Self {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The field `nodes` of a running apply.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Scope {
+pub struct ApplyScope {
     /// The nodes whose locks it holds.
     pub holds: Vec<Address>,
     /// The data sources among those nodes. They have no objects.
@@ -18,12 +18,12 @@ pub struct Scope {
     pub destroys: BTreeSet<Address>,
     /// The changes that it makes only because of `-replace`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub renewal: Option<Renewal>,
+    pub renewal: Option<ForcedChanges>,
 }
 
 /// The changes of an apply that no edit asks for, so that no other job has to see them done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Renewal {
+pub struct ForcedChanges {
     /// The resources that are replaced as they are configured, each with the hash of that.
     pub replaced: BTreeMap<Address, String>,
     /// The changes that follow from those. Their configurations are not known yet, and so may hide
@@ -33,7 +33,7 @@ pub struct Renewal {
     pub fingerprint: String,
 }
 
-impl Renewal {
+impl ForcedChanges {
     /// Returns true if a node is a part of it for a job with these files.
     pub fn covers(&self, address: &Address, fingerprint: &str) -> bool {
         self.replaced.contains_key(address)

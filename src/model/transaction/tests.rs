@@ -35,7 +35,7 @@ const ENDED: &str = r#"{
 fn holder() -> Holder {
     Holder {
         user: "u".into(),
-        host: Host::known("ci-1", "boot", "4026"),
+        host: HostId::known("ci-1", "boot", "4026"),
         pid: 7,
         pid_start: Some("4711".into()),
         command: "pravo apply".into(),
@@ -65,21 +65,21 @@ fn the_process_is_recorded_only_while_it_runs() {
     let address = |text: &str| Address::parse(text).unwrap();
     transaction
         .changes
-        .push(Touched::new(address("b"), Action::Delete, 3, 0));
+        .push(TouchedNode::new(address("b"), Action::Delete, 3, 0));
     transaction
         .changes
-        .push(Touched::new(address("a"), Action::Create, 0, 1));
+        .push(TouchedNode::new(address("a"), Action::Create, 0, 1));
     let running = Transaction::parse(transaction.to_text().as_bytes()).unwrap();
     assert_eq!(running.holder, holder());
     assert_eq!(running.changes[0].addr.as_str(), "a");
     let later = now + Duration::from_secs(601);
-    assert!(running.is_interrupted(Liveness::Gone, now));
-    assert!(!running.is_interrupted(Liveness::Unknown, now));
-    assert!(running.is_interrupted(Liveness::Unknown, later));
+    assert!(running.is_interrupted(ProcessStatus::Gone, now));
+    assert!(!running.is_interrupted(ProcessStatus::Unknown, now));
+    assert!(running.is_interrupted(ProcessStatus::Unknown, later));
     transaction.finish(Status::Applied, "1 added", later);
     let text = transaction.to_text();
     assert!(!text.contains("pid") && !text.contains("renewed_at") && !text.contains("boot"));
-    assert!(!transaction.is_interrupted(Liveness::Gone, later));
+    assert!(!transaction.is_interrupted(ProcessStatus::Gone, later));
 }
 
 #[test]

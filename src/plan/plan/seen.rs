@@ -1,6 +1,6 @@
 //! Records how far the other jobs on a state had got when a plan was made.
 
-use pravo_model::{Newest, TransactionId};
+use pravo_model::{NewestJobMark, TransactionId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ pub struct Seen {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_selected: bool,
     /// The mark of the newest job.
-    pub newest: Newest,
+    pub newest: NewestJobMark,
     /// A digest of the outputs, and of the resources that the plan does not change.
     pub digest: Option<String>,
     /// The digest of the file that the state of a folder had imported last, which is empty if there

@@ -6,7 +6,7 @@
 
 use super::{inside, is_left_to_provider};
 use pravo_model::Data;
-use pravo_model::schema::{Attribute, AttributeKind, Members, Nesting};
+use pravo_model::schema::{Attribute, AttributeKind, Nesting, ObjectSchema};
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -15,7 +15,7 @@ type Index = HashMap<u64, Vec<usize>>;
 
 /// The prior elements of a set, each of which is handed out once.
 pub(super) struct PriorSet<'a> {
-    members: Members<'a>,
+    members: ObjectSchema<'a>,
     /// An element is `None` once it is taken.
     elements: Vec<Option<&'a Data>>,
     /// An index for each combination of attributes that was asked for.
@@ -23,7 +23,7 @@ pub(super) struct PriorSet<'a> {
 }
 
 impl<'a> PriorSet<'a> {
-    pub(super) fn new(members: Members<'a>, elements: &'a [Data]) -> Self {
+    pub(super) fn new(members: ObjectSchema<'a>, elements: &'a [Data]) -> Self {
         Self {
             members,
             elements: elements.iter().map(Some).collect(),
@@ -54,7 +54,7 @@ impl<'a> PriorSet<'a> {
 }
 
 /// Returns the attributes in which a counterpart of `configured` must be identical.
-fn deciding_names<'a>(members: Members<'a>, configured: &Data) -> Vec<&'a str> {
+fn deciding_names<'a>(members: ObjectSchema<'a>, configured: &Data) -> Vec<&'a str> {
     let is_plain = |kind: &AttributeKind| match kind {
         AttributeKind::Value(of) => !of.has_dynamic(),
         AttributeKind::Nested(..) => false,
@@ -88,7 +88,7 @@ fn hash_of(object: &Data, names: &[&str]) -> u64 {
 
 /// Returns true if `old` differs only where the configuration leaves a value to the provider, or
 /// has added an object. The objects of a nested type count as blocks do, even if they are computed.
-fn is_unchanged(members: Members<'_>, old: &Data, configured: &Data) -> bool {
+fn is_unchanged(members: ObjectSchema<'_>, old: &Data, configured: &Data) -> bool {
     match (old, configured) {
         (Data::Null, _) => return true,
         (_, Data::Null) => return false,
@@ -108,7 +108,12 @@ fn is_unchanged(members: Members<'_>, old: &Data, configured: &Data) -> bool {
 }
 
 /// Returns true if each prior object of a block or nested attribute is still there, unchanged.
-fn are_unchanged(nesting: Nesting, members: Members<'_>, old: &Data, configured: &Data) -> bool {
+fn are_unchanged(
+    nesting: Nesting,
+    members: ObjectSchema<'_>,
+    old: &Data,
+    configured: &Data,
+) -> bool {
     let is_kept = |old, new: Option<&Data>| new.is_some_and(|new| is_unchanged(members, old, new));
 
     match (nesting, old.untyped()) {

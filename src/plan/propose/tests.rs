@@ -3,7 +3,7 @@
 use super::{PriorSet, empty_value, inherit_each, proposed_new};
 use crate::schema_for_tests::{attribute, block, list, nested, object, text};
 use pravo_model::Data;
-use pravo_model::schema::{AttributeKind, Block, Members, Nesting, Type};
+use pravo_model::schema::{AttributeKind, Block, Nesting, ObjectSchema, Type};
 use std::cell::Cell;
 
 fn kinds() -> Vec<pravo_model::schema::Attribute> {
@@ -162,7 +162,7 @@ fn the_elements_of_a_large_set_are_found_and_not_searched() {
         priors.push(prior);
     }
 
-    let members = Members::of(&attributes);
+    let members = ObjectSchema::of(&attributes);
     let compared = Cell::new(0);
     let mut set = PriorSet::new(members, &priors);
     for element in &configured {

@@ -3,7 +3,7 @@
 use super::{Age, Look, Present, ReadCause, causes, not_read, read_cause};
 use crate::{Reason, Refresh};
 use pravo_model::{
-    Address, Host, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
+    Address, HostId, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
 };
 use std::time::Duration;
 
@@ -251,7 +251,7 @@ fn a_lock_left_by_an_apply_names_it() {
         addr: address("a"),
         holder: pravo_model::Holder {
             user: "alice".into(),
-            host: Host::new("ci-1"),
+            host: HostId::new("ci-1"),
             pid: 1,
             pid_start: None,
             command: "pravo apply".into(),

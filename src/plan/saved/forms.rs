@@ -9,17 +9,17 @@ pub(crate) fn present<'de, D: serde::Deserializer<'de>>(
 
 /// Private bytes of a provider, as base64.
 pub(crate) mod bytes {
-    use pravo_model::Opaque;
+    use pravo_model::PrivateData;
     use serde::{Deserialize, Deserializer, Serializer};
 
     pub(crate) fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
-        match Opaque::new(bytes.to_vec()) {
+        match PrivateData::new(bytes.to_vec()) {
             Some(bytes) => to.collect_str(&bytes),
             None => to.serialize_str(""),
         }
     }
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Box<[u8]>, D::Error> {
-        Ok(Opaque::deserialize(from)?.bytes().into())
+        Ok(PrivateData::deserialize(from)?.bytes().into())
     }
 }

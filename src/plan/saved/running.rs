@@ -5,14 +5,14 @@
 
 use super::{PlanPart, Saved};
 use crate::Plan;
-use pravo_model::{Address, Holder, Host};
+use pravo_model::{Address, Holder, HostId};
 use serde::{Deserialize, Serialize};
 
 /// A part of a plan file that a process has begun to apply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunningPart {
     /// The machine.
-    pub host: Host,
+    pub host: HostId,
     /// The process id on that machine.
     pub pid: u32,
     /// The start time of the process, which detects a reused id.

@@ -5,7 +5,7 @@ use super::parts::{element, is_null, keys, part};
 use super::pattern::{Mismatch, Pattern};
 use super::values::report_write_only;
 use super::{Report, Typed, Violation, all_canonical};
-use pravo_model::schema::Members;
+use pravo_model::schema::ObjectSchema;
 use pravo_model::{Attribute, AttributeKind, Data, NestedBlock, Nesting};
 
 const DIFFERS: &str = "planned a value that differs from the configured one";
@@ -57,7 +57,7 @@ impl<'a> Request<'a> {
         *self.config.untyped() == Data::Unknown
     }
 
-    fn object(self, members: Members<'a>) -> Pattern<'a> {
+    fn object(self, members: ObjectSchema<'a>) -> Pattern<'a> {
         let attribute = |it: &'a Attribute| (&*it.name, self.entry(&it.name).attribute(it));
         let blocks = |it: &'a NestedBlock| (&*it.name, self.entry(&it.name).blocks(it));
 
@@ -88,7 +88,7 @@ impl<'a> Request<'a> {
 
         let configured = match &attribute.kind {
             AttributeKind::Nested(nesting, inner) if !self.is_unknown() => {
-                self.repeat(*nesting, |it| it.object(Members::of(inner)))
+                self.repeat(*nesting, |it| it.object(ObjectSchema::of(inner)))
             }
             _ => Pattern::only(self.config, DIFFERS),
         };
@@ -103,7 +103,7 @@ impl<'a> Request<'a> {
         }
     }
 
-    fn block(self, members: Members<'a>) -> Pattern<'a> {
+    fn block(self, members: ObjectSchema<'a>) -> Pattern<'a> {
         if self.is_unknown() {
             return Pattern::only(&Data::Unknown, OTHER_BLOCKS);
         }

@@ -10,7 +10,7 @@ use crate::plan::{drifted_objects, glyph, policies_line, push_policy};
 use crate::signs::Signs;
 use crate::text;
 use pravo_model::Address;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_plan::document::policy_changes;
 use pravo_plan::saved::Saved;
 use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
@@ -300,8 +300,8 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
     }
     remarks.extend(change.lifecycle());
     remarks.extend(change.extras.commands.iter().map(|it| match it.when {
-        When::Create => format!("runs after the create: {}", it.text),
-        When::Destroy => format!("runs before the destroy: {}", it.text),
+        ProvisionerPhase::Create => format!("runs after the create: {}", it.text),
+        ProvisionerPhase::Destroy => format!("runs before the destroy: {}", it.text),
     }));
     remarks
 }

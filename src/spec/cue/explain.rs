@@ -18,7 +18,7 @@ use pravo_cue::print::{
 };
 use pravo_cue::syntax::source::{Pos, Sources};
 use pravo_model::diagnostic::tokens::span_length;
-use pravo_model::{Commands, Diagnostic, Label};
+use pravo_model::{CommandHints, Diagnostic, Label};
 
 /// The heading of the errors of an evaluation.
 pub(crate) const EVALUATING: &str = "evaluating .:";
@@ -99,7 +99,7 @@ fn places(report: &Report) -> impl Iterator<Item = Pos> {
 pub(crate) struct Invocation {
     /// The directory to which the names of files are relative.
     pub(crate) directory: String,
-    pub(crate) commands: Commands,
+    pub(crate) commands: CommandHints,
 }
 
 impl Invocation {

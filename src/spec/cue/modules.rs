@@ -12,7 +12,7 @@ use crate::fingerprint::Fingerprint;
 use crate::terraform::Watched;
 use crate::{LoadOptions, Position, SpecErrors};
 use pravo_cue_load::Disk;
-use pravo_model::{Commands, Diagnostic};
+use pravo_model::{CommandHints, Diagnostic};
 use pravo_terraform::{Callable, Configuration, Host, Inputs, Installation, RemoteModule};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -190,7 +190,7 @@ pub(crate) fn inside(
     message.at(position)
 }
 
-fn unnamed(name: &str, commands: &Commands) -> Diagnostic {
+fn unnamed(name: &str, commands: &CommandHints) -> Diagnostic {
     Diagnostic::error(format!(
         "the module {name} is imported, but $settings.modules has no entry for it"
     ))

@@ -6,7 +6,7 @@ mod hcl;
 use super::Options;
 use super::backend::Backend;
 use crate::{Declarations, LoadOptions, Settings, SpecErrors};
-use pravo_model::{Commands, Diagnostic};
+use pravo_model::{CommandHints, Diagnostic};
 use pravo_terraform::{Configuration, Host};
 use std::sync::Arc;
 
@@ -111,7 +111,7 @@ pub(super) fn declare_for_test(
     Ok(written)
 }
 
-fn unsupported(backend: &Backend, file: &str, commands: &Commands) -> SpecErrors {
+fn unsupported(backend: &Backend, file: &str, commands: &CommandHints) -> SpecErrors {
     let kind = &backend.place.kind;
     let help = format!(
         "try a pulled copy of the state with {}; to apply, set state in {file}, and \

@@ -9,8 +9,8 @@ use crate::{
 use pravo_model::diagnostic::few;
 use pravo_model::policy::{Policies, Policy};
 use pravo_model::{
-    Action, Address, Fit, Outputs, Record, Status, Touched, Transaction, TransactionId,
-    TransactionKind, json,
+    Action, Address, Outputs, Record, RevisionMatch, Status, TouchedNode, Transaction,
+    TransactionId, TransactionKind, json,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -148,10 +148,10 @@ impl Locker {
             overwrite_object(self.state(), &policy_key(&addr), text).await?;
             let after = if policy.removed { 0 } else { policy.version };
             edit.changes
-                .push(Touched::new(addr, Action::Policy, *before, after));
+                .push(TouchedNode::new(addr, Action::Policy, *before, after));
         }
         for (addr, revision) in &push.lost {
-            let lost = Touched::new(addr.clone(), Action::Remove, (*revision).max(1), 0);
+            let lost = TouchedNode::new(addr.clone(), Action::Remove, (*revision).max(1), 0);
             edit.changes.push(lost);
         }
         if edit.changes.is_empty() {
@@ -282,7 +282,7 @@ fn is_same(stored: &Record, new: &Record) -> bool {
 fn records_ahead<'a>(from: &Side, to: &'a Side) -> Vec<&'a Address> {
     let ahead = to.records.values().filter(|stored| {
         from.records.get(&stored.addr).is_none_or(|new| {
-            new.revision < stored.revision || new.at().fit(&stored.at()) == Fit::Recreated
+            new.revision < stored.revision || new.at().fit(&stored.at()) == RevisionMatch::Recreated
         })
     });
     ahead.map(|stored| &stored.addr).collect()
@@ -322,7 +322,8 @@ async fn why_newer(state: &State, copy: &State) -> Result<Option<String>, Error>
 
 /// Returns true if a run may have removed a record or changed the outputs.
 fn may_remove(txn: &Transaction) -> bool {
-    let removes = |change: &Touched| change.after_revision == 0 && change.action != Action::Unlock;
+    let removes =
+        |change: &TouchedNode| change.after_revision == 0 && change.action != Action::Unlock;
     match txn.kind {
         _ if txn.status == Status::Rejected => false,
         TransactionKind::Plan | TransactionKind::Edit => txn.changes.iter().any(removes),

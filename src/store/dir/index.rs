@@ -15,7 +15,7 @@ use crate::cache::{Key, write_file};
 use crate::state::{is_own, record_key};
 use crate::{Error, Indexed, META, RECORDS, Version, Versioned};
 use chacha20poly1305::aead::Generate;
-use pravo_model::record::Packed;
+use pravo_model::record::PackedRecords;
 use pravo_model::{Address, Name, Record, Time, hash};
 use rustc_hash::FxHashSet;
 use rustix::fs::{self as system, AtFlags, Mode, OFlags, XattrFlags};
@@ -53,7 +53,7 @@ pub struct IndexOptions {
 }
 
 /// The file name, stamp and version of each record, and the records.
-type Block<'a> = (Vec<(&'a str, Stamp, &'a str)>, Packed<'a>);
+type Block<'a> = (Vec<(&'a str, Stamp, &'a str)>, PackedRecords<'a>);
 
 /// A record, and the file that it was read from.
 struct Entry {
@@ -237,7 +237,7 @@ impl<'a> Index<'a> {
                     .map(|e| (e.file.as_str(), e.stamp, e.stored.version.as_str()));
                 let block: Block<'_> = (
                     files.collect(),
-                    Packed::new(entries.iter().map(|e| &e.stored.value)),
+                    PackedRecords::new(entries.iter().map(|e| &e.stored.value)),
                 );
                 let bytes = self.key.encrypt(&block)?;
                 file.write_all(

@@ -12,8 +12,8 @@ pub use unfinished::{as_finished, unfinished};
 
 use super::Edit;
 use crate::{Error, LockError, Locker, Records, Versioned};
-use pravo_model::record::Moves;
-use pravo_model::{Action, Address, Record, Touched, TransactionId, TransactionKind};
+use pravo_model::record::MoveBatch;
+use pravo_model::{Action, Address, Record, TouchedNode, TransactionId, TransactionKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +30,7 @@ impl Locker {
     pub async fn move_records(&self, moves: &[Move]) -> Result<(), LockError> {
         let records = self.state().records().await?;
         let all = records.values().map(|it| &it.value);
-        let renames = Moves::confirmed(addresses(moves)).with_groups(all);
+        let renames = MoveBatch::confirmed(addresses(moves)).with_groups(all);
         let moving = Moving::new(renames, &records);
         self.move_alone(moves, &moving).await
     }
@@ -47,7 +47,7 @@ impl Locker {
         timeout: Duration,
     ) -> Result<PreparedMoves, LockError> {
         let records = self.state().records().await?;
-        let moving = Moving::new(Moves::planned(addresses(&moves)), &records);
+        let moving = Moving::new(MoveBatch::planned(addresses(&moves)), &records);
         Ok(PreparedMoves {
             edit: Edit::hold(self, &moving.addresses(), txn, timeout).await?,
             moves,
@@ -77,7 +77,7 @@ impl PreparedMoves {
     ///
     /// # Errors
     /// See [`Locker::move_records`].
-    pub async fn make(mut self, touched: &mut Vec<Touched>) -> Result<(), Error> {
+    pub async fn make(mut self, touched: &mut Vec<TouchedNode>) -> Result<(), Error> {
         let done = self.edit.relocate(&self.moves, &self.moving).await;
         touched.append(&mut self.edit.touched);
         done.and(self.edit.release().await)
@@ -94,7 +94,7 @@ impl PreparedMoves {
 
 /// The records that a move affects.
 struct Moving {
-    renames: Moves,
+    renames: MoveBatch,
     /// The records that stay and have an edge to one that moves.
     readers: Vec<Arc<Versioned<Record>>>,
     /// The new addresses that a killed command has written already.
@@ -102,7 +102,7 @@ struct Moving {
 }
 
 impl Moving {
-    fn new(renames: Moves, records: &Records) -> Self {
+    fn new(renames: MoveBatch, records: &Records) -> Self {
         let readers = records
             .values()
             .filter(|record| renames.is_followed_by(record));
@@ -189,7 +189,7 @@ impl Edit {
     }
 
     /// Returns the next revision of a record that moves, or that depends on one that does.
-    fn next_after(&self, renames: &Moves, record: &Record) -> Record {
+    fn next_after(&self, renames: &MoveBatch, record: &Record) -> Record {
         let mut next = renames.apply(&self.next(record));
         // The lock of a stopped apply makes saved plans stale, and this edit removes that lock.
         let is_known = !self.left.contains(&record.addr);

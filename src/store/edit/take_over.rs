@@ -4,8 +4,8 @@
 use super::Edit;
 use crate::{Error, LockError, Locker, State};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use pravo_model::meta::{Dialect, TakeOver};
-use pravo_model::terraform::Stamp;
+use pravo_model::meta::{Dialect, TfstateSync};
+use pravo_model::terraform::TfstateVersion;
 use pravo_model::{
     Action, Address, OutputEdits, Outputs, Record, Step, Transaction, TransactionId,
     TransactionKind,
@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 #[derive(Clone, Copy)]
 pub struct TakenOver<'a> {
     /// The version of the file.
-    pub stamp: &'a Stamp,
+    pub stamp: &'a TfstateVersion,
     /// Its resources and data sources.
     pub records: &'a BTreeMap<Address, Record>,
     /// Its outputs.
@@ -41,7 +41,7 @@ impl State {
     /// Fails if the state can't be read or written.
     pub async fn change_sync(
         &self,
-        mut change: impl FnMut(&mut TakeOver) -> bool,
+        mut change: impl FnMut(&mut TfstateSync) -> bool,
     ) -> Result<bool, Error> {
         self.change_meta(|meta| change(meta.terraform.get_or_insert_default()))
             .await
@@ -60,7 +60,7 @@ impl Locker {
     pub async fn import_tfstate(
         &self,
         file: TakenOver<'_>,
-        is_due: impl Fn(&TakeOver) -> bool,
+        is_due: impl Fn(&TfstateSync) -> bool,
     ) -> Result<bool, LockError> {
         let lock = Address::from_steps(&[Step::Field("$tfstate".to_owned())]);
         let txn = TransactionId::make(self.clock.as_ref());
@@ -70,13 +70,13 @@ impl Locker {
         let begun = async {
             let has_begun = self.state().change_sync(|sync| {
                 let is_due = is_due(sync);
-                *sync = TakeOver {
+                *sync = TfstateSync {
                     workspace: sync.workspace.clone(),
                     place: sync.place.clone(),
                     publishes: sync.publishes,
                     dialect: file.dialect.or(sync.dialect),
-                    tfstate: Some(Stamp::default()),
-                    ..TakeOver::default()
+                    tfstate: Some(TfstateVersion::default()),
+                    ..TfstateSync::default()
                 };
                 is_due
             });

@@ -4,7 +4,7 @@ use super::*;
 use crate::recovery::Refused;
 use crate::testing::{Machine, TestClock, address, record};
 use crate::{Fault, MemoryStore, ObjectStore, State};
-use pravo_model::{ClockAndRng, Holder, Host, Revision};
+use pravo_model::{ClockAndRng, Holder, HostId, Revision};
 use std::sync::Arc;
 
 /// A state in memory and a command on it.
@@ -73,7 +73,7 @@ async fn open(memory: &Arc<MemoryStore>, machine: &Arc<Machine>) -> Locker {
     let state = State::open_write(objects, clock.as_ref()).await.unwrap();
     let holder = Holder {
         user: "u".into(),
-        host: Host::default(),
+        host: HostId::default(),
         pid: 0,
         pid_start: None,
         command: "pravo state".into(),

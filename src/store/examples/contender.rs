@@ -4,7 +4,7 @@
 //! `contender STATE SIDE ROUNDS` appends a byte to `SIDE/counted` for each write. It creates
 //! `SIDE/violated` if another live process holds the same locks.
 
-use pravo_model::{Address, ClockAndRng, Holder, Host, Time};
+use pravo_model::{Address, ClockAndRng, Holder, HostId, Time};
 use pravo_store::{DirStore, Ending, HeldLock, Locker, Processes, Purpose, State, SystemProcesses};
 use std::error::Error;
 use std::fs::{self, OpenOptions};
@@ -45,7 +45,7 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
     let processes = Arc::new(SystemProcesses::new());
     let holder = Holder {
         user: "u".into(),
-        host: Host::default(),
+        host: HostId::default(),
         pid: 0,
         pid_start: None,
         command: "contender".into(),

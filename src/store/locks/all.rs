@@ -2,7 +2,7 @@
 
 use super::{Ending, HeldLock, LockError, Locker, Purpose, lock_key};
 use crate::{Durability, Error, Written};
-use pravo_model::{Address, Lock, LockKind, Standing, Status, Time};
+use pravo_model::{Address, LeaseStatus, Lock, LockKind, Status, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -150,7 +150,7 @@ impl Locker {
 
         let mut held = locks.into_iter().filter(|lock| {
             let own = lock.is_reserved_for(&self.holder);
-            addrs.contains(&lock.addr) && !own && self.lease_status(lock) != Standing::Stale
+            addrs.contains(&lock.addr) && !own && self.lease_status(lock) != LeaseStatus::Stale
         });
         match held.next() {
             Some(first) => LockError::Held {

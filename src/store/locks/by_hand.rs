@@ -2,7 +2,7 @@
 
 use super::{Locker, lock_key, locked_by};
 use crate::{Error, Versioned};
-use pravo_model::{Address, Lock, LockKind, Record, Standing};
+use pravo_model::{Address, LeaseStatus, Lock, LockKind, Record};
 
 /// A node whose lock was released.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,7 +41,7 @@ impl Locker {
         let Some(found) = found else {
             return Ok(Unlocked::Free);
         };
-        let live = found.kind == LockKind::Lock && self.lease_status(&found) == Standing::Live;
+        let live = found.kind == LockKind::Lock && self.lease_status(&found) == LeaseStatus::Live;
         if live && !force {
             return Ok(Unlocked::Live(Box::new(found.value)));
         }
@@ -68,7 +68,7 @@ impl Locker {
             }
         }
         for found in locks.found {
-            if self.lease_status(&found) == Standing::Stale {
+            if self.lease_status(&found) == LeaseStatus::Stale {
                 released.extend(self.drop_lock(&found).await?);
             }
         }

@@ -2,8 +2,8 @@
 
 use super::all::LOCK_GRACE_PERIOD;
 use super::{Intent, LockError, Locker, lock_key};
-use pravo_model::transaction::Scope;
-use pravo_model::{Address, Lock, Standing, Status, TransactionId};
+use pravo_model::transaction::ApplyScope;
+use pravo_model::{Address, LeaseStatus, Lock, Status, TransactionId};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -50,7 +50,7 @@ impl Locker {
         others.append(listing.read);
         let mut suspects = others.into_whole()?;
         suspects.retain(|lock| {
-            intent.conflicts_with(lock) && self.lease_status(lock) != Standing::Stale
+            intent.conflicts_with(lock) && self.lease_status(lock) != LeaseStatus::Stale
         });
         suspects.sort_by(|a, b| a.addr.cmp(&b.addr));
 
@@ -78,14 +78,14 @@ impl Locker {
 
     /// Returns the list of an apply. It is empty once the apply has succeeded, because its records
     /// then show what it did.
-    async fn wait_for_scope(&self, txn: &TransactionId, deadline: Instant) -> Option<Scope> {
+    async fn wait_for_scope(&self, txn: &TransactionId, deadline: Instant) -> Option<ApplyScope> {
         loop {
             match self.state.transaction(txn).await.ok()? {
                 Some(transaction) if transaction.status == Status::Running => {
                     return transaction.scope;
                 }
                 Some(transaction) => {
-                    return (transaction.status == Status::Applied).then(Scope::default);
+                    return (transaction.status == Status::Applied).then(ApplyScope::default);
                 }
                 None if Instant::now() >= deadline => return None,
                 None => tokio::time::sleep(PAUSE).await,

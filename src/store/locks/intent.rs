@@ -4,7 +4,7 @@
 //! objects come to depend on, and which objects it destroys. Each apply writes its locks before it
 //! reads those of others, so of two that conflict at least one sees the other.
 
-use pravo_model::transaction::Scope;
+use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Lock};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -72,7 +72,7 @@ impl Intent {
     }
 
     /// Returns true if neither this apply nor another destroys what the other one uses.
-    pub(super) fn is_compatible_with(&self, other: &Scope) -> bool {
+    pub(super) fn is_compatible_with(&self, other: &ApplyScope) -> bool {
         self.uses.is_disjoint(&other.destroys) && self.destroys.is_disjoint(&other.uses)
     }
 

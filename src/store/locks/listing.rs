@@ -6,8 +6,8 @@
 
 use super::{Locker, lock_key};
 use crate::{Error, Listing, Versioned};
-use pravo_model::transaction::Scope;
-use pravo_model::{Lock, LockKind, Standing, TransactionId};
+use pravo_model::transaction::ApplyScope;
+use pravo_model::{LeaseStatus, Lock, LockKind, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Up to this number of locks, all are read.
@@ -21,7 +21,7 @@ pub struct Survey {
     /// The other locks of running applies, each made from one of the same apply that was read.
     pub skipped: Vec<Lock>,
     /// The lists of those applies.
-    pub(super) scopes: BTreeMap<TransactionId, Scope>,
+    pub(super) scopes: BTreeMap<TransactionId, ApplyScope>,
 }
 
 impl Locker {
@@ -81,8 +81,8 @@ impl Locker {
     }
 
     /// Returns the list of the live apply that holds a lock, if that can be read.
-    async fn scope_of(&self, lock: &Lock) -> Option<Scope> {
-        if self.lease_status(lock) == Standing::Stale {
+    async fn scope_of(&self, lock: &Lock) -> Option<ApplyScope> {
+        if self.lease_status(lock) == LeaseStatus::Stale {
             return None;
         }
         let transaction = self.state.transaction(lock.txn.as_ref()?).await.ok()??;

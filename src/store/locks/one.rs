@@ -2,7 +2,7 @@
 
 use super::{Ending, HeldLock, Inherit, LockError, LockLost, Locker, Purpose, lock_key};
 use crate::{Durability, Error, Version, Versioned, Written, mutex};
-use pravo_model::{Address, Lock, LockKind, Standing};
+use pravo_model::{Address, LeaseStatus, Lock, LockKind};
 
 /// The number of retries when a lock changes between a read and a write.
 const ROUNDS: usize = 16;
@@ -77,7 +77,7 @@ impl Locker {
     /// reservation.
     fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, LockError> {
         let own = found.is_reserved_for(&self.holder);
-        if !own && self.lease_status(found) != Standing::Stale {
+        if !own && self.lease_status(found) != LeaseStatus::Stale {
             return Ok(false);
         }
         match (&found.txn, &purpose.inherit) {
@@ -230,7 +230,7 @@ impl Locker {
         let keep = match (ending, previous.kind) {
             (Ending::Done, _) | (Ending::Written, LockKind::Lock) => false,
             (Ending::Nothing, _) if previous.txn.is_some() => true,
-            (_, LockKind::Reservation) => self.lease_status(previous) != Standing::Stale,
+            (_, LockKind::Reservation) => self.lease_status(previous) != LeaseStatus::Stale,
             (Ending::Nothing, LockKind::Lock) => false,
         };
         keep.then(|| previous.clone())

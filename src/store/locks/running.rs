@@ -4,8 +4,8 @@ use super::all::LOCK_GRACE_PERIOD;
 use super::{Locker, Survey, lock_key};
 use crate::Error;
 use pravo_model::text::one_line;
-use pravo_model::transaction::{Renewal, Scope, short_hash};
-use pravo_model::{Address, Lock, LockKind, Standing, TransactionId};
+use pravo_model::transaction::{ApplyScope, ForcedChanges, short_hash};
+use pravo_model::{Address, LeaseStatus, Lock, LockKind, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
@@ -61,7 +61,7 @@ impl Locker {
         }
 
         let mut applies = Vec::from_iter(by_txn.into_values());
-        applies.retain(|it| self.lease_status(&it.lock) != Standing::Stale);
+        applies.retain(|it| self.lease_status(&it.lock) != LeaseStatus::Stale);
         if self.holder.commit.is_some() {
             self.complete_commits(&mut applies).await;
         }
@@ -85,7 +85,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if its transaction can't be read.
-    pub async fn renewal_of(&self, apply: &RunningApply) -> Result<Option<Renewal>, Error> {
+    pub async fn renewal_of(&self, apply: &RunningApply) -> Result<Option<ForcedChanges>, Error> {
         Ok(self.scope_of_apply(apply).await?.and_then(|it| it.renewal))
     }
 
@@ -93,7 +93,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if its transaction can't be read.
-    pub async fn scope_of_apply(&self, apply: &RunningApply) -> Result<Option<Scope>, Error> {
+    pub async fn scope_of_apply(&self, apply: &RunningApply) -> Result<Option<ApplyScope>, Error> {
         let transaction = self.state.transaction(&apply.txn).await?;
         Ok(transaction.and_then(|it| it.scope))
     }
@@ -110,7 +110,7 @@ impl Locker {
         let locks = self.state.read_locks(&keys).await.into_whole()?;
         let live = locks
             .iter()
-            .filter(|it| self.lease_status(it) != Standing::Stale);
+            .filter(|it| self.lease_status(it) != LeaseStatus::Stale);
         let nonces = BTreeSet::from_iter(live.map(|it| &it.nonce));
 
         let running = applies.iter().filter(|it| nonces.contains(&it.lock.nonce));

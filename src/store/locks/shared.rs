@@ -11,7 +11,7 @@ use super::{Locker, RENEW_EVERY};
 use crate::backoff::Backoff;
 use crate::{Error, State, Version, Written};
 use pravo_model::holder::{lease_status, random_id};
-use pravo_model::{Holder, Host, LockKind, Standing, Time, json};
+use pravo_model::{Holder, HostId, LeaseStatus, LockKind, Time, json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ pub struct SharedLock {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Job {
     who: String,
-    host: Host,
+    host: HostId,
     pid: u32,
     pid_start: Option<String>,
     /// The time of its last entry, or `None` if the job has given up.
@@ -151,13 +151,13 @@ impl Locker {
                 .processes
                 .liveness(&job.host, job.pid, job.pid_start.as_deref());
             job.entered_at.is_none()
-                || lease_status(job.entered_at, liveness, self.clock.now()) == Standing::Stale
+                || lease_status(job.entered_at, liveness, self.clock.now()) == LeaseStatus::Stale
         });
 
         // A long apply renews the locks of its nodes, and not its entry.
         if !jobs.is_empty() {
             for lock in self.state.list_locks().await?.found {
-                if lock.kind == LockKind::Lock && self.lease_status(&lock) != Standing::Stale {
+                if lock.kind == LockKind::Lock && self.lease_status(&lock) != LeaseStatus::Stale {
                     jobs.retain(|_, job| {
                         job.entered_at.is_none() || !job.is_process_of(&lock.holder)
                     });

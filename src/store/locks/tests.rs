@@ -9,7 +9,7 @@ use crate::Error;
 use crate::testing::{Machine, TestClock, address};
 use crate::{MemoryStore, ObjectStore};
 use pravo_model::transaction::{Transaction, TransactionKind};
-use pravo_model::{Address, Host, Time};
+use pravo_model::{Address, HostId, Time};
 
 /// A state, a clock and a machine, on which commands come and go.
 struct Scene {
@@ -35,10 +35,10 @@ impl Scene {
 
     /// A command with that process number on this machine.
     fn command(&self, pid: u32, user: &str) -> Locker {
-        self.on_host(Host::known("here", "boot", "1"), pid, user)
+        self.on_host(HostId::known("here", "boot", "1"), pid, user)
     }
 
-    fn on_host(&self, host: Host, pid: u32, user: &str) -> Locker {
+    fn on_host(&self, host: HostId, pid: u32, user: &str) -> Locker {
         let holder = Holder {
             user: user.to_owned(),
             host,

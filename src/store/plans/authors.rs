@@ -1,7 +1,7 @@
 //! The authors of a stored plan, whose approvals do not count for their own changes.
 
 use super::Summary;
-use pravo_model::policy::{Approval, Approved, Involvement, Role};
+use pravo_model::policy::{Approval, ApproverInvolvement, GrantedApprovals, Role};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,13 +35,13 @@ impl Authors {
 
 impl Summary {
     /// Returns the part that an approver had in this plan.
-    pub fn involvement(&self, approval: &Approval) -> Involvement {
+    pub fn involvement(&self, approval: &Approval) -> ApproverInvolvement {
         let is_named = |actor: &String| actor.trim().to_lowercase() == approval.name.to_lowercase();
         match &self.authors {
-            _ if self.key.as_ref() == Some(&approval.key) => Involvement::Whole,
-            Some(authors) if authors.names().any(is_named) => Involvement::Changes,
-            None if self.actors().any(is_named) => Involvement::Whole,
-            _ => Involvement::None,
+            _ if self.key.as_ref() == Some(&approval.key) => ApproverInvolvement::Whole,
+            Some(authors) if authors.names().any(is_named) => ApproverInvolvement::Changes,
+            None if self.actors().any(is_named) => ApproverInvolvement::Whole,
+            _ => ApproverInvolvement::None,
         }
     }
 
@@ -51,15 +51,15 @@ impl Summary {
     }
 
     /// Summarises verified approvals, each with the role of its key, for this plan.
-    pub fn approved(&self, approvals: &[(Approval, Role)]) -> Approved {
+    pub fn approved(&self, approvals: &[(Approval, Role)]) -> GrantedApprovals {
         let keys = approvals
             .iter()
             .map(|(approval, role)| (*role, self.involvement(approval)));
         let actor = approvals.iter().find(|(approval, _)| {
-            self.involvement(approval) != Involvement::None
+            self.involvement(approval) != ApproverInvolvement::None
                 && self.key.as_ref() != Some(&approval.key)
         });
-        Approved::Stored {
+        GrantedApprovals::Stored {
             id: self.id.clone(),
             keys: keys.collect(),
             actor: actor.map(|(approval, _)| approval.name.clone()),

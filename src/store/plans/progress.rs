@@ -3,7 +3,7 @@
 use pravo_model::json::{Fields, Writer};
 use pravo_model::policy::Approval;
 use pravo_model::text::one_line;
-use pravo_model::{Address, Host, Revision, Time, TransactionId};
+use pravo_model::{Address, HostId, Revision, Time, TransactionId};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -58,7 +58,7 @@ pub struct Claim {
     /// The start of the process.
     pub pid_start: Option<String>,
     /// The machine.
-    pub host: Host,
+    pub host: HostId,
     /// The user of the operating system.
     pub user: String,
     /// The value of `--actor`.

@@ -4,7 +4,7 @@ use super::{Baseline, Claim, Done, Entry, ListedPlan, Progress, Summary};
 use crate::moves::{Expected, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_model::holder::lease_status;
-use pravo_model::{Address, Mode, Record, Revision, Standing, Time, TransactionId};
+use pravo_model::{Address, LeaseStatus, Mode, Record, Revision, Time, TransactionId};
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
@@ -166,7 +166,7 @@ impl Locker {
         let liveness = self
             .processes
             .liveness(&claim.host, claim.pid, claim.pid_start.as_deref());
-        lease_status(Some(claim.renewed_at), liveness, self.clock.now()) == Standing::Stale
+        lease_status(Some(claim.renewed_at), liveness, self.clock.now()) == LeaseStatus::Stale
     }
 
     async fn why_all_is_stale(

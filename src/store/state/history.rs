@@ -1,7 +1,7 @@
 //! Replays the log to find the expected version of each record and policy.
 
 use pravo_model::{
-    Action, Address, Record, Status, Time, Touched, Transaction, TransactionId, TransactionKind,
+    Action, Address, Record, Status, Time, TouchedNode, Transaction, TransactionId, TransactionKind,
 };
 use std::collections::{BTreeMap, HashSet};
 
@@ -51,7 +51,7 @@ impl<'a> History<'a> {
         history
     }
 
-    fn change_policy(&mut self, txn: &'a Transaction, change: &'a Touched) {
+    fn change_policy(&mut self, txn: &'a Transaction, change: &'a TouchedNode) {
         // A removal is logged as version 0 and stored as the next version.
         let revision = change.after_revision.max(change.before_revision + 1);
         let known = self.policies.get(&change.addr);
@@ -65,7 +65,7 @@ impl<'a> History<'a> {
         }
     }
 
-    fn change_record(&mut self, txn: &'a Transaction, change: &'a Touched) {
+    fn change_record(&mut self, txn: &'a Transaction, change: &'a TouchedNode) {
         let (before, after) = (change.before_revision, change.after_revision);
         if change.unknown && after == 0 {
             self.records.remove(&change.addr);

@@ -2,7 +2,7 @@
 
 use super::{NEWEST, State};
 use crate::{Error, Object, Written};
-use pravo_model::{Newest, json};
+use pravo_model::{NewestJobMark, json};
 
 /// The maximum number of retries after losing a race.
 const ROUNDS: usize = 100;
@@ -12,7 +12,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the object is unreadable or damaged.
-    pub async fn newest(&self) -> Result<Newest, Error> {
+    pub async fn newest(&self) -> Result<NewestJobMark, Error> {
         self.parse_newest(self.objects.get(NEWEST).await?.as_ref())
     }
 
@@ -24,8 +24,8 @@ impl State {
     /// written.
     pub async fn update_newest<E: From<Error>>(
         &self,
-        next: impl Fn(&Newest) -> Result<Newest, E>,
-    ) -> Result<Newest, E> {
+        next: impl Fn(&NewestJobMark) -> Result<NewestJobMark, E>,
+    ) -> Result<NewestJobMark, E> {
         for _ in 0..ROUNDS {
             let object = self.objects.get(NEWEST).await?;
             let old = self.parse_newest(object.as_ref())?;
@@ -46,9 +46,9 @@ impl State {
         Err(Error::Busy { file }.into())
     }
 
-    fn parse_newest(&self, object: Option<&Object>) -> Result<Newest, Error> {
+    fn parse_newest(&self, object: Option<&Object>) -> Result<NewestJobMark, Error> {
         let Some(object) = object else {
-            return Ok(Newest::default());
+            return Ok(NewestJobMark::default());
         };
         json::parse(&object.bytes).map_err(|problem| {
             let problem = format!("{problem}; remove it, and run the newest job again");

@@ -3,8 +3,8 @@
 use super::*;
 use crate::testing::{TestClock, address, record};
 use crate::{DirStore, Fault, MemoryStore};
-use pravo_model::transaction::{Action, Status, Touched, Transaction, TransactionKind};
-use pravo_model::{Address, Holder, Host, Output, OutputEdits, Record, TransactionId};
+use pravo_model::transaction::{Action, Status, TouchedNode, Transaction, TransactionKind};
+use pravo_model::{Address, Holder, HostId, Output, OutputEdits, Record, TransactionId};
 use proptest::prelude::*;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ async fn reader(memory: &Arc<MemoryStore>) -> Result<State, Error> {
 fn holder() -> Holder {
     Holder {
         user: "u".into(),
-        host: Host::new("here"),
+        host: HostId::new("here"),
         pid: 7,
         pid_start: None,
         command: "pravo apply".into(),
@@ -412,13 +412,13 @@ async fn a_run_is_logged_from_its_begin_to_its_end() {
     let mut other = run("T1");
     other.holder.user = "v".into();
     assert!(state.begin(other).await.is_err());
-    open.append(Touched::new(address("b"), Action::Create, 0, 1));
+    open.append(TouchedNode::new(address("b"), Action::Create, 0, 1));
     memory.inject(memory.operations(), Fault::NotDone);
     assert!(open.renew(now).await.is_err());
     memory.inject(memory.operations(), Fault::AnswerLost);
     memory.inject(memory.operations() + 1, Fault::NotDone);
     assert!(open.renew(now).await.is_err());
-    open.append(Touched::new(address("a"), Action::Update, 1, 2));
+    open.append(TouchedNode::new(address("a"), Action::Update, 1, 2));
     open.add_error("one");
     open.add_error("two");
     open.finish(Status::Failed, "0 added, 1 changed, 0 destroyed", now)

@@ -2,7 +2,7 @@
 
 use super::{Listing, State, Versioned, is_own};
 use crate::{Durability, Error, Object, Seal, Version, Written};
-use pravo_model::transaction::{Authorship, Status, Touched, Transaction};
+use pravo_model::transaction::{Authorship, Status, TouchedNode, Transaction};
 use pravo_model::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -118,7 +118,7 @@ impl OpenTransaction {
 
     /// Adds a change. It is written at the next renewal or at the end, so that the bytes written
     /// grow linearly with the changes.
-    pub fn append(&mut self, touched: Touched) {
+    pub fn append(&mut self, touched: TouchedNode) {
         self.stored.value.changes.push(touched);
     }
 

@@ -1,6 +1,6 @@
 //! Processes of this machine.
 
-use pravo_model::{Host, Liveness};
+use pravo_model::{HostId, ProcessStatus};
 use pravo_store::{Processes, SystemProcesses};
 use std::process::{Command, Stdio};
 
@@ -17,15 +17,15 @@ fn a_process_is_alive_until_it_ends() {
     let start = processes.start_of(pid);
     assert_eq!(
         processes.liveness(&host, pid, start.as_deref()),
-        Liveness::Alive
+        ProcessStatus::Alive
     );
-    let by_name = Host::new(host.name());
+    let by_name = HostId::new(host.name());
     assert_eq!(
         processes.liveness(&by_name, pid, start.as_deref()),
-        Liveness::Alive
+        ProcessStatus::Alive
     );
     // Without its start the number may be that of another process.
-    assert_eq!(processes.liveness(&host, pid, None), Liveness::Unknown);
+    assert_eq!(processes.liveness(&host, pid, None), ProcessStatus::Unknown);
     child.kill().unwrap();
     // It has ended, but nobody has waited for it yet.
     let ended = std::time::Instant::now();
@@ -34,10 +34,10 @@ fn a_process_is_alive_until_it_ends() {
     }
     assert_eq!(
         processes.liveness(&host, pid, start.as_deref()),
-        Liveness::Gone
+        ProcessStatus::Gone
     );
     child.wait().unwrap();
-    assert_eq!(processes.liveness(&host, pid, None), Liveness::Gone);
+    assert_eq!(processes.liveness(&host, pid, None), ProcessStatus::Gone);
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn a_reused_number_is_another_process() {
     let another = format!("1{}", processes.start_of(own).unwrap());
     assert_eq!(
         processes.liveness(&host, own, Some(&another)),
-        Liveness::Gone
+        ProcessStatus::Gone
     );
 }
 
@@ -55,16 +55,16 @@ fn a_reused_number_is_another_process() {
 fn nobody_knows_the_processes_of_another_machine() {
     let processes = SystemProcesses::new();
     let own = std::process::id();
-    let other = Host::known(processes.host().name(), "another boot", "");
-    for host in [Host::new("elsewhere"), Host::new(""), other] {
+    let other = HostId::known(processes.host().name(), "another boot", "");
+    for host in [HostId::new("elsewhere"), HostId::new(""), other] {
         assert_eq!(
             processes.liveness(&host, own, None),
-            Liveness::Unknown,
+            ProcessStatus::Unknown,
             "{host}"
         );
     }
     assert_eq!(
         processes.liveness(&processes.host(), 0, None),
-        Liveness::Unknown
+        ProcessStatus::Unknown
     );
 }

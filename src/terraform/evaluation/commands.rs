@@ -18,7 +18,7 @@ use crate::moves::{segments, without_keys};
 use crate::syntax::Expression;
 use crate::types;
 use crate::value::{Marks, Value};
-use pravo_model::command::{PlannedCommand, When};
+use pravo_model::command::{PlannedCommand, ProvisionerPhase};
 use pravo_model::terraform::InstanceName;
 use pravo_model::{
     Address, AttributePath, Block, Data, Diagnostic, Mode, Position, Step, Time, Type,
@@ -30,7 +30,7 @@ const SHELL: [&str; 2] = ["/bin/sh", "-c"];
 #[derive(Clone, Copy)]
 pub struct Provisioned<'a> {
     /// The moment in its life.
-    pub when: When,
+    pub when: ProvisionerPhase,
     /// The address of its record.
     pub address: &'a Address,
     /// Its type.
@@ -84,13 +84,13 @@ impl Evaluation {
     /// Fails if one is wrong, or a provisioner is of another type than `local-exec`.
     pub fn commands(&self, subject: Provisioned<'_>) -> Result<Vec<Command>, Diagnostic> {
         let found = match (subject.when, self.find_node(subject.address)) {
-            (When::Create, Some(node)) => commands(
+            (ProvisionerPhase::Create, Some(node)) => commands(
                 &self.resource_of(node).provisioners,
-                When::Create,
+                ProvisionerPhase::Create,
                 &Frame::of_node(self, node),
             ),
-            (When::Create, None) => Ok(Vec::new()),
-            (When::Destroy, _) => self.commands_before_destroy(subject),
+            (ProvisionerPhase::Create, None) => Ok(Vec::new()),
+            (ProvisionerPhase::Destroy, _) => self.commands_before_destroy(subject),
         };
         Ok(found.map_err(|error| error.inside(|| subject.address.to_string()))?)
     }
@@ -115,7 +115,7 @@ impl Evaluation {
         }
         commands(
             provisioners,
-            When::Destroy,
+            ProvisionerPhase::Destroy,
             &Destroyed {
                 evaluation: self,
                 module,
@@ -153,7 +153,11 @@ fn provisioners_at<'a>(
         })
 }
 
-fn commands(provisioners: &[Provisioner], when: When, scope: &dyn Scope) -> Result<Vec<Command>> {
+fn commands(
+    provisioners: &[Provisioner],
+    when: ProvisionerPhase,
+    scope: &dyn Scope,
+) -> Result<Vec<Command>> {
     let due = provisioners.iter().filter(|it| it.when == when);
     due.map(|it| command(it, scope).map_err(|error| error.at(it.span.clone())))
         .collect()

@@ -12,7 +12,7 @@ use crate::module::names::Item;
 use crate::module::resource::{Category, Repeat};
 use crate::module::statement::instance_key;
 use crate::moves::Moves;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Address, Diagnostic, Name, Position, Type};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -187,7 +187,7 @@ impl Evaluation {
             has_destroy_commands: resource
                 .provisioners
                 .iter()
-                .any(|it| it.when == When::Destroy),
+                .any(|it| it.when == ProvisionerPhase::Destroy),
             inherits_create_first: self.program.created_first.contains(&block),
         })
     }

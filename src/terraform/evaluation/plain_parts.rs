@@ -18,7 +18,7 @@ use crate::syntax::Expression;
 use crate::value::Value;
 use pravo_hcl::{Expr, Kind, Part};
 use pravo_model::hash::sha256_hex;
-use pravo_model::schema::Members;
+use pravo_model::schema::ObjectSchema;
 use pravo_model::{AttributePath, Data, PathStep, ProviderConfig};
 use rustc_hash::FxHashSet;
 
@@ -75,7 +75,7 @@ struct Place<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn skip_sensitive(&mut self, members: Members<'a>) {
+    fn skip_sensitive(&mut self, members: ObjectSchema<'a>) {
         let sensitive = members.attributes.iter().filter(|it| it.sensitive);
         self.skipped.extend(sensitive.map(|it| it.name.as_str()));
         for (_, _, inner) in members.nested() {

@@ -4,14 +4,14 @@ use crate::error::Result;
 use crate::expression::references::{self, Step};
 use crate::source::Span;
 use crate::syntax::{Block, Body, Expression};
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 
 #[derive(Clone)]
 pub(crate) struct Provisioner {
     pub(crate) span: Span,
     /// Its type, such as `local-exec`.
     pub(crate) kind: String,
-    pub(crate) when: When,
+    pub(crate) when: ProvisionerPhase,
     /// True for `on_failure = continue`.
     pub(crate) may_fail: bool,
     /// Its arguments, unless it is of a type that pravo does not run.
@@ -43,7 +43,10 @@ impl Provisioner {
             when: take_keyword(
                 &mut block.body,
                 "when",
-                [("create", When::Create), ("destroy", When::Destroy)],
+                [
+                    ("create", ProvisionerPhase::Create),
+                    ("destroy", ProvisionerPhase::Destroy),
+                ],
             )?,
             may_fail: take_keyword(
                 &mut block.body,
@@ -55,7 +58,7 @@ impl Provisioner {
                 .transpose()?,
             kind,
         };
-        if provisioner.when == When::Destroy {
+        if provisioner.when == ProvisionerPhase::Destroy {
             provisioner
                 .expressions()
                 .try_for_each(check_reads_only_itself)?;

@@ -9,7 +9,7 @@ use crate::source::Span;
 use crate::syntax::{Block, Expression};
 use crate::value::Value;
 use pravo_model::Step;
-use pravo_model::command::When;
+use pravo_model::command::ProvisionerPhase;
 use serde::{Deserialize, Serialize};
 
 /// One part of an address: a call such as `module.net["a"]`, or a resource such as `aws_vpc.main`.
@@ -97,7 +97,7 @@ impl Removed {
         let is_module = from.last().is_some_and(Segment::is_module);
         if let Some(wrong) = provisioners
             .iter()
-            .find(|it| is_module || it.when != When::Destroy)
+            .find(|it| is_module || it.when != ProvisionerPhase::Destroy)
         {
             return Err(wrong
                 .span

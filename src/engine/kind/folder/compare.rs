@@ -8,9 +8,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::{Whole, version_of};
 use pravo_model::hash::sha256_hex;
-use pravo_model::meta::TakeOver;
-use pravo_model::terraform::Stamp;
-use pravo_model::{Commands, Diagnostic, Mode};
+use pravo_model::meta::TfstateSync;
+use pravo_model::terraform::TfstateVersion;
+use pravo_model::{CommandHints, Diagnostic, Mode};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::Records;
 use pravo_terraform::Encrypted;
@@ -34,7 +34,7 @@ pub(super) enum Comparison {
 pub(crate) fn read_text(
     context: &Context,
     place: &Tfstate,
-    sync: &TakeOver,
+    sync: &TfstateSync,
 ) -> Result<Option<String>, Error> {
     let mut bytes = read_tfstate(context, place)?;
     // Once pravo has a state, such a file may be there only to be locked.
@@ -56,7 +56,7 @@ pub(crate) fn read_text(
 pub(super) fn read_if_changed(
     context: &Context,
     place: &Tfstate,
-    sync: &TakeOver,
+    sync: &TfstateSync,
 ) -> Result<Option<Whole>, Error> {
     Ok(match compare(context, place, sync)? {
         Comparison::New(file) => Some(*file),
@@ -68,7 +68,7 @@ pub(super) fn read_if_changed(
 pub(super) fn compare(
     context: &Context,
     place: &Tfstate,
-    sync: &TakeOver,
+    sync: &TfstateSync,
 ) -> Result<Comparison, Error> {
     let text = if server::is_of_copy(place, sync) {
         let Some(text) = read_from_old_server(context, place, sync) else {
@@ -105,7 +105,7 @@ pub(super) fn compare(
 
 /// Reads the file on a server that the team may have left. After one failure, which is a warning,
 /// the command asks no more.
-fn read_from_old_server(context: &Context, place: &Tfstate, sync: &TakeOver) -> Option<String> {
+fn read_from_old_server(context: &Context, place: &Tfstate, sync: &TfstateSync) -> Option<String> {
     let is_down = &context.folder_facts.is_old_server_down;
     if is_down.load(Ordering::Relaxed) {
         return None;
@@ -124,8 +124,8 @@ fn read_from_old_server(context: &Context, place: &Tfstate, sync: &TakeOver) -> 
 
 /// Returns true if pravo has imported or written a text of the state file. A pull writes the file
 /// anew, so a copy from a server is recognised by its lineage and its serial number.
-pub(crate) fn is_known(place: &Tfstate, text: &str, sync: &TakeOver) -> bool {
-    let is_copy = |imported: &Stamp| imported.is_same_version(&version_of(text));
+pub(crate) fn is_known(place: &Tfstate, text: &str, sync: &TfstateSync) -> bool {
+    let is_copy = |imported: &TfstateVersion| imported.is_same_version(&version_of(text));
     sync.knows(&sha256_hex(text.as_bytes()))
         || server::is_of_copy(place, sync) && sync.tfstate.as_ref().is_some_and(is_copy)
 }
@@ -140,7 +140,7 @@ pub(super) fn read_named(
     let Some(path) = copy else {
         let place = backend.place.tfstate.as_ref();
         return place.map_or(Ok(None), |it| {
-            read_if_changed(context, it, &TakeOver::default())
+            read_if_changed(context, it, &TfstateSync::default())
         });
     };
 
@@ -166,13 +166,13 @@ pub(super) fn read_named(
 
 /// Returns true if it is news that a backend has no file. The file of a root that does not publish
 /// may be deleted, but on a server "no file" may also mean another login.
-pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, sync: &TakeOver) -> bool {
+pub(crate) fn needs_file(backend: &Backend, place: &Tfstate, sync: &TfstateSync) -> bool {
     let is_on_server = place.server.is_some() && !server::is_of_copy(place, sync);
     sync.expects_file() && (backend.is_published || is_on_server)
 }
 
 /// Returns the error for such a backend.
-pub(crate) fn missing(place: &Tfstate, commands: &Commands) -> Diagnostic {
+pub(crate) fn missing(place: &Tfstate, commands: &CommandHints) -> Diagnostic {
     Diagnostic::error(format!(
         "{place} is missing or empty, although pravo has seen a state there; its objects may have \
          been destroyed, or the login may be for another state"
@@ -188,7 +188,7 @@ pub(super) fn conflict(
     name: &str,
     file: &Whole,
     records: &Records,
-    commands: &Commands,
+    commands: &CommandHints,
 ) -> Diagnostic {
     let addresses = BTreeSet::from_iter(file.records.keys().chain(records.keys()));
     let differences = Vec::from_iter(addresses.into_iter().filter_map(|address| {

@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::tfstate::Whole;
 use pravo_actors::plugins::{Lock, TERRAFORM_LOCK_FILE};
-use pravo_model::meta::{Dialect, TakeOver};
+use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_spec::Settings;
 use pravo_spec::terraform::SETTINGS_FILE;
 
@@ -137,7 +137,7 @@ impl Folder<'_> {
 
     /// Earlier releases recorded none, and read every folder as OpenTofu does. That stays once
     /// they have applied it.
-    pub(super) fn recorded_dialect(&self, sync: &TakeOver) -> Option<Dialect> {
+    pub(super) fn recorded_dialect(&self, sync: &TfstateSync) -> Option<Dialect> {
         match sync.dialect {
             None if sync.has_changes => Some(Dialect::OpenTofu),
             None => self.dialect_of_stamp(sync),
@@ -146,7 +146,7 @@ impl Folder<'_> {
     }
 
     /// Returns the tool that wrote the state file which was taken over, if its providers show that.
-    fn dialect_of_stamp(&self, sync: &TakeOver) -> Option<Dialect> {
+    fn dialect_of_stamp(&self, sync: &TfstateSync) -> Option<Dialect> {
         let stamp = sync.tfstate.as_ref()?;
         self.locked().dialect_of(stamp.sources.values())
     }
@@ -170,7 +170,7 @@ impl Folder<'_> {
 /// a folder of Terraform's in the other dialect, so its file counts here too.
 ///
 /// The sync record shows that the root is a folder, even while a stray `.cue` file hides that.
-pub(crate) fn dialect_for_export(context: &Context, sync: &TakeOver) -> Dialect {
+pub(crate) fn dialect_for_export(context: &Context, sync: &TfstateSync) -> Dialect {
     let folder = Folder::of(context);
     let of_terraform = || {
         folder

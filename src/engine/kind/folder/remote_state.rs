@@ -8,8 +8,8 @@ use crate::backend::{local_file, server};
 use crate::context::{Context, Upstream, name_of};
 use crate::storage::Unreadable;
 use crate::tfstate::version_of;
-use pravo_model::terraform::Stamp;
-use pravo_model::{OutputNames, Published, StateLocation, Type, json};
+use pravo_model::terraform::TfstateVersion;
+use pravo_model::{OutputNames, PublishedOutputs, StateLocation, Type, json};
 use pravo_spec::terraform::{Place, Tfstate};
 use pravo_terraform::{Encrypted, RemoteOutput, RemoteState};
 use serde::{Deserialize, Serialize};
@@ -65,13 +65,16 @@ pub(super) fn outputs(
 }
 
 /// Reads the outputs in the form in which a saved plan keeps them.
-pub(crate) fn published(context: &Context, place: &Tfstate) -> Result<Published, Unreadable> {
+pub(crate) fn published(
+    context: &Context,
+    place: &Tfstate,
+) -> Result<PublishedOutputs, Unreadable> {
     let outputs = read(context, place)?.into_iter();
-    Ok(Published {
+    Ok(PublishedOutputs {
         values: outputs
             .map(|(name, it)| (name, serde_json::json!(it)))
             .collect(),
-        ..Published::default()
+        ..PublishedOutputs::default()
     })
 }
 
@@ -163,7 +166,7 @@ enum Manager {
 fn manager_of(
     context: &Context,
     place: &Tfstate,
-    file: Option<&Stamp>,
+    file: Option<&TfstateVersion>,
 ) -> Result<Manager, Unreadable> {
     let pointer = Pointer::read(context, place)?;
     let beside = || Ok(Some(place.state_beside(context.host())));

@@ -5,7 +5,7 @@ use crate::backend::server::{failure, is_of_copy, on_server, workspace};
 use crate::error::Error;
 use pravo_install::states::Workspace;
 use pravo_model::Diagnostic;
-use pravo_model::meta::TakeOver;
+use pravo_model::meta::TfstateSync;
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Tfstate};
 
@@ -57,7 +57,7 @@ impl Folder<'_> {
     pub(super) fn refuse_missing_variables(
         &self,
         backend: &Backend,
-        sync: &TakeOver,
+        sync: &TfstateSync,
     ) -> Result<(), Error> {
         let Some((place, workspace)) = self.checked_workspace(backend, sync)? else {
             return Ok(());
@@ -101,7 +101,7 @@ impl Folder<'_> {
     pub(super) fn refuse_runs_on_server(
         &self,
         backend: &Backend,
-        sync: &TakeOver,
+        sync: &TfstateSync,
     ) -> Result<(), Error> {
         match self.checked_workspace(backend, sync)? {
             Some((place, workspace)) if workspace.status().execution_mode != LOCAL => {
@@ -119,7 +119,7 @@ impl Folder<'_> {
     fn checked_workspace<'b>(
         &self,
         backend: &'b Backend,
-        sync: &TakeOver,
+        sync: &TfstateSync,
     ) -> Result<Option<(&'b Tfstate, Workspace)>, Error> {
         let Some((place, server)) = on_server(backend)
             .filter(|(place, _)| backend.is_published || !is_of_copy(place, sync))

@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
 use crate::tfstate::Whole;
-use pravo_model::meta::TakeOver;
+use pravo_model::meta::TfstateSync;
 use pravo_model::{Data, StateLocation, json};
 use pravo_spec::Settings;
 use pravo_spec::terraform::{Backend, Options, Place};
@@ -253,7 +253,7 @@ impl Switch<'_> {
         // A named state stays where it is, and only gets the digest of the new place.
         let digests = [None, Some(old.digest()), Some(backend.place.digest())];
         let is_own =
-            |sync: &TakeOver| sync.workspace == old.workspace && digests.contains(&sync.place);
+            |sync: &TfstateSync| sync.workspace == old.workspace && digests.contains(&sync.place);
         if backend.is_state_named
             && sync_of(&context.storage.open_as_stored(&target)?).is_some_and(is_own)
         {
@@ -266,7 +266,7 @@ impl Switch<'_> {
             && to.has_valid_workspace()
             && read_tfstate(context, to)?.is_none()
         {
-            source = read_if_changed(context, from, &TakeOver::default())?
+            source = read_if_changed(context, from, &TfstateSync::default())?
                 .map(|file| Source::File(file.into()));
         }
         Ok(source.map(|source| Migration {

@@ -1,7 +1,7 @@
 //! Imports Terraform's state file into pravo's state, and imports it again when it changes.
 //!
 //! Each command that opens the state of a folder passes through [`Folder::take_over_if_due`]. That
-//! compares the file with the [`TakeOver`] in the state's metadata, which names the last version
+//! compares the file with the [`TfstateSync`] in the state's metadata, which names the last version
 //! that pravo has imported or written:
 //!
 //! | The file | A command that reads | A command that writes |
@@ -32,9 +32,9 @@ use crate::error::Error;
 use crate::kind::{Access, Opened, Variables};
 use crate::tfstate::Whole;
 use pravo_model::hash::sha256_hex;
-use pravo_model::meta::{Dialect, TakeOver};
-use pravo_model::terraform::Stamp;
-use pravo_model::{Address, Commands, Diagnostic, Mode, Severity, StateLocation};
+use pravo_model::meta::{Dialect, TfstateSync};
+use pravo_model::terraform::TfstateVersion;
+use pravo_model::{Address, CommandHints, Diagnostic, Mode, Severity, StateLocation};
 use pravo_spec::terraform::{Backend, Place};
 use pravo_spec::{Declarations, Settings};
 use pravo_store::{Locker, MemoryStore, State};
@@ -143,7 +143,7 @@ impl Folder<'_> {
 
         let locker = self.claim(backend, state)?;
         if let Some(file) = file {
-            let is_due = |sync: &TakeOver| {
+            let is_due = |sync: &TfstateSync| {
                 !sync.knows(&file.stamp.sha256) && sync.is_superseded_by(&file.stamp)
             };
             if self.wait(locker.import_tfstate(file.contents(), is_due))? {
@@ -171,7 +171,7 @@ impl Folder<'_> {
         let name = name_of(backend);
         let place = backend.place.tfstate.as_ref();
         let file = place
-            .map(|it| read_if_changed(self, it, &TakeOver::default()))
+            .map(|it| read_if_changed(self, it, &TfstateSync::default()))
             .transpose()?;
         let mut file = file.flatten().ok_or_else(|| {
             format!("-state: {name} is missing or empty; write it with \"tofu state pull\"")
@@ -250,7 +250,7 @@ impl Folder<'_> {
     }
 
     /// Returns the sync record that a state has now.
-    pub(crate) fn current_sync(&self, state: &State) -> Result<TakeOver, Error> {
+    pub(crate) fn current_sync(&self, state: &State) -> Result<TfstateSync, Error> {
         Ok(sync_of(&self.reopen(state)?).cloned().unwrap_or_default())
     }
 
@@ -322,7 +322,7 @@ impl Folder<'_> {
     }
 
     /// Returns the sync record of a state, after checking that the state belongs to this place.
-    fn checked_sync(&self, backend: &Backend, state: &State) -> Result<TakeOver, Error> {
+    fn checked_sync(&self, backend: &Backend, state: &State) -> Result<TfstateSync, Error> {
         let location = state.location();
         if sync_of(state).is_some() {
             self.require_seal(backend, state, false)?;
@@ -347,7 +347,7 @@ impl Folder<'_> {
             ))),
             None => {
                 self.require_cloud_workspace(place)?;
-                Ok(TakeOver::default())
+                Ok(TfstateSync::default())
             }
         }
     }
@@ -503,7 +503,7 @@ impl Folder<'_> {
 }
 
 /// Returns the empty state that a missing file stands for.
-fn empty_file(state: &State, sync: &TakeOver) -> Whole {
+fn empty_file(state: &State, sync: &TfstateSync) -> Whole {
     let mut file = Whole::default();
     file.stamp = last_version(state);
     file.stamp.sha256 = sha256_hex(&[]);
@@ -514,17 +514,22 @@ fn empty_file(state: &State, sync: &TakeOver) -> Whole {
 
 /// Returns the newest version of the state file that a folder's state has imported or published.
 /// Without any, it has the lineage of the state and the serial number 0.
-pub(crate) fn last_version(state: &State) -> Stamp {
+pub(crate) fn last_version(state: &State) -> TfstateVersion {
     let imported = sync_of(state).and_then(|it| it.tfstate.clone());
-    let mut stamp = imported.unwrap_or_else(|| Stamp {
+    let mut stamp = imported.unwrap_or_else(|| TfstateVersion {
         lineage: state.lineage().unwrap_or_default().to_owned(),
-        ..Stamp::default()
+        ..TfstateVersion::default()
     });
-    stamp.serial = sync_of(state).map_or(0, TakeOver::last_serial);
+    stamp.serial = sync_of(state).map_or(0, TfstateSync::last_serial);
     stamp
 }
 
-fn belongs_elsewhere(location: &str, backend: &Backend, file: &str, commands: &Commands) -> Error {
+fn belongs_elsewhere(
+    location: &str,
+    backend: &Backend,
+    file: &str,
+    commands: &CommandHints,
+) -> Error {
     let error = Diagnostic::error(format!(
         "{location} belongs to another place than {}",
         name_of(backend)
@@ -539,7 +544,7 @@ fn belongs_elsewhere(location: &str, backend: &Backend, file: &str, commands: &C
 }
 
 /// Returns the sync record of a state, which only the state of a folder has.
-pub(crate) fn sync_of(state: &State) -> Option<&TakeOver> {
+pub(crate) fn sync_of(state: &State) -> Option<&TfstateSync> {
     state.meta()?.terraform.as_ref()
 }
 

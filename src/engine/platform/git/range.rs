@@ -2,7 +2,7 @@
 
 use super::{Git, is_hash};
 use pravo_model::Time;
-use pravo_model::newest::Finished;
+use pravo_model::newest::FinishedJob;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeSet, HashSet};
 use std::fs::File;
@@ -58,7 +58,11 @@ pub(crate) enum EditKind {
 
 impl Range {
     /// Like [`Range::find`], and fetches the commits that are missing.
-    pub(crate) fn find_or_fetch(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
+    pub(crate) fn find_or_fetch(
+        git: &Git,
+        finished: &FinishedJob,
+        own: &str,
+    ) -> Result<Self, String> {
         let last = finished.commit.as_deref();
         let found = Self::find(git, finished, own)?;
         if found.is_whole {
@@ -79,7 +83,7 @@ impl Range {
     ///
     /// # Errors
     /// Returns git's complaint.
-    pub(crate) fn find(git: &Git, finished: &Finished, own: &str) -> Result<Self, String> {
+    pub(crate) fn find(git: &Git, finished: &FinishedJob, own: &str) -> Result<Self, String> {
         // The commit comes from the state, so git must not get any other text.
         if !finished.commit.as_deref().is_none_or(is_hash) {
             return Err("the mark of the newest job names no commit".to_owned());

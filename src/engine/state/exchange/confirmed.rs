@@ -3,7 +3,7 @@
 //! pravo undoes them when it plans another branch. Terraform would take them for facts, and destroy
 //! their objects.
 
-use pravo_model::record::Moves;
+use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Record};
 use pravo_plan::decide::same::is_copy;
 use pravo_store::{Records, moves};
@@ -30,7 +30,7 @@ impl Confirmed {
             .values()
             .map(|it| &it.value)
             .filter(|it| !it.extras.is_planned_import && !is_second_half(it));
-        let back = Moves::confirmed(ways_back(kept.clone())).with_groups(kept.clone());
+        let back = MoveBatch::confirmed(ways_back(kept.clone())).with_groups(kept.clone());
 
         let mut records = Vec::new();
         let mut rewritten = BTreeMap::new();

@@ -11,7 +11,7 @@ use crate::state::StateEditor;
 use crate::storage::Storage;
 
 use crate::tfstate::{self, Restored};
-use pravo_model::terraform::Stamp;
+use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
 use std::io::{self, Write};
@@ -105,7 +105,11 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    pub(super) fn read(context: &Context, state: &State, stamp: Stamp) -> Result<Self, Error> {
+    pub(super) fn read(
+        context: &Context,
+        state: &State,
+        stamp: TfstateVersion,
+    ) -> Result<Self, Error> {
         let restored = Restored {
             is_terraform: sync_of(state).is_some(),
             dialect: sync_of(state)
@@ -193,9 +197,9 @@ fn warn_of_lost_types(context: &Context, outputs: &Outputs) {
 /// Returns the version that the export gets. That of a folder follows the file that it has taken
 /// over, and is noted before any record is read, so that an apply in the meantime withdraws the
 /// note.
-fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
+fn next_stamp(context: &Context, state: &State) -> Result<TfstateVersion, Error> {
     let Some(before) = sync_of(state) else {
-        return Ok(Stamp {
+        return Ok(TfstateVersion {
             serial: 1,
             ..last_version(state)
         });
@@ -212,7 +216,7 @@ fn next_stamp(context: &Context, state: &State) -> Result<Stamp, Error> {
     if let Err(error) = noted {
         context.warn_of_errors("the export is not noted in the state", error.diagnostics());
     }
-    Ok(Stamp { serial, ..pulled })
+    Ok(TfstateVersion { serial, ..pulled })
 }
 
 /// Finds the types that an earlier release has not recorded. Like

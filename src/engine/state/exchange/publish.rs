@@ -1,7 +1,7 @@
 //! Writes Terraform's state file after each change, for a folder with `publish_tfstate`.
 //!
 //! Several jobs may publish at once, since they share Terraform's lock. They coordinate through
-//! the [`TakeOver`] in the state's metadata. One attempt has these steps:
+//! the [`TfstateSync`] in the state's metadata. One attempt has these steps:
 //!
 //! 1. Read the file, and check that pravo has imported or written that version.
 //! 2. Reserve a serial number (`begin_version`), and only then read the records.
@@ -33,8 +33,8 @@ use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::sync_of;
 use crate::retry::{self, Attempt};
 use crate::tfstate::{is_encrypted, version_of};
-use pravo_model::meta::TakeOver;
-use pravo_model::terraform::{LockInfo, Stamp};
+use pravo_model::meta::TfstateSync;
+use pravo_model::terraform::{LockInfo, TfstateVersion};
 use pravo_model::{Diagnostic, Severity, StateLocation, TransactionId};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{State, StoppedJobs};
@@ -192,7 +192,7 @@ struct Publisher<'a> {
 struct CurrentFile {
     file: StoredFile,
     /// The version of the file, unless it is missing.
-    version: Option<Stamp>,
+    version: Option<TfstateVersion>,
     state: State,
 }
 
@@ -209,7 +209,7 @@ impl Publisher<'_> {
             return Ok(false);
         };
 
-        let is_confirmed = |sync: &TakeOver| {
+        let is_confirmed = |sync: &TfstateSync| {
             let is_only_version = sync
                 .published
                 .as_ref()
@@ -254,9 +254,9 @@ impl Publisher<'_> {
     /// `serial_at_end` is confirmed. Returns the latest sync record.
     fn wait_for_other_writers(
         &self,
-        mut sync: TakeOver,
+        mut sync: TfstateSync,
         serial_at_end: u64,
-    ) -> Result<TakeOver, Error> {
+    ) -> Result<TfstateSync, Error> {
         let started = Instant::now();
         let mut pause = FIRST_PAUSE;
         while let Some(covered) = sync.covered_serial()
@@ -306,7 +306,7 @@ impl Publisher<'_> {
     }
 
     /// Returns false if a file needs no write. Fails if it needs one, but has unknown changes.
-    fn may_replace(&self, text: Option<&str>, sync: &TakeOver) -> Result<bool, Error> {
+    fn may_replace(&self, text: Option<&str>, sync: &TfstateSync) -> Result<bool, Error> {
         let place = self.place;
         let Some(text) = text else {
             if sync.expects_file() {
@@ -350,13 +350,13 @@ impl Publisher<'_> {
         &self,
         current: CurrentFile,
         lock: &LockInfo,
-        awaited: Option<&TakeOver>,
+        awaited: Option<&TfstateSync>,
     ) -> Result<bool, Error> {
         let context = &*self.folder;
         let locker = context.storage.writer(current.state)?;
         let state = locker.state();
         let opened = sync_of(state).cloned().unwrap_or_default();
-        let change_sync = |change: &mut dyn FnMut(&mut TakeOver)| {
+        let change_sync = |change: &mut dyn FnMut(&mut TfstateSync)| {
             context.wait(state.change_sync(|sync| {
                 change(sync);
                 sync.tfstate == opened.tfstate
@@ -365,7 +365,7 @@ impl Publisher<'_> {
 
         let pulled = stamp(context, state)?;
         let mut serial = 0;
-        let begin = |sync: &mut TakeOver| {
+        let begin = |sync: &mut TfstateSync| {
             let is_first = awaited.is_none_or(|it| it.highest_serial == sync.highest_serial);
             serial = sync.begin_version(&pulled);
             is_first && sync.tfstate == opened.tfstate

@@ -13,8 +13,8 @@ use crate::kind::folder::take_over::{edges, last_version, sync_of};
 use crate::state::edited::Edited;
 use crate::state::{State, StateEditor};
 use crate::tfstate::Whole;
-use pravo_model::meta::TakeOver;
-use pravo_model::terraform::Stamp;
+use pravo_model::meta::TfstateSync;
+use pravo_model::terraform::TfstateVersion;
 use pravo_model::{OutputEdits, Record, TransactionId};
 use pravo_plan::decide::same;
 use serde_json::Value;
@@ -162,10 +162,13 @@ fn parse(text: &str) -> Result<Whole, Error> {
 }
 
 /// Returns the lineage and the serial that a pull has now.
-pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Stamp, Error> {
+pub(super) fn stamp(
+    context: &Context,
+    state: &pravo_store::State,
+) -> Result<TfstateVersion, Error> {
     let mut stamp = last_version(state);
 
-    if !sync_of(state).is_none_or(TakeOver::is_ahead) {
+    if !sync_of(state).is_none_or(TfstateSync::is_ahead) {
         return Ok(stamp);
     }
 
@@ -186,7 +189,7 @@ pub(super) fn stamp(context: &Context, state: &pravo_store::State) -> Result<Sta
     Ok(stamp)
 }
 
-fn refuse_unless_newer(file: &Stamp, state: &Stamp) -> Result<(), Error> {
+fn refuse_unless_newer(file: &TfstateVersion, state: &TfstateVersion) -> Result<(), Error> {
     let problem = if file.lineage != state.lineage {
         format!(
             "has the lineage {:?}, and the state has {:?}",

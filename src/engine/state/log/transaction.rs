@@ -1,7 +1,7 @@
 //! One transaction of the log, as the library shows it.
 
 use pravo_model::transaction::Commit;
-use pravo_model::{Action, Address, Holder, Status, Time, Touched, TransactionId};
+use pravo_model::{Action, Address, Holder, Status, Time, TouchedNode, TransactionId};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -230,7 +230,7 @@ impl<'a> Caller<'a> {
 }
 
 impl<'a> LoggedChange<'a> {
-    fn of(touched: &'a Touched) -> Self {
+    fn of(touched: &'a TouchedNode) -> Self {
         let is_read = matches!(touched.action, Action::Refresh | Action::Read);
         Self {
             address: &touched.addr,

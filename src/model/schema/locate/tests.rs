@@ -74,14 +74,14 @@ fn a_path_is_found_or_the_reason_is_said() {
         ("list[0].port", Ok("list[0].port")),
         ("set", Ok("set")),
         ("labels", Ok("labels")),
-        ("set[0].port", Err(Misplaced::InSet)),
-        ("labels[0]", Err(Misplaced::InSet)),
-        ("id", Err(Misplaced::Computed)),
-        ("single.id", Err(Misplaced::Computed)),
-        ("tag", Err(Misplaced::Missing)),
-        ("names.first", Err(Misplaced::Missing)),
-        ("list.port", Err(Misplaced::Missing)),
-        ("tags.owner.name", Err(Misplaced::Missing)),
+        ("set[0].port", Err(AttributePathError::InSet)),
+        ("labels[0]", Err(AttributePathError::InSet)),
+        ("id", Err(AttributePathError::Computed)),
+        ("single.id", Err(AttributePathError::Computed)),
+        ("tag", Err(AttributePathError::Missing)),
+        ("names.first", Err(AttributePathError::Missing)),
+        ("list.port", Err(AttributePathError::Missing)),
+        ("tags.owner.name", Err(AttributePathError::Missing)),
     ];
     for (path, expected) in cases {
         let found = schema().locate(&AttributePath::parse(path).unwrap());

@@ -12,7 +12,7 @@ use pravo_cue::syntax::parser::{Options, parse_file};
 use pravo_cue::syntax::source::{FileId, Pos};
 use pravo_cue_load::{Disk, is_damaged_at};
 use pravo_model::diagnostic::tokens::Kind;
-use pravo_model::{Commands, Diagnostic};
+use pravo_model::{CommandHints, Diagnostic};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::Range;
 use std::path::Path;
@@ -74,7 +74,7 @@ struct Failure<'a> {
     files: Files<'a>,
     stage: Stage,
     root: &'a Path,
-    commands: &'a Commands,
+    commands: &'a CommandHints,
     /// The user's files, by their IDs.
     own: BTreeMap<u32, File<'a>>,
     /// The labels in those files.

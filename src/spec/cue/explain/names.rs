@@ -5,7 +5,7 @@ use crate::cue::functions;
 use crate::cue::generate::{FUNCTIONS_IMPORT, PRAVO_IMPORT};
 use crate::cue::view::nearest;
 use pravo_cue::builtin::by_short_name;
-use pravo_model::Commands;
+use pravo_model::CommandHints;
 use std::collections::BTreeSet;
 
 /// The definitions of a provider instance that hold its types.
@@ -16,7 +16,11 @@ const PREDECLARED: [&str; 7] = ["true", "false", "null", "string", "number", "in
 
 /// Returns advice for the reference that begins a line of text. `labels` are those of the user's
 /// files.
-pub(super) fn advice(line: &str, labels: &BTreeSet<&str>, commands: &Commands) -> Option<String> {
+pub(super) fn advice(
+    line: &str,
+    labels: &BTreeSet<&str>,
+    commands: &CommandHints,
+) -> Option<String> {
     let text = Text::new(line);
     let name = text.tokens.first()?.text;
     let steps = Vec::from_iter(text.between(0, text.end_of_chain(0, &["."])).split('.'));
@@ -67,7 +71,7 @@ pub(super) fn advice(line: &str, labels: &BTreeSet<&str>, commands: &Commands) -
 }
 
 /// Returns advice if a reference begins with a package or a provider.
-fn package(steps: &[&str], labels: &BTreeSet<&str>, commands: &Commands) -> Option<String> {
+fn package(steps: &[&str], labels: &BTreeSet<&str>, commands: &CommandHints) -> Option<String> {
     let [name, member, ..] = *steps else {
         return None;
     };

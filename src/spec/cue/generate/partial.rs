@@ -5,7 +5,7 @@
 //! without parsing them. The file of an earlier release is one line, and is only slower to read.
 
 use super::{FORMAT, StoredSchema, broken, read_schema};
-use pravo_model::schema::Unasked;
+use pravo_model::schema::PluginCapabilities;
 use pravo_model::{Function, ProviderSchema, Schema};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -30,7 +30,7 @@ struct RawSchema<T> {
     ephemerals: BTreeMap<String, Schema>,
     functions: BTreeMap<String, Function>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    unasked: Option<Unasked>,
+    unasked: Option<PluginCapabilities>,
 }
 
 /// Returns the JSON of a [`StoredSchema`], with a line for each type.

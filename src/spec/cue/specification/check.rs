@@ -7,7 +7,7 @@ use crate::cue::explain::{EVALUATING, as_cue_prints};
 use crate::cue::graph::{Graph, References};
 use crate::cue::view::{Path, Shape, View, meant};
 use pravo_cue::eval::label::Label;
-use pravo_model::{Commands, Diagnostic, Position};
+use pravo_model::{CommandHints, Diagnostic, Position};
 use std::collections::HashSet;
 
 /// Checks that each element of `$depends_on` leads to a node.
@@ -215,7 +215,7 @@ fn undefined_field(
     summary: String,
     help: Option<String>,
     position: Option<&Position>,
-    commands: &Commands,
+    commands: &CommandHints,
 ) -> SpecErrors {
     let mut mistake = Diagnostic::error(&summary)
         .with_code(codes::UNDEFINED_FIELD)

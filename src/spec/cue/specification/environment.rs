@@ -11,7 +11,7 @@ use crate::cue::discover::{Kind, KindStruct};
 use crate::cue::fill::Filling;
 use crate::cue::view::View;
 use crate::{Position, RemoteRead, SpecErrors};
-use pravo_model::{Address, OutputNames, Published, StateLocation, hash};
+use pravo_model::{Address, OutputNames, PublishedOutputs, StateLocation, hash};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env::VarError;
@@ -30,7 +30,7 @@ pub trait ExternalValues: Send + Sync {
     ///
     /// # Errors
     /// Fails if its state can't be read.
-    fn outputs(&self, location: &StateLocation) -> Result<Published, String>;
+    fn outputs(&self, location: &StateLocation) -> Result<PublishedOutputs, String>;
 
     /// Notes which of those outputs the specification reads.
     fn note_outputs_read(&self, _location: &StateLocation, _names: &OutputNames) {}
@@ -92,7 +92,7 @@ impl Environment {
             .variable(name)
     }
 
-    pub(crate) fn outputs(&self, location: &StateLocation) -> Result<Published, String> {
+    pub(crate) fn outputs(&self, location: &StateLocation) -> Result<PublishedOutputs, String> {
         let values = self.values.as_ref().filter(|_| self.reads_outputs);
         values
             .ok_or("this command reads no state")?

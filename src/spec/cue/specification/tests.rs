@@ -497,7 +497,10 @@ impl crate::ExternalValues for Variables {
         }
     }
 
-    fn outputs(&self, _: &pravo_model::StateLocation) -> Result<pravo_model::Published, String> {
+    fn outputs(
+        &self,
+        _: &pravo_model::StateLocation,
+    ) -> Result<pravo_model::PublishedOutputs, String> {
         Err("these roots read no other root".to_owned())
     }
 }

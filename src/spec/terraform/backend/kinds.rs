@@ -7,7 +7,9 @@ use super::server;
 use super::tfstate::{DEFAULT_FILE, Tfstate};
 use super::written::Written;
 use pravo_model::file_path::clean;
-use pravo_model::meta::{Cloud, Purpose, is_account_name, is_endpoint, is_plain_name, is_prefix};
+use pravo_model::meta::{
+    Cloud, SettingSupport, is_account_name, is_endpoint, is_plain_name, is_prefix,
+};
 use pravo_model::{BucketLocation, json};
 use std::path::Path;
 
@@ -131,7 +133,7 @@ fn names_by_table(settings: &Written<'_>) -> Result<Names, String> {
     for row in settings
         .rows
         .iter()
-        .filter(|it| it.purpose == Purpose::Place)
+        .filter(|it| it.purpose == SettingSupport::Place)
     {
         let value = settings.text_or_variable(row.name)?;
         if let Some(value) = value.as_deref().or(row.default) {

@@ -1,6 +1,8 @@
 //! Reads the settings of a backend by the table in `pravo_model::meta`. No error quotes a value.
 
-use pravo_model::meta::{Cloud, CloudSettings, Purpose, Setting, SettingKind, settings_of};
+use pravo_model::meta::{
+    BackendSetting, Cloud, CloudSettings, SettingKind, SettingSupport, settings_of,
+};
 use pravo_model::{Data, Entries};
 use pravo_terraform::Host;
 use serde_json::json;
@@ -8,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// The settings of a backend that are set, by their paths.
 pub(super) struct Written<'a> {
-    pub(super) rows: &'static [Setting],
+    pub(super) rows: &'static [BackendSetting],
     pub(super) values: BTreeMap<String, &'a Data>,
     pub(super) host: &'a dyn Host,
 }
@@ -69,11 +71,15 @@ impl<'a> Written<'a> {
     /// Returns all settings that say how to reach and to write the state.
     pub(super) fn for_access(&self) -> Result<CloudSettings, String> {
         let mut all = CloudSettings::default();
-        let is_supported =
-            |row: &&Setting| matches!(row.purpose, Purpose::Access | Purpose::Publishing);
+        let is_supported = |row: &&BackendSetting| {
+            matches!(
+                row.purpose,
+                SettingSupport::Access | SettingSupport::Publishing
+            )
+        };
         for row in self.rows.iter().filter(is_supported) {
             let text = match row.kind {
-                SettingKind::Flag if row.purpose == Purpose::Publishing => {
+                SettingKind::Flag if row.purpose == SettingSupport::Publishing => {
                     self.text_or_variable(row.name)?.map(|it| it.to_lowercase())
                 }
                 _ if !self.values.contains_key(row.name) => None,
@@ -175,7 +181,7 @@ pub(super) fn check_all(written: &Written<'_>) -> Result<(), String> {
     check_written_names(written)?;
 
     for row in written.rows {
-        if let Purpose::Refused(advice) = row.purpose
+        if let SettingSupport::Refused(advice) = row.purpose
             && let Some((variable, value)) = written.variable(row.name)
             && !changes_nothing(&value)
         {
@@ -202,7 +208,7 @@ fn check_written_names(written: &Written<'_>) -> Result<(), String> {
         let row = written.rows.iter().find(|row| row.name == name);
         let advice = match row.map(|row| row.purpose) {
             _ if changes_nothing => continue,
-            Some(Purpose::Refused(advice)) => advice,
+            Some(SettingSupport::Refused(advice)) => advice,
             Some(_) => continue,
             None => "check its spelling, or leave it out",
         };

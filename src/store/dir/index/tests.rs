@@ -5,7 +5,7 @@
 use super::*;
 use crate::testing::{TestClock, record};
 use crate::{DirStore, Records, State, block_on};
-use pravo_model::{Attributes, Opaque, TransactionId};
+use pravo_model::{Attributes, PrivateData, TransactionId};
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::time::Duration;
 use tempfile::TempDir;
@@ -89,7 +89,7 @@ fn varied(number: usize) -> Record {
     made.attributes = Attributes::parse(r#"{"password":"hunter2"}"#).unwrap();
     made.txn = TransactionId::parse(&format!("T{}", number % 5)).ok();
     match number % 7 {
-        0 => made.extras.private = Opaque::new(vec![0, 255]),
+        0 => made.extras.private = PrivateData::new(vec![0, 255]),
         1 => made.refreshed_at = Time::from_unix_ms(1234),
         2 => made.prevent_destroy = true,
         3 => made.extras.rest = serde_json::from_str(r#"{"newer":1}"#).unwrap(),

@@ -4,7 +4,7 @@
 
 use super::Moving;
 use crate::{LockError, Locker, Records};
-use pravo_model::record::Moves;
+use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Record, Revision};
 use std::collections::BTreeMap;
 
@@ -59,7 +59,7 @@ fn next_round(records: &Records, expected: &Expected<'_>) -> Option<Moving> {
     let moves = claims
         .into_iter()
         .map(|(to, from)| (from[0].clone(), to.clone()));
-    Some(Moving::new(Moves::planned(moves), records))
+    Some(Moving::new(MoveBatch::planned(moves), records))
 }
 
 /// Returns the address at which the plan expects a record, or its home if it is only in the way.

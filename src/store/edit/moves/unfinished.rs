@@ -2,12 +2,12 @@
 
 use super::{Edit, Moving};
 use crate::{Error, LockError, Locker, Records};
-use pravo_model::record::{Departure, Moves};
+use pravo_model::record::{MoveBatch, PendingMove};
 use pravo_model::{Address, Record, TransactionKind};
 use std::collections::BTreeSet;
 
 /// Returns the records whose move has begun and not ended, each with its mark.
-pub fn unfinished(records: &Records) -> impl Iterator<Item = (&Record, &Departure)> {
+pub fn unfinished(records: &Records) -> impl Iterator<Item = (&Record, &PendingMove)> {
     records
         .values()
         .filter_map(|stored| Some((&stored.value, stored.extras.departure.as_deref()?)))
@@ -39,9 +39,9 @@ fn to_finish(records: &Records, confirmed: bool) -> Moving {
     }
 
     let renames = if confirmed {
-        Moves::confirmed(moves)
+        MoveBatch::confirmed(moves)
     } else {
-        Moves::planned(moves)
+        MoveBatch::planned(moves)
     };
     Moving {
         arrived,
@@ -57,7 +57,7 @@ impl Locker {
     /// Fails if a node stays locked, or if the state can't be written.
     pub async fn finish_moves(&self, records: &Records) -> Result<(), LockError> {
         let marked = unfinished(records).map(|(old, mark)| (old.addr.clone(), mark.to.clone()));
-        let locked = Moving::new(Moves::planned(marked), records).addresses();
+        let locked = Moving::new(MoveBatch::planned(marked), records).addresses();
 
         let (mut edit, open) = Edit::begin(self, &locked, TransactionKind::Edit).await?;
         let done = edit.finish_moves(&locked).await;

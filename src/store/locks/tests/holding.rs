@@ -130,7 +130,7 @@ async fn a_dead_process_on_this_machine_holds_nothing() {
 #[tokio::test]
 async fn a_process_elsewhere_is_given_ten_minutes() {
     let scene = Scene::new().await;
-    let elsewhere = scene.on_host(Host::new("ci-1"), 1, "u");
+    let elsewhere = scene.on_host(HostId::new("ci-1"), 1, "u");
     elsewhere
         .acquire(&address("a"), &apply("T1"))
         .await
@@ -158,7 +158,7 @@ async fn a_number_in_use_by_another_process_counts_for_ten_minutes_at_most() {
 #[tokio::test]
 async fn a_renewed_lock_lives_on_and_a_former_holder_changes_nothing() {
     let scene = Scene::new().await;
-    let one = scene.on_host(Host::new("ci-1"), 1, "u");
+    let one = scene.on_host(HostId::new("ci-1"), 1, "u");
     let mut held = vec![one.acquire(&address("a"), &apply("T1")).await.unwrap()];
     scene.clock.pass(minutes(9));
     one.renew(&mut held[0]).await.unwrap();
@@ -261,7 +261,7 @@ async fn a_plan_that_does_not_know_of_a_stopped_apply_is_refused() {
 #[tokio::test]
 async fn a_run_is_interrupted_when_neither_process_nor_lock_lives() {
     let scene = Scene::new().await;
-    let one = scene.on_host(Host::new("ci-1"), 1, "u");
+    let one = scene.on_host(HostId::new("ci-1"), 1, "u");
     let mut held = one.acquire(&address("a"), &apply("T1")).await.unwrap();
     let open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
@@ -343,7 +343,7 @@ async fn a_lock_that_a_power_cut_emptied_is_the_trace_of_an_apply_that_stopped()
         scene.memory.plant("locks/a.lock", text);
         let one = scene.command(1, "u");
         let lock = scene.state.locks().await.unwrap().remove(0).value;
-        assert!(lock.is_lost() && one.lease_status(&lock) == Standing::Stale);
+        assert!(lock.is_lost() && one.lease_status(&lock) == LeaseStatus::Stale);
         assert_eq!(one.stopped_apply_of(&lock), Some(&TransactionId::unknown()));
         let held = one.acquire(&address("a"), &Purpose::default()).await;
         assert_eq!(held.unwrap().inherited(), Some(&TransactionId::unknown()));
@@ -364,7 +364,7 @@ async fn the_lock_of_a_process_that_lives_here_is_held_whatever_the_clock_says()
     scene.clock.pass(minutes(600));
     let two = scene.command(2, "u");
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
-    assert_eq!(two.liveness(&held.lock.holder), Liveness::Alive);
+    assert_eq!(two.liveness(&held.lock.holder), ProcessStatus::Alive);
     scene.machine.kill(1);
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_ok());
 }
@@ -373,7 +373,7 @@ async fn the_lock_of_a_process_that_lives_here_is_held_whatever_the_clock_says()
 async fn a_lock_ahead_of_the_clock_needs_no_force() {
     let scene = Scene::new().await;
     scene.clock.pass(minutes(60));
-    let one = scene.on_host(Host::new("ci-1"), 1, "u");
+    let one = scene.on_host(HostId::new("ci-1"), 1, "u");
     one.acquire(&address("a"), &apply("T1")).await.unwrap();
     let behind = Scene {
         clock: Arc::new(TestClock::new()),
@@ -381,7 +381,7 @@ async fn a_lock_ahead_of_the_clock_needs_no_force() {
     };
     let two = behind.command(2, "u");
     let lock = behind.lock_of("a").await.unwrap();
-    assert_eq!(two.lease_status(&lock), Standing::ClockAhead);
+    assert_eq!(two.lease_status(&lock), LeaseStatus::ClockAhead);
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
     assert!(matches!(
         two.unlock(&address("a"), false).await.unwrap(),

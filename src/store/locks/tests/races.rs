@@ -137,7 +137,7 @@ proptest! {
             scene.memory.revive();
             let locks = scene.state.locks().await.unwrap();
             let next = scene.command(2, "u");
-            prop_assert!(locks.iter().all(|lock| next.lease_status(lock) == Standing::Live));
+            prop_assert!(locks.iter().all(|lock| next.lease_status(lock) == LeaseStatus::Live));
             scene.machine.kill(1);
             let held = next.acquire_all(&addrs, &apply("T2")).await.unwrap();
             next.release_all(held, Ending::Done).await.unwrap();

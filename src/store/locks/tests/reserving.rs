@@ -121,7 +121,7 @@ async fn a_reservation_keeps_the_trace_of_a_stopped_apply() {
         .unwrap();
     let lock = scene.lock_of("a").await.unwrap();
     assert_eq!(alice.stopped_apply_of(&lock), Some(&id("T1")));
-    assert_eq!(alice.lease_status(&lock), Standing::Live);
+    assert_eq!(alice.lease_status(&lock), LeaseStatus::Live);
     alice
         .reserve_all(&set(&["a"]), minutes(10), minutes(0))
         .await

@@ -2,8 +2,8 @@
 
 use super::History;
 use pravo_model::{
-    Action, Address, Holder, Host, Mode, Record, Status, Time, Touched, Transaction, TransactionId,
-    TransactionKind,
+    Action, Address, Holder, HostId, Mode, Record, Status, Time, TouchedNode, Transaction,
+    TransactionId, TransactionKind,
 };
 
 fn at(second: i64) -> Time {
@@ -14,7 +14,7 @@ fn at(second: i64) -> Time {
 fn log(lines: &str) -> Vec<Transaction> {
     let holder = Holder {
         user: "ada".to_owned(),
-        host: Host::default(),
+        host: HostId::default(),
         pid: 1,
         pid_start: None,
         command: String::new(),
@@ -34,7 +34,8 @@ fn log(lines: &str) -> Vec<Transaction> {
         };
         let mut txn = Transaction::new(id.unwrap(), kind, holder.clone(), at(10 * n));
         let addr = Address::parse("a").unwrap();
-        txn.changes.push(Touched::new(addr, action, before, after));
+        txn.changes
+            .push(TouchedNode::new(addr, action, before, after));
         txn.finish(Status::Applied, "", at(10 * n + 5));
         txn
     };

@@ -9,7 +9,7 @@ use crate::cue::specification::build::vertex;
 use crate::cue::specification::settings::state_location;
 use crate::cue::view::{Path, View};
 use pravo_cue::eval::label::Label;
-use pravo_model::{OutputNames, Published, StateLocation, hash, json};
+use pravo_model::{OutputNames, PublishedOutputs, StateLocation, hash, json};
 use std::collections::BTreeSet;
 
 impl Environment {
@@ -74,7 +74,7 @@ impl Environment {
             }
 
             let location = location_of(view, thing)?;
-            let Published {
+            let PublishedOutputs {
                 values, sensitive, ..
             } = self.published(thing, &location)?;
             let path = outputs_path(view, thing);
@@ -117,7 +117,7 @@ impl Environment {
         &self,
         thing: &KindStruct,
         location: &StateLocation,
-    ) -> Result<Published, SpecErrors> {
+    ) -> Result<PublishedOutputs, SpecErrors> {
         self.outputs(location)
             .map_err(|problem| refused(thing, problem))
     }
