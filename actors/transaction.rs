@@ -28,7 +28,7 @@ use pravo_model::{
     Address, ClockAndRng, Diagnostic, Record, Revision, Spelling, Status, Time, TouchedNode,
     Transaction as Log, TransactionId, TransactionKind,
 };
-use pravo_store::recovery::{Recovery, Refused};
+use pravo_store::recovery::{FailedWrite, Recovery};
 use pravo_store::{Error, Locker, OpenTransaction, Version};
 use progress::Progress;
 use std::collections::BTreeSet;
@@ -51,7 +51,7 @@ pub(crate) struct Transaction {
     touched: Vec<TouchedNode>,
     progress: Progress,
     /// The writes that have failed.
-    refused: Vec<Refused>,
+    refused: Vec<FailedWrite>,
     /// The ID of the stored plan that is applied.
     plan: Option<String>,
     approvals: Vec<Approval>,
@@ -113,7 +113,7 @@ impl Transaction {
     }
 
     /// Saves the failed writes to a recovery file, and returns an error that says how to continue.
-    fn save_for_recovery(&mut self, refused: Refused, error: &Error) -> RunError {
+    fn save_for_recovery(&mut self, refused: FailedWrite, error: &Error) -> RunError {
         let address = self.spelling.of(&refused.addr);
         self.refused.push(refused);
         let recovery = Recovery {
@@ -262,7 +262,7 @@ impl Handler<Appended> for Transaction {
             Write::Put(record, _) => (record.addr.clone(), Some(*record)),
             Write::Remove(address, _) => (address, None),
         };
-        let refused = Refused {
+        let refused = FailedWrite {
             addr,
             expects: append.expects,
             record,

@@ -3,7 +3,7 @@
 
 use pravo_model::record::MoveBatch;
 use pravo_model::{Address, Record};
-use pravo_store::{Ending, LockError, Locker, Purpose, Records, Versioned};
+use pravo_store::{LockError, LockOptions, Locker, Records, ReleaseMode, Versioned};
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -127,8 +127,8 @@ impl Unwritten {
     pub(crate) async fn may_write(&self, locker: &Locker, address: &Address) -> bool {
         let mode = &self.mode;
         if mode.get() == Writes::AllIfAllowed {
-            let tried = match locker.acquire(address, &Purpose::default()).await {
-                Ok(held) => locker.release(held, Ending::Nothing).await,
+            let tried = match locker.acquire(address, &LockOptions::default()).await {
+                Ok(held) => locker.release(held, ReleaseMode::Nothing).await,
                 Err(LockError::State(error)) => Err(error),
                 Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };

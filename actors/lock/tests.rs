@@ -9,7 +9,7 @@ use crate::testing::estate::address;
 use crate::testing::mortal::Life;
 use actix::{Actor, Addr, Context, Handler, System};
 use pravo_model::Address;
-use pravo_store::{Locker, Purpose};
+use pravo_store::{LockOptions, Locker};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -41,7 +41,9 @@ async fn take(
     cancellation: &Rc<Cancellation>,
 ) -> HashMap<Address, Addr<Lock>> {
     let addresses: BTreeSet<Address> = (0..100).map(|n| address(&format!("n{n}"))).collect();
-    let held = locker.acquire_all(&addresses, &Purpose::default()).await;
+    let held = locker
+        .acquire_all(&addresses, &LockOptions::default())
+        .await;
     Lock::start_all(
         held.unwrap(),
         locker,

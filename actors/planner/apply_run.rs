@@ -51,7 +51,7 @@ use pravo_plan::order::Order;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
-use pravo_store::{Intent, Records, Versioned};
+use pravo_store::{ApplyIntent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -235,7 +235,7 @@ struct ApplyRun<'a> {
     txn: TransactionId,
     transaction: Addr<Transaction>,
     locks: HashMap<Address, Addr<Lock>>,
-    intent: Arc<Intent>,
+    intent: Arc<ApplyIntent>,
     /// The changes that it makes only because of `-replace`.
     renewal: Option<ForcedChanges>,
     claim: Option<Claim<'a>>,

@@ -2,7 +2,9 @@
 //! provider.
 
 use super::turnstile::Turnstile;
-use pravo_store::{Answer, Durability, Error, MemoryStore, Object, ObjectStore, Version, Written};
+use pravo_store::{
+    Durability, Error, MemoryStore, Object, ObjectStore, StoreFuture, Version, WriteOutcome,
+};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -129,14 +131,14 @@ impl ObjectStore for Mortal {
         self.objects.location()
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         Box::pin(async move {
             self.breathe("")?;
             self.objects.prepare().await
         })
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         Box::pin(async move {
             self.breathe(key)?;
             self.objects.get(key).await
@@ -148,7 +150,7 @@ impl ObjectStore for Mortal {
         key: &'a str,
         bytes: Vec<u8>,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         Box::pin(async move {
             self.write(key)?;
             self.objects.create(key, bytes, durability).await
@@ -161,21 +163,21 @@ impl ObjectStore for Mortal {
         bytes: Vec<u8>,
         version: &'a Version,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         Box::pin(async move {
             self.write(key)?;
             self.objects.replace(key, bytes, version, durability).await
         })
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         Box::pin(async move {
             self.breathe(key)?;
             self.objects.delete(key, version).await
         })
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         Box::pin(async move {
             self.breathe(prefix)?;
             self.objects.list(prefix).await

@@ -11,7 +11,7 @@ use actix::{
     WrapFuture,
 };
 use pravo_model::{Action, Address, Lock, Record, Spelling, TouchedNode};
-use pravo_store::{Ending, Error, LockError, Locker, Purpose, State, Version, Versioned};
+use pravo_store::{Error, LockError, LockOptions, Locker, ReleaseMode, State, Version, Versioned};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -100,11 +100,11 @@ impl Handler<UndoImport> for Transaction {
         let touched = TouchedNode::new(stored.addr.clone(), Action::Forget, stored.revision, 0);
         let spelling = Arc::clone(&self.spelling);
         let work = async move {
-            let held = locker.acquire(&stored.addr, &Purpose::default()).await;
+            let held = locker.acquire(&stored.addr, &LockOptions::default()).await;
             let held = held.map_err(|refusal| RunError::rejected("plan", &refusal, &spelling))?;
             let removed = locker.state().delete_record(&stored.addr, &stored.version);
             let removed = removed.await;
-            locker.release(held, Ending::Nothing).await?;
+            locker.release(held, ReleaseMode::Nothing).await?;
             removed.map_err(|error| stale_if_conflict(error, &spelling))
         };
         let done = work.into_actor(self);
@@ -178,7 +178,7 @@ async fn write_new(
     record: Record,
     spelling: &Spelling,
 ) -> Result<Versioned<Record>, RunError> {
-    let held = locker.acquire(&record.addr, &Purpose::default()).await;
+    let held = locker.acquire(&record.addr, &LockOptions::default()).await;
     let held = held.map_err(|refusal| RunError::rejected("import", &refusal, spelling))?;
 
     // No job waits for this lock, so the mark is read after the write, and that is taken back.
@@ -195,8 +195,8 @@ async fn write_new(
     let written = written.await;
 
     let ending = match &written {
-        Ok(_) => Ending::Written,
-        Err(_) => Ending::Nothing,
+        Ok(_) => ReleaseMode::Written,
+        Err(_) => ReleaseMode::Nothing,
     };
     locker.release(held, ending).await?;
     Ok(Versioned {
@@ -210,7 +210,7 @@ async fn write_back(
     read: Versioned<Record>,
     next: Record,
 ) -> Result<WriteBackOutcome, Error> {
-    let held = match locker.acquire(&next.addr, &Purpose::default()).await {
+    let held = match locker.acquire(&next.addr, &LockOptions::default()).await {
         Ok(held) => held,
         Err(LockError::State(error)) => return Err(error),
         Err(LockError::Held { .. } | LockError::Left { .. }) => return Ok(WriteBackOutcome::Held),
@@ -224,8 +224,8 @@ async fn write_back(
 
     let back = write_if_same(locker.state(), &read.version, next).await;
     let ending = match back {
-        Ok(WriteBackOutcome::Written(_)) if !is_in_doubt => Ending::Written,
-        _ => Ending::Nothing,
+        Ok(WriteBackOutcome::Written(_)) if !is_in_doubt => ReleaseMode::Written,
+        _ => ReleaseMode::Nothing,
     };
 
     // A lock that stayed after a failed write would refuse the apply of this very plan.
@@ -259,11 +259,11 @@ impl Handler<ClearLock> for Transaction {
     ) -> Self::Result {
         let locker = self.locker.clone();
         Box::pin(async move {
-            let cleared = match locker.acquire(&address, &Purpose::default()).await {
+            let cleared = match locker.acquire(&address, &LockOptions::default()).await {
                 Ok(held) if read.is_none() || held.previous.as_deref() == read.as_ref() => {
-                    locker.release(held, Ending::Written).await
+                    locker.release(held, ReleaseMode::Written).await
                 }
-                Ok(held) => locker.release(held, Ending::Nothing).await,
+                Ok(held) => locker.release(held, ReleaseMode::Nothing).await,
                 Err(LockError::State(error)) => Err(error),
                 Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };

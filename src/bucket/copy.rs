@@ -10,7 +10,7 @@
 use crate::service::{Fetched, Tag};
 use pravo_model::Meta;
 use pravo_store::cache::{Key, write_file};
-use pravo_store::{Listed, Object, PLANS, RECORDS, Version};
+use pravo_store::{ListedObject, Object, PLANS, RECORDS, Version};
 use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::io::{self, Write};
@@ -59,7 +59,7 @@ pub(crate) fn is_copied(key: &str) -> bool {
 }
 
 /// Returns the object of a listing, if the entries have that very version.
-pub(crate) fn find(entries: &Entries, listed: &Listed) -> Option<Object> {
+pub(crate) fn find(entries: &Entries, listed: &ListedObject) -> Option<Object> {
     let (version, text) = entries.get(&listed.key)?;
     (listed.version.as_ref()?.as_str() == version).then(|| Object {
         bytes: text.clone().into(),
@@ -177,7 +177,7 @@ impl LocalCopy {
     }
 
     /// Drops the entries of a directory that its listing does not show.
-    pub(crate) fn prune(&mut self, directory: &str, listing: &[Listed]) {
+    pub(crate) fn prune(&mut self, directory: &str, listing: &[ListedObject]) {
         let shown: HashSet<_> = listing
             .iter()
             .filter_map(|listed| Some((listed.key.as_str(), listed.version.as_ref()?.as_str())))

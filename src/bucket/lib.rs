@@ -27,7 +27,9 @@ use freed::FreedLocks;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use pack::Usage;
 use pravo_model::{BucketLocation, ClockAndRng, Time};
-use pravo_store::{Answer, Durability, Error, Listed, META, Object, ObjectStore, Version, Written};
+use pravo_store::{
+    Durability, Error, ListedObject, META, Object, ObjectStore, StoreFuture, Version, WriteOutcome,
+};
 use requests::Requests;
 use service::Tag;
 use std::collections::HashMap;
@@ -248,7 +250,7 @@ impl Bucket {
     }
 
     /// Runs work on the runtime of the bucket.
-    fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> Answer<'_, T>
+    fn run<T, F>(&self, work: impl FnOnce(Arc<Store>) -> F) -> StoreFuture<'_, T>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, Error>> + Send + 'static,
@@ -264,18 +266,18 @@ impl Bucket {
         })
     }
 
-    fn write(&self, key: &str, bytes: Vec<u8>, over: Option<Tag>) -> Answer<'_, Written> {
+    fn write(&self, key: &str, bytes: Vec<u8>, over: Option<Tag>) -> StoreFuture<'_, WriteOutcome> {
         let key = key.to_owned();
         self.run(async move |store| {
             let written = store.write(&key, &bytes, over).await?;
-            if let Written::Done(version) = written.clone() {
+            if let WriteOutcome::Done(version) = written.clone() {
                 store.note_object(&key, &Object { bytes, version });
             }
             Ok(written)
         })
     }
 
-    fn keys(&self, prefix: String, after: Option<String>) -> Answer<'_, Vec<String>> {
+    fn keys(&self, prefix: String, after: Option<String>) -> StoreFuture<'_, Vec<String>> {
         self.run(async move |store| {
             let listing = store.list(&prefix, after.as_deref()).await?;
             Ok(listing.into_iter().map(|listed| listed.key).collect())
@@ -297,7 +299,7 @@ impl ObjectStore for Bucket {
         &self.store.requests.backend
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         self.run(async |store| {
             lock(&store.usage).may_write = true;
             if let Err(error) = store.give_head_a_nonce().await {
@@ -307,12 +309,17 @@ impl ObjectStore for Bucket {
         })
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         let key = key.to_owned();
         self.run(async move |store| store.get(key).await)
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Durability) -> Answer<'a, Written> {
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        _: Durability,
+    ) -> StoreFuture<'a, WriteOutcome> {
         self.write(key, bytes, None)
     }
 
@@ -322,14 +329,14 @@ impl ObjectStore for Bucket {
         bytes: Vec<u8>,
         version: &'a Version,
         _: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         match Tag::new(version.as_str()) {
             Some(tag) => self.write(key, bytes, Some(tag)),
-            None => Box::pin(async { Ok(Written::Refused) }),
+            None => Box::pin(async { Ok(WriteOutcome::Refused) }),
         }
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         let (key, tag) = (key.to_owned(), Tag::new(version.as_str()));
         self.run(async move |store| {
             let Some(tag) = tag else { return Ok(false) };
@@ -341,33 +348,39 @@ impl ObjectStore for Bucket {
         })
     }
 
-    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+    fn delete_in_bulk<'a>(
+        &'a self,
+        objects: &'a [(String, Version)],
+    ) -> StoreFuture<'a, Vec<bool>> {
         let objects = objects.to_owned();
         self.run(async move |store| store.delete_in_bulk(objects).await)
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         self.keys(prefix.to_owned(), None)
     }
 
-    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> StoreFuture<'a, Vec<String>> {
         self.keys(
             prefix.to_owned(),
             (start != prefix).then(|| start.to_owned()),
         )
     }
 
-    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+    fn list_versions<'a>(&'a self, directory: &'a str) -> StoreFuture<'a, Vec<ListedObject>> {
         let directory = directory.to_owned();
         self.run(async move |store| store.list_versions(directory).await)
     }
 
-    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> StoreFuture<'a, Vec<Option<Object>>> {
         let keys = keys.to_owned();
         self.run(async move |store| store.get_many(keys).await)
     }
 
-    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_listed<'a>(
+        &'a self,
+        listed: &'a [ListedObject],
+    ) -> StoreFuture<'a, Vec<Option<Object>>> {
         let listed = listed.to_owned();
         self.run(async move |store| store.get_listed(listed).await)
     }

@@ -9,7 +9,7 @@ use flate2::Compression;
 use flate2::read::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use pravo_store::cache::Key;
-use pravo_store::{Error, Listed, META, Object, RECORDS};
+use pravo_store::{Error, ListedObject, META, Object, RECORDS};
 use std::collections::{BTreeMap, HashSet};
 use std::io::{self, Read, Write};
 
@@ -47,17 +47,16 @@ enum Update {
 }
 
 impl Store {
-    pub(crate) async fn list_versions(&self, directory: String) -> Result<Vec<Listed>, Error> {
-        let listing =
-            Vec::from_iter(
-                self.list(&directory, None)
-                    .await?
-                    .into_iter()
-                    .map(|entry| Listed {
-                        key: entry.key,
-                        version: entry.tag.map(|tag| tag.version()),
-                    }),
-            );
+    pub(crate) async fn list_versions(
+        &self,
+        directory: String,
+    ) -> Result<Vec<ListedObject>, Error> {
+        let listing = Vec::from_iter(self.list(&directory, None).await?.into_iter().map(|entry| {
+            ListedObject {
+                key: entry.key,
+                version: entry.tag.map(|tag| tag.version()),
+            }
+        }));
 
         lock(&self.copy).prune(&directory, &listing);
         lock(&self.usage).listed.insert(directory, listing.len());
@@ -66,7 +65,7 @@ impl Store {
 
     pub(crate) async fn get_listed(
         &self,
-        listing: Vec<Listed>,
+        listing: Vec<ListedObject>,
     ) -> Result<Vec<Option<Object>>, Error> {
         let mut objects = Vec::from_iter(
             listing

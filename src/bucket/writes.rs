@@ -9,7 +9,7 @@
 use crate::freed::LOCKS;
 use crate::service::{Deleted, Fetched, IfMatch, Listed, Tag};
 use crate::{AT_ONCE, Store, lock};
-use pravo_store::{Error, META, PLANS, RECORDS, Version, Written};
+use pravo_store::{Error, META, PLANS, RECORDS, Version, WriteOutcome};
 use uuid::Uuid;
 
 /// The body of an object that counts as deleted.
@@ -37,17 +37,19 @@ impl Store {
         key: &str,
         bytes: &[u8],
         over: Option<Tag>,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         let support = self.support().await?;
         // Some stores would create a missing object. That does no harm to the log, which a run
         // writes again after a pruning, or to a lock or record that is being deleted.
         let is_freed = bytes == FREE && (key.starts_with(LOCKS) || key.starts_with(RECORDS));
         let must_exist = over.is_some() && !key.starts_with("txn/") && !is_freed;
         if must_exist && !support.refuses_missing && self.requests.get(key).await?.is_none() {
-            return Ok(Written::Refused);
+            return Ok(WriteOutcome::Refused);
         }
         let tag = self.put(key, bytes, over, support.quoted).await?;
-        Ok(tag.map_or(Written::Refused, |tag| Written::Done(tag.version())))
+        Ok(tag.map_or(WriteOutcome::Refused, |tag| {
+            WriteOutcome::Done(tag.version())
+        }))
     }
 
     pub(crate) async fn put(
@@ -146,7 +148,7 @@ impl Store {
                 )
                 .await;
         }
-        let Written::Done(freed) = self.write(key, FREE, Some(tag)).await? else {
+        let WriteOutcome::Done(freed) = self.write(key, FREE, Some(tag)).await? else {
             return Ok(false);
         };
         // Nobody makes these again while the caller holds their lock or claim. A freed lock has to

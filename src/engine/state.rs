@@ -41,7 +41,7 @@ use crate::stored::StoredPlans;
 use pravo_model::json::canonical;
 use pravo_model::{Address, Outputs, Spelling, Time, TransactionId};
 use pravo_seal::{Overview, Sealed};
-use pravo_store::{Listed, Locker, Records};
+use pravo_store::{ListedObject, Locker, Records};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -114,7 +114,7 @@ impl<T> Listing<T> {
 pub struct Stamp {
     transactions: Vec<String>,
     locks: Vec<String>,
-    plans: Vec<Listed>,
+    plans: Vec<ListedObject>,
 }
 
 /// A policy that is in force. It serialises as an entry of `pravo policy list --json`.

@@ -20,7 +20,7 @@ use pravo_model::policy::{ApproverInvolvement, Role};
 use pravo_model::text::one_line;
 use pravo_seal::Sealed;
 use pravo_store::Locker;
-use pravo_store::plans::{Baseline, ClaimKind, PlanGc, Summary, Unclaimed};
+use pravo_store::plans::{Baseline, ClaimError, ClaimKind, PlanGc, Summary};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -235,16 +235,16 @@ fn seal_of(store: &PlanStore) -> Result<&Sealed, pravo_store::Error> {
 }
 
 /// Builds the error for a command that may not claim a plan.
-pub(crate) fn unclaimed(id: &str, why: Unclaimed) -> Error {
+pub(crate) fn unclaimed(id: &str, why: ClaimError) -> Error {
     match why {
-        Unclaimed::State(error) => error.into(),
-        Unclaimed::Closed(PlanStatus::Expired) => {
+        ClaimError::State(error) => error.into(),
+        ClaimError::Closed(PlanStatus::Expired) => {
             Error::stale(format!("{id} has expired; plan again"))
         }
-        Unclaimed::Closed(status) => Error::failed(format!(
+        ClaimError::Closed(status) => Error::failed(format!(
             "{id} is {status}, so nothing of it is left to apply"
         )),
-        Unclaimed::Held(claim) => match claim.kind {
+        ClaimError::Held(claim) => match claim.kind {
             ClaimKind::Apply => {
                 Error::locked(format!("{id} is being applied by {}", claim.holder()))
             }

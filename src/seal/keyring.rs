@@ -5,7 +5,7 @@ use crate::sealed::no_keyring;
 use crate::{Identity, Member, READERS_FILE, Readers, Seen, file};
 use pravo_model::policy::Role;
 use pravo_model::{hash, json};
-use pravo_store::{Error, State, Version, Written};
+use pravo_store::{Error, State, Version, WriteOutcome};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use std::collections::HashMap;
@@ -156,8 +156,8 @@ impl Keys {
             signature,
         });
         match state.objects().put(KEYRING, text.into(), over).await? {
-            Written::Done(version) => Ok(Self { version, ..keys }),
-            Written::Refused => Err(state.conflict(KEYRING)),
+            WriteOutcome::Done(version) => Ok(Self { version, ..keys }),
+            WriteOutcome::Refused => Err(state.conflict(KEYRING)),
         }
     }
 

@@ -16,8 +16,8 @@ use futures_util::{StreamExt, stream};
 use pravo_model::policy::Role;
 use pravo_model::{LockKind, Meta, Record, Transaction, json};
 use pravo_store::{
-    Ending, Error, LockError, Locker, META, NEWEST, OUTPUTS, POLICIES, Purpose, RECORDS, State,
-    Written,
+    Error, LockError, LockOptions, Locker, META, NEWEST, OUTPUTS, POLICIES, RECORDS, ReleaseMode,
+    State, WriteOutcome,
 };
 
 /// The number of objects that are rewritten concurrently.
@@ -235,8 +235,8 @@ async fn list_policies(state: &State, access: &Access, keys: &Keys) -> Result<()
         .map_err(|problem| state.broken(POLICY_LIST, problem))?;
     let over = stored.as_ref().map(|object| &object.version);
     match state.objects().put(POLICY_LIST, bytes, over).await? {
-        Written::Done(_) => Ok(()),
-        Written::Refused => Err(state.conflict(POLICY_LIST)),
+        WriteOutcome::Done(_) => Ok(()),
+        WriteOutcome::Refused => Err(state.conflict(POLICY_LIST)),
     }
 }
 
@@ -268,8 +268,8 @@ async fn write_head(state: &State, keys: Option<&Keys>) -> Result<(), Error> {
         .put(META, meta.to_text().into(), Some(&head.version))
         .await?
     {
-        Written::Done(_) => Ok(()),
-        Written::Refused => Err(state.conflict(META)),
+        WriteOutcome::Done(_) => Ok(()),
+        WriteOutcome::Refused => Err(state.conflict(META)),
     }
 }
 
@@ -332,13 +332,13 @@ impl Rewriter<'_> {
         let mut held = Vec::new();
         if self.work == Work::Rekey && key.starts_with(RECORDS) {
             let addr = Record::parse(&opened.clear).map_err(broken)?.addr;
-            held.push(self.locker.acquire(&addr, &Purpose::default()).await?);
+            held.push(self.locker.acquire(&addr, &LockOptions::default()).await?);
         }
         let written = state.objects().put(key, bytes, Some(&object.version)).await;
-        self.locker.release_all(held, Ending::Nothing).await?;
+        self.locker.release_all(held, ReleaseMode::Nothing).await?;
         match written? {
-            Written::Done(_) => Ok(true),
-            Written::Refused => Err(state.conflict(key).into()),
+            WriteOutcome::Done(_) => Ok(true),
+            WriteOutcome::Refused => Err(state.conflict(key).into()),
         }
     }
 }

@@ -6,7 +6,7 @@
 mod alone;
 mod races;
 
-use crate::{Durability, Error, Object, ObjectStore, Version, Written};
+use crate::{Durability, Error, Object, ObjectStore, Version, WriteOutcome};
 use std::fmt;
 use std::sync::Arc;
 
@@ -80,7 +80,7 @@ impl Backend {
         Ok(self.objects.get(&self.key(name)).await?)
     }
 
-    async fn create(&self, name: &str, bytes: &[u8]) -> Result<Written, Failure> {
+    async fn create(&self, name: &str, bytes: &[u8]) -> Result<WriteOutcome, Failure> {
         let bytes = bytes.to_vec();
         Ok(self
             .objects
@@ -91,8 +91,8 @@ impl Backend {
     /// Creates an object that is known to be absent.
     async fn made(&self, name: &str, bytes: &[u8]) -> Result<Version, Failure> {
         match self.create(name, bytes).await? {
-            Written::Done(version) => Ok(version),
-            Written::Refused => wrong("an absent object can be created", "it was refused"),
+            WriteOutcome::Done(version) => Ok(version),
+            WriteOutcome::Refused => wrong("an absent object can be created", "it was refused"),
         }
     }
 
@@ -101,7 +101,7 @@ impl Backend {
         name: &str,
         bytes: &[u8],
         version: &Version,
-    ) -> Result<Written, Failure> {
+    ) -> Result<WriteOutcome, Failure> {
         let bytes = bytes.to_vec();
         Ok(self
             .objects

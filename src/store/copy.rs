@@ -5,7 +5,8 @@ mod push;
 
 use crate::state::{keys, read_meta};
 use crate::{
-    Error, META, NEWEST, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version, Written,
+    Error, META, NEWEST, OUTPUTS, Object, ObjectStore, POLICIES, RECORDS, State, Version,
+    WriteOutcome,
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
@@ -30,7 +31,7 @@ pub enum Overwrite {
 
 /// The outcome of a copy.
 #[derive(Debug, Default)]
-pub struct Copied {
+pub struct CopyReport {
     /// The number of records that were written.
     pub written: usize,
     /// The keys of the records and policies that were removed, as the source has none of them.
@@ -59,7 +60,7 @@ impl State {
         &self,
         backend: &dyn ObjectStore,
         overwrite: Overwrite,
-    ) -> Result<Copied, Error> {
+    ) -> Result<CopyReport, Error> {
         let source = self.objects().as_ref();
         let (from, to) = (
             contents(source, &DIRECTORIES).await?,
@@ -124,7 +125,7 @@ async fn mirror(
     from: &Contents,
     to: &Contents,
     backend: &dyn ObjectStore,
-) -> Result<Copied, Error> {
+) -> Result<CopyReport, Error> {
     let differ: Vec<_> = from
         .iter()
         .filter(|(key, object)| !holds(to, key, object))
@@ -151,7 +152,7 @@ async fn mirror(
         }
         removed.push(key.clone());
     }
-    Ok(Copied {
+    Ok(CopyReport {
         written: differ
             .iter()
             .filter(|(key, _)| key.starts_with(RECORDS))
@@ -186,8 +187,8 @@ async fn write(
     over: Option<&Version>,
 ) -> Result<(), Error> {
     match backend.put(key, object.bytes.clone(), over).await? {
-        Written::Done(_) => Ok(()),
-        Written::Refused => Err(conflict(backend, key)),
+        WriteOutcome::Done(_) => Ok(()),
+        WriteOutcome::Refused => Err(conflict(backend, key)),
     }
 }
 

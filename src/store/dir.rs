@@ -18,7 +18,9 @@ mod tests;
 pub use index::IndexOptions;
 
 use crate::mutex::lock;
-use crate::{Answer, Durability, Error, Indexed, Object, ObjectStore, Version, Written};
+use crate::{
+    Durability, Error, IndexedRecords, Object, ObjectStore, StoreFuture, Version, WriteOutcome,
+};
 use blocking::{Put, Root};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -66,11 +68,11 @@ impl ObjectStore for DirStore {
         self.0.shown()
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         Box::pin(self.run(Root::prepare))
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         let key = key.to_owned();
         Box::pin(self.run(move |root| root.get(&key)))
     }
@@ -80,7 +82,7 @@ impl ObjectStore for DirStore {
         key: &'a str,
         bytes: Vec<u8>,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         let put = Put::new(key, bytes, None);
         Box::pin(self.run(move |root| root.put(&put, durability)))
     }
@@ -91,26 +93,26 @@ impl ObjectStore for DirStore {
         bytes: Vec<u8>,
         version: &'a Version,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         let put = Put::new(key, bytes, Some(version));
         Box::pin(self.run(move |root| root.put(&put, durability)))
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         let (key, version) = (key.to_owned(), version.clone());
         Box::pin(self.run(move |root| root.delete(&key, &version)))
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         let prefix = prefix.to_owned();
         Box::pin(self.run(move |root| root.list(&prefix)))
     }
 
-    fn indexed(&self) -> Answer<'_, Option<Indexed>> {
+    fn indexed(&self) -> StoreFuture<'_, Option<IndexedRecords>> {
         Box::pin(self.run(index::records))
     }
 
-    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> StoreFuture<'a, Vec<Option<Object>>> {
         let keys = keys.to_owned();
         Box::pin(self.run(move |root| root.get_many(&keys)))
     }

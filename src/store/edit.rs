@@ -6,7 +6,9 @@ mod rewrite;
 pub(crate) mod take_over;
 
 use crate::recovery::{PutBack, Recovery};
-use crate::{Ending, Error, HeldLock, LockError, Locker, OpenTransaction, Purpose, Versioned};
+use crate::{
+    Error, HeldLock, LockError, LockOptions, Locker, OpenTransaction, ReleaseMode, Versioned,
+};
 use pravo_model::{
     Action, Address, OutputEdits, Record, Status, TouchedNode, Transaction, TransactionId,
     TransactionKind,
@@ -131,10 +133,10 @@ impl Edit {
         txn: TransactionId,
         timeout: Duration,
     ) -> Result<Self, LockError> {
-        let purpose = Purpose {
+        let purpose = LockOptions {
             txn: Some(txn.clone()),
             timeout,
-            ..Purpose::default()
+            ..LockOptions::default()
         };
         let held = locker.acquire_all(addrs, &purpose).await?;
         let left = held.iter().filter(|held| held.inherited().is_some());
@@ -268,8 +270,8 @@ impl Edit {
         let (written, left) = std::mem::take(&mut self.held)
             .into_iter()
             .partition(|held| done_with.contains(&held.lock.addr));
-        let released = self.locker.release_all(written, Ending::Written).await;
-        let restored = self.locker.release_all(left, Ending::Nothing).await;
+        let released = self.locker.release_all(written, ReleaseMode::Written).await;
+        let restored = self.locker.release_all(left, ReleaseMode::Nothing).await;
         self.locker.remove_inherited_journals().await;
         released.and(restored)
     }

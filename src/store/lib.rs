@@ -30,22 +30,26 @@ mod state;
 #[cfg(test)]
 mod testing;
 
-pub use copy::{Copied, Overwrite};
+pub use copy::{CopyReport, Overwrite};
 pub use dir::{DirStore, IndexOptions};
 pub use edit::moves;
 pub use edit::take_over::TakenOver;
 pub use error::Error;
 pub use locks::{
-    CONFIRM_WITHIN, Ending, Entry, HeldLock, Inherit, Intent, LockError, LockLost, Locker, Purpose,
-    RENEW_EVERY, Released, RunningApply, SharedLock, StoppedJobs, Survey, Unlocked,
+    ApplyIntent, CONFIRM_WITHIN, HeldLock, InheritLocks, JoinOutcome, LockError, LockListing,
+    LockLost, LockOptions, Locker, RENEW_EVERY, ReleaseMode, RunningApply, SharedLock, StoppedJobs,
+    UnlockOutcome, UnlockedNode,
 };
 pub use memory::{Fault, MemoryStore};
-pub use objects::{Answer, Durability, Indexed, Listed, Object, ObjectStore, Version, Written};
+pub use objects::{
+    Durability, IndexedRecords, ListedObject, Object, ObjectStore, StoreFuture, Version,
+    WriteOutcome,
+};
 pub use process::{Processes, SystemProcesses};
 pub use seal::Seal;
 pub use state::{
-    Finding, History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES,
-    Problem, RECORDS, Records, State, Verified, Versioned, address_of,
+    History, Listing, LogCursor, META, NEWEST, OUTPUTS, OpenTransaction, PLANS, POLICIES, Problem,
+    RECORDS, Records, State, VerifyFinding, VerifyReport, Versioned, address_of,
 };
 
 use std::pin::{Pin, pin};

@@ -37,12 +37,12 @@ mod shared;
 #[cfg(test)]
 mod tests;
 
-pub use by_hand::{Released, Unlocked};
+pub use by_hand::{UnlockOutcome, UnlockedNode};
 pub use error::{LockError, LockLost};
-pub use intent::Intent;
-pub use listing::Survey;
+pub use intent::ApplyIntent;
+pub use listing::LockListing;
 pub use running::RunningApply;
-pub use shared::{Entry, SharedLock, StoppedJobs};
+pub use shared::{JoinOutcome, SharedLock, StoppedJobs};
 
 use crate::{Processes, State, Version, Versioned, mutex};
 use pravo_model::{
@@ -206,20 +206,20 @@ impl Locker {
 
 /// The options for taking locks.
 #[derive(Clone, Debug, Default)]
-pub struct Purpose {
+pub struct LockOptions {
     /// The transaction that will write the nodes. `None` for the brief locks of a plan.
     pub txn: Option<TransactionId>,
     /// The locks of stopped applies that may be taken over.
-    pub inherit: Inherit,
+    pub inherit: InheritLocks,
     /// The time to keep trying while another command holds a lock.
     pub timeout: Duration,
     /// Set on an interrupt, after which no more locks are taken.
     pub stopped: Arc<AtomicBool>,
     /// The dependencies and destroys that the apply announces to other applies.
-    pub intent: Arc<Intent>,
+    pub intent: Arc<ApplyIntent>,
 }
 
-impl Purpose {
+impl LockOptions {
     pub(crate) fn is_stopped(&self) -> bool {
         self.stopped.load(Ordering::Relaxed)
     }
@@ -227,7 +227,7 @@ impl Purpose {
 
 /// Selects the stale locks of stopped applies that may be taken over.
 #[derive(Clone, Debug, Default)]
-pub enum Inherit {
+pub enum InheritLocks {
     /// All of them.
     #[default]
     Any,
@@ -254,7 +254,7 @@ impl HeldLock {
 
 /// Says what to restore when a lock is released.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum ReleaseMode {
     /// The node was applied. Nothing is restored, and a reservation ends.
     Done,
     /// A plan wrote the node. A reservation is restored, but the lock of a stopped apply is not.

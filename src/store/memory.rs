@@ -1,6 +1,6 @@
 //! An in-memory backend. It holds a state that is only looked at, and tests inject faults into it.
 
-use crate::{Answer, Durability, Error, Object, ObjectStore, Version, Written, mutex};
+use crate::{Durability, Error, Object, ObjectStore, StoreFuture, Version, WriteOutcome, mutex};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 
@@ -156,11 +156,11 @@ impl ObjectStore for MemoryStore {
         "memory"
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         Box::pin(self.operate(|_| ()))
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {
             let (_, bytes, serial) = inner.objects.get(&folded)?;
@@ -171,13 +171,18 @@ impl ObjectStore for MemoryStore {
         }))
     }
 
-    fn create<'a>(&'a self, key: &'a str, bytes: Vec<u8>, _: Durability) -> Answer<'a, Written> {
+    fn create<'a>(
+        &'a self,
+        key: &'a str,
+        bytes: Vec<u8>,
+        _: Durability,
+    ) -> StoreFuture<'a, WriteOutcome> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {
             if inner.objects.contains_key(&folded) {
-                return Written::Refused;
+                return WriteOutcome::Refused;
             }
-            Written::Done(inner.put(folded, key, bytes))
+            WriteOutcome::Done(inner.put(folded, key, bytes))
         }))
     }
 
@@ -187,24 +192,24 @@ impl ObjectStore for MemoryStore {
         bytes: Vec<u8>,
         version: &'a Version,
         _: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {
             if !inner.is_at(&folded, version) {
-                return Written::Refused;
+                return WriteOutcome::Refused;
             }
-            Written::Done(inner.put(folded, key, bytes))
+            WriteOutcome::Done(inner.put(folded, key, bytes))
         }))
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         let folded = self.fold(key);
         Box::pin(self.operate(move |inner| {
             inner.is_at(&folded, version) && inner.objects.remove(&folded).is_some()
         }))
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         let folded = self.fold(prefix);
         Box::pin(self.operate(move |inner| {
             let kept = inner.objects.iter();

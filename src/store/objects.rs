@@ -6,7 +6,7 @@ use std::fmt;
 use std::pin::Pin;
 
 /// The future that a backend operation returns.
-pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
+pub type StoreFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
 
 /// Identifies the content of an object: an ETag, or a digest of the bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -47,14 +47,14 @@ impl fmt::Debug for Object {
 
 /// An entry of a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedObject {
     /// The key.
     pub key: String,
     /// The version, if the backend lists versions.
     pub version: Option<Version>,
 }
 
-impl Listed {
+impl ListedObject {
     /// Returns the keys of a listing.
     pub fn keys(listing: &[Self]) -> Vec<String> {
         listing.iter().map(|listed| listed.key.clone()).collect()
@@ -62,7 +62,7 @@ impl Listed {
 }
 
 /// The records that a backend's index could provide.
-pub struct Indexed {
+pub struct IndexedRecords {
     /// The valid records.
     pub records: Records,
     /// The keys of all others, sorted. They have to be read one by one.
@@ -80,7 +80,7 @@ pub enum Durability {
 
 /// The result of a conditional write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Written {
+pub enum WriteOutcome {
     /// The object was written.
     Done(Version),
     /// The condition did not hold; nothing was changed.
@@ -90,17 +90,18 @@ pub enum Written {
 /// A backend that stores objects by key. A key is a name, or a directory, `/` and a name.
 ///
 /// Writes are atomic, even in a crash. Of several writers that race for one condition, exactly one
-/// gets [`Written::Done`]. After an error it is unknown if the object was written, so read it back.
+/// gets [`WriteOutcome::Done`]. After an error it is unknown if the object was written, so read it
+/// back.
 pub trait ObjectStore: Send + Sync + 'static {
     /// Returns the location for messages, such as `./pravo.state`.
     fn location(&self) -> &str;
 
     /// Creates the backend's directory if needed. Nothing else does, so read-only commands leave
     /// nothing behind.
-    fn prepare(&self) -> Answer<'_, ()>;
+    fn prepare(&self) -> StoreFuture<'_, ()>;
 
     /// Returns the object of that key; `None` if there is none.
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>>;
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>>;
 
     /// Creates an object, unless it exists.
     fn create<'a>(
@@ -108,7 +109,7 @@ pub trait ObjectStore: Send + Sync + 'static {
         key: &'a str,
         bytes: Vec<u8>,
         durability: Durability,
-    ) -> Answer<'a, Written>;
+    ) -> StoreFuture<'a, WriteOutcome>;
 
     /// Replaces an object if it has this version.
     fn replace<'a>(
@@ -117,7 +118,7 @@ pub trait ObjectStore: Send + Sync + 'static {
         bytes: Vec<u8>,
         version: &'a Version,
         durability: Durability,
-    ) -> Answer<'a, Written>;
+    ) -> StoreFuture<'a, WriteOutcome>;
 
     /// Writes and syncs an object. With a version it replaces the object, and without one it
     /// creates it.
@@ -126,7 +127,7 @@ pub trait ObjectStore: Send + Sync + 'static {
         key: &'a str,
         bytes: Vec<u8>,
         over: Option<&'a Version>,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         match over {
             None => self.create(key, bytes, Durability::Synced),
             Some(version) => self.replace(key, bytes, version, Durability::Synced),
@@ -134,20 +135,23 @@ pub trait ObjectStore: Send + Sync + 'static {
     }
 
     /// Deletes an object if it has this version. Returns true if it was deleted.
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool>;
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool>;
 
     /// Tries to delete many objects in few requests, each only if it has its version. Returns true
     /// for each that is known to be deleted. The caller has to delete the others one by one.
-    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+    fn delete_in_bulk<'a>(
+        &'a self,
+        objects: &'a [(String, Version)],
+    ) -> StoreFuture<'a, Vec<bool>> {
         Box::pin(async { Ok(vec![false; objects.len()]) })
     }
 
     /// Returns the keys with a prefix, sorted. It includes everything written before the call;
     /// concurrent changes may or may not show.
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>>;
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>>;
 
     /// Like [`ObjectStore::list`], but only for the keys that sort after `start`.
-    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> StoreFuture<'a, Vec<String>> {
         Box::pin(async move {
             let mut keys = self.list(prefix).await?;
             keys.retain(|key| key.as_str() > start);
@@ -156,15 +160,17 @@ pub trait ObjectStore: Send + Sync + 'static {
     }
 
     /// Lists the records or the stored plans for [`ObjectStore::get_listed`].
-    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+    fn list_versions<'a>(&'a self, directory: &'a str) -> StoreFuture<'a, Vec<ListedObject>> {
         Box::pin(async move {
             let keys = self.list(directory).await?.into_iter();
-            Ok(keys.map(|key| Listed { key, version: None }).collect())
+            Ok(keys
+                .map(|key| ListedObject { key, version: None })
+                .collect())
         })
     }
 
     /// Returns the objects of many keys, in their order.
-    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> StoreFuture<'a, Vec<Option<Object>>> {
         Box::pin(async move {
             let mut objects = Vec::with_capacity(keys.len());
             for key in keys {
@@ -176,8 +182,11 @@ pub trait ObjectStore: Send + Sync + 'static {
 
     /// Like [`ObjectStore::get_many`], but the backend may answer from a copy of the listed
     /// version. A listing can lag behind, so this is not for checks under a lock.
-    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
-        Box::pin(async move { self.get_many(&Listed::keys(listed)).await })
+    fn get_listed<'a>(
+        &'a self,
+        listed: &'a [ListedObject],
+    ) -> StoreFuture<'a, Vec<Option<Object>>> {
+        Box::pin(async move { self.get_many(&ListedObject::keys(listed)).await })
     }
 
     /// Encrypts a file that holds values from this backend, if the backend encrypts its objects.
@@ -194,7 +203,7 @@ pub trait ObjectStore: Send + Sync + 'static {
     }
 
     /// Returns all records, if the backend has an index of them.
-    fn indexed(&self) -> Answer<'_, Option<Indexed>> {
+    fn indexed(&self) -> StoreFuture<'_, Option<IndexedRecords>> {
         Box::pin(async { Ok(None) })
     }
 }

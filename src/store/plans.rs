@@ -12,14 +12,14 @@ mod status;
 mod summary;
 
 pub use authors::{AuthoredChange, Authors};
-pub use catalog::{Baseline, Catalog, ListedPlan};
-pub use claims::Unclaimed;
+pub use catalog::{Baseline, ListedPlan, PlanCatalog};
+pub use claims::ClaimError;
 pub use collect::PlanGc;
-pub use progress::{Claim, ClaimKind, Done, Progress};
+pub use progress::{AppliedChange, Claim, ClaimKind, PlanProgress};
 pub use status::{PlanStatus, Stored};
 pub use summary::{Counts, Entry, Summary, Tags};
 
-use crate::{Error, Object, PLANS, State, Versioned, Written};
+use crate::{Error, Object, PLANS, State, Versioned, WriteOutcome};
 use pravo_model::{hash, json};
 use std::collections::BTreeSet;
 
@@ -63,7 +63,7 @@ impl State {
             (PROGRESS, "{}\n".to_owned()),
             (PLAN, plan),
         ] {
-            if self.put(&key(id, part), text, None).await? == Written::Refused {
+            if self.put(&key(id, part), text, None).await? == WriteOutcome::Refused {
                 return Err(self.unfit(format!("has another plan with the id {id}; plan again")));
             }
         }
@@ -124,10 +124,10 @@ impl State {
         Ok(summary)
     }
 
-    async fn progress(&self, id: &str) -> Result<Versioned<Progress>, Error> {
+    async fn progress(&self, id: &str) -> Result<Versioned<PlanProgress>, Error> {
         let Object { bytes, version } = self.plan_part(id, PROGRESS).await?;
-        let value =
-            Progress::parse(&bytes).map_err(|problem| self.broken(&key(id, PROGRESS), problem))?;
+        let value = PlanProgress::parse(&bytes)
+            .map_err(|problem| self.broken(&key(id, PROGRESS), problem))?;
         Ok(Versioned { value, version })
     }
 }

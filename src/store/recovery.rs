@@ -16,7 +16,7 @@ const FORMAT: u64 = 1;
 
 /// One write that failed.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Refused {
+pub struct FailedWrite {
     /// The node.
     pub addr: Address,
     /// The revision before the write.
@@ -35,7 +35,7 @@ pub struct Recovery {
     /// The time at which the file was written.
     pub created: Time,
     /// The writes.
-    pub writes: Vec<Refused>,
+    pub writes: Vec<FailedWrite>,
 }
 
 /// The result of recovering one write.
@@ -60,7 +60,7 @@ impl Recovery {
 
     /// Returns the text of the file. It holds attributes, secrets included.
     pub fn to_text(&self) -> String {
-        let writes: Vec<Value> = self.writes.iter().map(Refused::to_value).collect();
+        let writes: Vec<Value> = self.writes.iter().map(FailedWrite::to_value).collect();
         let mut out = Writer::new();
         out.put("format", FORMAT)
             .put_text("txn", &self.txn)
@@ -127,8 +127,10 @@ impl Recovery {
             return Err(format!("was written by a newer pravo (format {format})"));
         }
         let writes: Vec<&RawValue> = fields.take("writes")?;
-        let writes: Result<Vec<Refused>, String> =
-            writes.iter().map(|raw| Refused::parse(raw.get())).collect();
+        let writes: Result<Vec<FailedWrite>, String> = writes
+            .iter()
+            .map(|raw| FailedWrite::parse(raw.get()))
+            .collect();
         Ok(Self {
             txn: fields.take("txn")?,
             lineage: fields.take("lineage")?,
@@ -138,7 +140,7 @@ impl Recovery {
     }
 }
 
-impl Refused {
+impl FailedWrite {
     fn to_value(&self) -> Value {
         let mut expects = Writer::new();
         expects
@@ -179,7 +181,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the record can't be read or written.
-    pub async fn put_back(&self, refused: &Refused) -> Result<PutBack, Error> {
+    pub async fn put_back(&self, refused: &FailedWrite) -> Result<PutBack, Error> {
         let stored = self.record(&refused.addr).await?;
         if is_done(stored.as_ref(), refused.record.as_ref()) {
             return Ok(PutBack::Already);

@@ -1,6 +1,6 @@
 //! The interface that the store needs from a layer that signs its objects.
 
-use crate::{Answer, ObjectStore};
+use crate::{ObjectStore, StoreFuture};
 use pravo_model::transaction::Signer;
 use pravo_model::{Address, Time};
 
@@ -20,5 +20,5 @@ pub trait Seal: Send + Sync {
     fn records_seen(&self) -> Vec<(Address, Time)>;
 
     /// Writes the signed list of policies anew if it is missing, damaged or rolled back.
-    fn repair_policy_list(&self) -> Answer<'_, ()>;
+    fn repair_policy_list(&self) -> StoreFuture<'_, ()>;
 }

@@ -31,9 +31,9 @@ pub(crate) use policies::policy_key;
 pub use records::Records;
 pub(crate) use records::record_key;
 pub use transactions::OpenTransaction;
-pub use verify::{Finding, Problem, Verified};
+pub use verify::{Problem, VerifyFinding, VerifyReport};
 
-use crate::{Durability, Error, Object, ObjectStore, Version, Written};
+use crate::{Durability, Error, Object, ObjectStore, Version, WriteOutcome};
 use meta::{find_meta, make_meta};
 use pravo_model::{ClockAndRng, Meta};
 use std::ops::Deref;
@@ -227,7 +227,7 @@ impl State {
         key: &str,
         text: String,
         durability: Durability,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         self.check_writable()?;
 
         let bytes = text.into_bytes();
@@ -243,7 +243,7 @@ impl State {
         text: String,
         version: &Version,
         durability: Durability,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         self.check_writable()?;
 
         let bytes = text.into_bytes();
@@ -261,7 +261,7 @@ impl State {
         key: &str,
         text: String,
         over: Option<&Version>,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         match over {
             None => self.create(key, text, Durability::Synced).await,
             Some(version) => self.replace(key, text, version, Durability::Synced).await,
@@ -273,14 +273,14 @@ impl State {
         &self,
         key: &str,
         bytes: &[u8],
-        answer: Result<Written, Error>,
-    ) -> Result<Written, Error> {
+        answer: Result<WriteOutcome, Error>,
+    ) -> Result<WriteOutcome, Error> {
         if answer.is_ok() {
             return answer;
         }
 
         match self.objects.get(key).await {
-            Ok(Some(stored)) if stored.bytes == bytes => Ok(Written::Done(stored.version)),
+            Ok(Some(stored)) if stored.bytes == bytes => Ok(WriteOutcome::Done(stored.version)),
             _ => answer,
         }
     }

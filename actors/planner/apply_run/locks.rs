@@ -8,7 +8,7 @@ use crate::run::RunError;
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
 use pravo_plan::{Action, Change, Plan};
-use pravo_store::{Ending, Inherit, Intent, LockError, Purpose};
+use pravo_store::{ApplyIntent, InheritLocks, LockError, LockOptions, ReleaseMode};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ const AT_ONCE: usize = 4096;
 const LONG_WAIT: Duration = Duration::from_secs(60);
 
 /// Returns the resources that an apply builds on, through any others, and those that it destroys.
-pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
+pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> ApplyIntent {
     let destroyed = plan.changes.iter().filter(|it| it.destroys_object());
     let is_built = |change: &&Change| {
         matches!(
@@ -41,7 +41,7 @@ pub(super) fn intent(graph: &ResourceGraph, plan: &Plan) -> Intent {
     let unlocked = used
         .map(|(node, _)| &node.decl)
         .filter(|it| it.mode == Mode::Managed && !plan.expects.contains_key(&it.address));
-    Intent {
+    ApplyIntent {
         uses: unlocked.map(|it| it.address.clone()).collect(),
         destroys: destroyed.map(|it| it.address.clone()).collect(),
     }
@@ -53,9 +53,9 @@ impl ApplyRun<'_> {
         let context = self.context;
         let mut addresses = BTreeSet::from_iter(self.jobs.iter().map(|job| job.address.clone()));
         addresses.extend(self.stand_in());
-        let purpose = Purpose {
+        let purpose = LockOptions {
             txn: Some(self.txn.clone()),
-            inherit: Inherit::Only(self.plan.stopped.clone()),
+            inherit: InheritLocks::Only(self.plan.stopped.clone()),
             timeout: lock_timeout,
             stopped: context.cancellation.flag(),
             intent: Arc::clone(&self.intent),
@@ -145,7 +145,7 @@ impl ApplyRun<'_> {
                     (Ok(held), _) => untouched.push(held),
                 }
             }
-            for (held, ending) in [(done, Ending::Done), (untouched, Ending::Nothing)] {
+            for (held, ending) in [(done, ReleaseMode::Done), (untouched, ReleaseMode::Nothing)] {
                 let released = self.context.locker.release_all(held, ending).await;
                 result = result.and(released.map_err(RunError::from));
             }
@@ -153,7 +153,7 @@ impl ApplyRun<'_> {
         if let Some(address) = self.stand_in() {
             let held = self.locks[&address].send(HandOver).await;
             let held = held.map_err(|_| actor_ended("the lock of the outputs"))?;
-            self.context.locker.release(held, Ending::Done).await?;
+            self.context.locker.release(held, ReleaseMode::Done).await?;
         }
         self.context.locker.remove_inherited_journals().await;
         result

@@ -16,7 +16,7 @@ use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{Address, NewestJobMark, Time};
 use pravo_plan::Plan;
-use pravo_store::{Locker, RunningApply, Survey};
+use pravo_store::{LockListing, Locker, RunningApply};
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
@@ -249,7 +249,7 @@ async fn has_missed(
     locker: &Locker,
     rules: &Rules,
     plan: &Plan,
-    listing: Survey,
+    listing: LockListing,
 ) -> Result<bool, RunError> {
     let locks = listing.read.into_whole()?;
     let mut stopped = locks.iter().filter_map(|it| locker.stopped_apply_of(it));

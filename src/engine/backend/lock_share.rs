@@ -14,7 +14,7 @@ use pravo_model::terraform::LockInfo;
 use pravo_model::text::one_line;
 use pravo_model::{Diagnostic, Event};
 use pravo_spec::terraform::{Backend, Tfstate};
-use pravo_store::{Entry, Locker, State, StoppedJobs};
+use pravo_store::{JoinOutcome, Locker, State, StoppedJobs};
 use std::time::{Duration, Instant};
 
 /// The time to wait for another job of the same state, whatever `-lock-timeout` says.
@@ -99,9 +99,9 @@ impl Hold {
         loop {
             let other =
                 match storage.wait(self.locker.enter_list(&self.name, takes_turns(place)))? {
-                    Entry::Admitted(id) => return Ok(id),
-                    Entry::Closed => None,
-                    Entry::Occupied(other) => Some(one_line(&other)),
+                    JoinOutcome::Admitted(id) => return Ok(id),
+                    JoinOutcome::Closed => None,
+                    JoinOutcome::Occupied(other) => Some(one_line(&other)),
                 };
 
             if started.elapsed() > TURN_TIMEOUT {

@@ -5,7 +5,7 @@ use super::commands::{apply_command, command, only_command};
 use pravo_model::policy::{Demand, GrantedApprovals, Role};
 use pravo_model::transaction::Commit;
 use pravo_model::{Address, Time};
-use pravo_store::plans::{Counts, PlanStatus, Progress, Summary};
+use pravo_store::plans::{Counts, PlanProgress, PlanStatus, Summary};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ pub struct Review {
     pub differences: Option<Vec<String>>,
     pub(crate) approved: GrantedApprovals,
     pub(crate) summary: Summary,
-    pub(crate) progress: Progress,
+    pub(crate) progress: PlanProgress,
 }
 
 /// A member who has approved a plan.

@@ -12,7 +12,7 @@ use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanPart, Saved, Selection};
-use pravo_store::plans::{Claim, PlanStatus, Summary, Unclaimed};
+use pravo_store::plans::{Claim, ClaimError, PlanStatus, Summary};
 use pravo_store::{RENEW_EVERY, State};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +46,7 @@ pub(super) fn run(context: &Context, word: &str, request: &Request) -> Result<Ap
     let (claim, progress) = match context
         .wait(async { Ok::<_, Error>(store.locker.claim_plan(summary, addrs).await) })?
     {
-        Err(Unclaimed::Closed(PlanStatus::Applied(_))) => {
+        Err(ClaimError::Closed(PlanStatus::Applied(_))) => {
             return request.publish(context, Ok(request.already_applied(context, id)));
         }
         claimed => claimed.map_err(|why| unclaimed(id, why))?,
@@ -136,7 +136,7 @@ impl Claimed<'_> {
             .iter()
             .find(|other| other.addrs.iter().any(|addr| own.contains(addr)))
         {
-            return Err(unclaimed(id, Unclaimed::Held(Box::new(other.clone()))));
+            return Err(unclaimed(id, ClaimError::Held(Box::new(other.clone()))));
         }
         let error = &mut errors[0];
         error.summary = format!("{id} is stale; run \"pravo plan\" again:");

@@ -6,7 +6,7 @@ use crate::invocation::write;
 use crate::storage::{IGNORE_FILE, IGNORED};
 use pravo_model::{Record, Revision, TransactionId};
 use pravo_store::Versioned;
-use pravo_store::recovery::{Recovery, Refused};
+use pravo_store::recovery::{FailedWrite, Recovery};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -74,8 +74,8 @@ impl Edited<'_> {
 }
 
 /// Returns the write that puts the `old` record back. Its revision rises, as a seal demands.
-fn undoing(edited: &Record, expects: Revision, old: Option<&Versioned<Record>>) -> Refused {
-    Refused {
+fn undoing(edited: &Record, expects: Revision, old: Option<&Versioned<Record>>) -> FailedWrite {
+    FailedWrite {
         addr: edited.addr.clone(),
         record: old.map(|old| Record {
             revision: old.revision.max(expects.count) + 1,

@@ -9,7 +9,7 @@ use crate::state::publish_after;
 use crate::storage::Storage;
 use pravo_model::meta::TfstateSync;
 use pravo_model::{LeaseStatus, StateLocation};
-use pravo_store::{Copied, Overwrite, State};
+use pravo_store::{CopyReport, Overwrite, State};
 use std::path::{Path, PathBuf};
 
 /// The names in the directory of a state.
@@ -119,7 +119,7 @@ fn push_into(
     source: &State,
     state: State,
     overwrite: Overwrite,
-) -> Result<Copied, Error> {
+) -> Result<CopyReport, Error> {
     let settings = context.settings()?;
     let backend = settings.backend.filter(|it| it.is_published);
     if let Some((folder, backend)) = context.folder().zip(backend) {
@@ -184,7 +184,7 @@ fn report(
     context: &Context,
     source: &State,
     target: &StateLocation,
-    copied: Copied,
+    copied: CopyReport,
 ) -> Result<StateCopy, Error> {
     let locker = context.locker(source.clone());
     for lock in context
@@ -203,7 +203,7 @@ fn report(
             lock.addr
         ));
     }
-    let Copied { written, removed } = copied;
+    let CopyReport { written, removed } = copied;
     Ok(StateCopy {
         from: source.location().to_owned(),
         to: target.to_string(),

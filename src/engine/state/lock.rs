@@ -9,7 +9,7 @@ use pravo_model::{
     Action, Address, LeaseStatus, LockKind, ProcessStatus, Status, Time, TouchedNode, Transaction,
     TransactionId, TransactionKind,
 };
-use pravo_store::{Locker, Released, Unlocked, Versioned};
+use pravo_store::{Locker, UnlockOutcome, UnlockedNode, Versioned};
 
 /// A lock or a reservation on one resource.
 #[derive(Clone)]
@@ -203,14 +203,14 @@ fn one(
     locker: &Locker,
     address: &Address,
     force: bool,
-) -> Result<Released, Error> {
+) -> Result<UnlockedNode, Error> {
     match context.wait(locker.unlock(address, force))? {
-        Unlocked::Released(released) => Ok(released),
-        Unlocked::Free => {
+        UnlockOutcome::Released(released) => Ok(released),
+        UnlockOutcome::Free => {
             let name = context.spelling().of(address);
             Err(Error::failed(format!("{name} is not locked")))
         }
-        Unlocked::Live(lock) => {
+        UnlockOutcome::Live(lock) => {
             let advice = match locker.liveness(&lock.holder) {
                 ProcessStatus::Alive => {
                     "that command still runs: stop it, or release its lock with -force"
@@ -228,7 +228,7 @@ fn one(
     }
 }
 
-fn record(context: &Context, locker: &Locker, released: &[Released]) -> Result<(), Error> {
+fn record(context: &Context, locker: &Locker, released: &[UnlockedNode]) -> Result<(), Error> {
     let clock = context.clock();
     let id = TransactionId::make(clock.as_ref());
     let now = clock.now();

@@ -5,7 +5,7 @@ use crate::error::Error;
 use pravo_model::policy::{Approval, Role};
 use pravo_plan::saved::Saved;
 use pravo_seal::Sealed;
-use pravo_store::plans::{Progress, Summary};
+use pravo_store::plans::{PlanProgress, Summary};
 use pravo_store::{Locker, State};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -92,7 +92,7 @@ impl PlanStore {
         &self,
         context: &Context,
         summary: &Summary,
-        progress: &Progress,
+        progress: &PlanProgress,
     ) -> Vec<(Approval, Role)> {
         let mut by_name = BTreeMap::new();
         for approval in &progress.approvals {
@@ -126,7 +126,7 @@ impl PlanStore {
         &self,
         context: &Context,
         summary: &Summary,
-        progress: &Progress,
+        progress: &PlanProgress,
     ) -> Result<Saved, Error> {
         let bytes = context.wait(self.state().plan_bytes(summary))?;
         let mut saved =

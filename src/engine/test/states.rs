@@ -15,7 +15,7 @@ use pravo_model::{
     Address, BucketLocation, Holder, Lock, Mode, StateLocation, TransactionId, json,
 };
 use pravo_spec::CachedConfig;
-use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, Written};
+use pravo_store::{META, MemoryStore, OUTPUTS, ObjectStore, RECORDS, State, WriteOutcome};
 use pravo_terraform::is_configuration_file;
 use pravo_terraform::suite::Recorded;
 use serde::{Deserialize, Serialize};
@@ -340,8 +340,8 @@ async fn overwrite(
 ) -> Result<(), pravo_store::Error> {
     let version = objects.get(key).await?.map(|it| it.version);
     match objects.put(key, bytes, version.as_ref()).await? {
-        Written::Done(_) => Ok(()),
-        Written::Refused => Err(pravo_store::Error::Conflict {
+        WriteOutcome::Done(_) => Ok(()),
+        WriteOutcome::Refused => Err(pravo_store::Error::Conflict {
             file: format!("{}/{key}", objects.location()),
         }),
     }

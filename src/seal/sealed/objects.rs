@@ -8,8 +8,8 @@ use pravo_model::policy::Role;
 use pravo_model::transaction::Signer;
 use pravo_model::{Address, Time};
 use pravo_store::{
-    Answer, Durability, Error, Listed, Object, ObjectStore, POLICIES, RECORDS, Seal, Version,
-    Written, address_of,
+    Durability, Error, ListedObject, Object, ObjectStore, POLICIES, RECORDS, Seal, StoreFuture,
+    Version, WriteOutcome, address_of,
 };
 
 impl Sealed {
@@ -17,7 +17,7 @@ impl Sealed {
     async fn open_each(
         &self,
         keys: &[String],
-        read: Answer<'_, Vec<Option<Object>>>,
+        read: StoreFuture<'_, Vec<Option<Object>>>,
     ) -> Result<Vec<Option<Object>>, Error> {
         let found = keys.iter().zip(read.await?);
         let found = found
@@ -60,7 +60,7 @@ impl Sealed {
         clear: Vec<u8>,
         over: Option<&Version>,
         durability: Durability,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         if key.starts_with(LOG) && self.is_list_behind() {
             // The writer of a policy was killed before it listed it, or was an earlier version.
             self.update_list().await?;
@@ -72,7 +72,7 @@ impl Sealed {
             None => backend.create(key, bytes, durability).await?,
             Some(version) => backend.replace(key, bytes, version, durability).await?,
         };
-        if written == Written::Refused {
+        if written == WriteOutcome::Refused {
             return Ok(written);
         }
         if let Some(sighting) = record.flatten() {
@@ -91,11 +91,11 @@ impl ObjectStore for Sealed {
         self.stored.location()
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         self.stored.objects().prepare()
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         Box::pin(async move { Ok(self.get_many(&[key.to_owned()]).await?.pop().flatten()) })
     }
 
@@ -104,7 +104,7 @@ impl ObjectStore for Sealed {
         key: &'a str,
         bytes: Vec<u8>,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         Box::pin(self.write(key, bytes, None, durability))
     }
 
@@ -114,11 +114,11 @@ impl ObjectStore for Sealed {
         bytes: Vec<u8>,
         version: &'a Version,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         Box::pin(self.write(key, bytes, Some(version), durability))
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         Box::pin(async move {
             self.acting_as(Role::Writer)?;
             let is_deleted = self.stored.objects().delete(key, version).await?;
@@ -129,7 +129,10 @@ impl ObjectStore for Sealed {
         })
     }
 
-    fn delete_in_bulk<'a>(&'a self, objects: &'a [(String, Version)]) -> Answer<'a, Vec<bool>> {
+    fn delete_in_bulk<'a>(
+        &'a self,
+        objects: &'a [(String, Version)],
+    ) -> StoreFuture<'a, Vec<bool>> {
         Box::pin(async move {
             self.acting_as(Role::Writer)?;
             let deleted = self.stored.objects().delete_in_bulk(objects).await?;
@@ -140,7 +143,7 @@ impl ObjectStore for Sealed {
         })
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         Box::pin(async move {
             if prefix == POLICIES {
                 return self.list_policies().await;
@@ -153,15 +156,15 @@ impl ObjectStore for Sealed {
         })
     }
 
-    fn get_many<'a>(&'a self, keys: &'a [String]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_many<'a>(&'a self, keys: &'a [String]) -> StoreFuture<'a, Vec<Option<Object>>> {
         Box::pin(self.open_each(keys, self.stored.objects().get_many(keys)))
     }
 
-    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> Answer<'a, Vec<String>> {
+    fn list_after<'a>(&'a self, prefix: &'a str, start: &'a str) -> StoreFuture<'a, Vec<String>> {
         self.stored.objects().list_after(prefix, start)
     }
 
-    fn list_versions<'a>(&'a self, directory: &'a str) -> Answer<'a, Vec<Listed>> {
+    fn list_versions<'a>(&'a self, directory: &'a str) -> StoreFuture<'a, Vec<ListedObject>> {
         Box::pin(async move {
             let listing = self.stored.objects().list_versions(directory).await?;
             if directory == RECORDS {
@@ -171,9 +174,12 @@ impl ObjectStore for Sealed {
         })
     }
 
-    fn get_listed<'a>(&'a self, listed: &'a [Listed]) -> Answer<'a, Vec<Option<Object>>> {
+    fn get_listed<'a>(
+        &'a self,
+        listed: &'a [ListedObject],
+    ) -> StoreFuture<'a, Vec<Option<Object>>> {
         let read = self.stored.objects().get_listed(listed);
-        Box::pin(async move { self.open_each(&Listed::keys(listed), read).await })
+        Box::pin(async move { self.open_each(&ListedObject::keys(listed), read).await })
     }
 
     fn protect(&self, bytes: Vec<u8>) -> std::io::Result<Vec<u8>> {
@@ -206,7 +212,7 @@ impl Seal for Sealed {
             .collect()
     }
 
-    fn repair_policy_list(&self) -> Answer<'_, ()> {
+    fn repair_policy_list(&self) -> StoreFuture<'_, ()> {
         Box::pin(self.repair_list())
     }
 }

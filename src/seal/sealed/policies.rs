@@ -4,7 +4,7 @@ use super::Sealed;
 use crate::policy_list::{POLICY_LIST, PolicyList, version_of};
 use futures_util::future::try_join3;
 use pravo_model::json;
-use pravo_store::{Error, ObjectStore, POLICIES, Version, Written};
+use pravo_store::{Error, ObjectStore, POLICIES, Version, WriteOutcome};
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
@@ -142,7 +142,7 @@ impl Sealed {
         let mut list = self.news().policies.clone();
         list.serial += 1;
         let written = self.put(POLICY_LIST, json::pretty(&list).into(), over);
-        if written.await? == Written::Refused {
+        if written.await? == WriteOutcome::Refused {
             return Ok(false);
         }
         self.news().policies.merge(&list);

@@ -1,7 +1,7 @@
 //! Rules for a single writer.
 
 use super::{Backend, Failure, holds};
-use crate::{Version, Written};
+use crate::{Version, WriteOutcome};
 
 pub(super) async fn check(backend: &Backend) -> Result<(), Failure> {
     absent(backend).await?;
@@ -20,7 +20,7 @@ async fn absent(backend: &Backend) -> Result<(), Failure> {
     let written = backend.replace("absent", b"x", &version).await?;
     holds(
         "an absent object can't be replaced",
-        written == Written::Refused,
+        written == WriteOutcome::Refused,
         &written,
     )?;
     let deleted = backend.delete("absent", &version).await?;
@@ -34,7 +34,7 @@ async fn created(backend: &Backend) -> Result<(), Failure> {
     let again = backend.create("created", b"two").await?;
     holds(
         "creating an existing object fails",
-        again == Written::Refused,
+        again == WriteOutcome::Refused,
         &again,
     )?;
     let got = backend.get("created").await?;
@@ -46,7 +46,7 @@ async fn created(backend: &Backend) -> Result<(), Failure> {
 
 async fn replaced(backend: &Backend) -> Result<(), Failure> {
     let first = backend.made("replaced", b"one").await?;
-    let Written::Done(second) = backend.replace("replaced", b"two", &first).await? else {
+    let WriteOutcome::Done(second) = backend.replace("replaced", b"two", &first).await? else {
         return holds(
             "an object of that version can be replaced",
             false,
@@ -57,7 +57,7 @@ async fn replaced(backend: &Backend) -> Result<(), Failure> {
     let stale = backend.replace("replaced", b"three", &first).await?;
     holds(
         "an object of another version is not replaced",
-        stale == Written::Refused,
+        stale == WriteOutcome::Refused,
         &stale,
     )?;
     let got = backend.get("replaced").await?;
@@ -69,7 +69,7 @@ async fn replaced(backend: &Backend) -> Result<(), Failure> {
 
 async fn deleted(backend: &Backend) -> Result<(), Failure> {
     let first = backend.made("deleted", b"one").await?;
-    let Written::Done(second) = backend.replace("deleted", b"two", &first).await? else {
+    let WriteOutcome::Done(second) = backend.replace("deleted", b"two", &first).await? else {
         return holds(
             "an object of that version can be replaced",
             false,

@@ -1,7 +1,7 @@
 //! Rules for concurrent writers.
 
 use super::{Backend, Failure, holds, wrong};
-use crate::{Version, Written};
+use crate::{Version, WriteOutcome};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
@@ -45,7 +45,7 @@ async fn create(backend: &Backend, name: &str) -> Result<(), Failure> {
         let (backend, name) = (backend.clone(), name.to_owned());
         async move {
             let written = backend.create(&name, racer.to_string().as_bytes()).await?;
-            Ok(written != Written::Refused)
+            Ok(written != WriteOutcome::Refused)
         }
     });
     let won = won.await?;
@@ -59,7 +59,7 @@ async fn replace(backend: &Backend, name: &str) -> Result<(), Failure> {
         async move {
             let bytes = racer.to_string();
             let written = backend.replace(&name, bytes.as_bytes(), &version).await?;
-            Ok(written != Written::Refused)
+            Ok(written != WriteOutcome::Refused)
         }
     });
     let won = won.await?;
@@ -78,7 +78,7 @@ async fn release_against_reclaim(backend: &Backend, name: &str) -> Result<(), Fa
             }
             let bytes = racer.to_string();
             let written = backend.replace(&name, bytes.as_bytes(), &version).await?;
-            Ok(written != Written::Refused)
+            Ok(written != WriteOutcome::Refused)
         }
     });
     let won = won.await?;
@@ -113,7 +113,7 @@ async fn add_one(backend: &Backend) -> Result<(), Failure> {
     loop {
         let (counted, version) = read_count(backend).await?;
         let next = (counted + 1).to_string();
-        if let Written::Done(_) = backend
+        if let WriteOutcome::Done(_) = backend
             .replace("counter", next.as_bytes(), &version)
             .await?
         {
@@ -169,8 +169,8 @@ async fn write_letters(backend: &Backend, mut version: Version) -> Result<bool, 
     for letter in b'b'..b'b' + 12 {
         let bytes = vec![letter; length_of(letter)];
         match backend.replace("whole", &bytes, &version).await? {
-            Written::Done(next) => version = next,
-            Written::Refused => {
+            WriteOutcome::Done(next) => version = next,
+            WriteOutcome::Refused => {
                 return wrong(
                     "an object of that version can be replaced",
                     "it was refused",

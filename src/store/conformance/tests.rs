@@ -1,7 +1,7 @@
 //! Tests that the suite accepts good backends, and rejects one that ignores conditions.
 
 use super::*;
-use crate::{Answer, DirStore, Durability, MemoryStore};
+use crate::{DirStore, Durability, MemoryStore, StoreFuture};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 async fn suite(objects: impl ObjectStore) -> Result<(), Failure> {
@@ -33,11 +33,13 @@ struct Careless {
 }
 
 impl Careless {
-    async fn force(&self, key: &str, bytes: Vec<u8>) -> Result<Written, Error> {
+    async fn force(&self, key: &str, bytes: Vec<u8>) -> Result<WriteOutcome, Error> {
         self.ignored.fetch_add(1, Ordering::Relaxed);
         self.inner.plant(key, bytes);
         let kept = self.inner.get(key).await?;
-        Ok(kept.map_or(Written::Refused, |object| Written::Done(object.version)))
+        Ok(kept.map_or(WriteOutcome::Refused, |object| {
+            WriteOutcome::Done(object.version)
+        }))
     }
 }
 
@@ -46,11 +48,11 @@ impl ObjectStore for Careless {
         self.ignores
     }
 
-    fn prepare(&self) -> Answer<'_, ()> {
+    fn prepare(&self) -> StoreFuture<'_, ()> {
         self.inner.prepare()
     }
 
-    fn get<'a>(&'a self, key: &'a str) -> Answer<'a, Option<Object>> {
+    fn get<'a>(&'a self, key: &'a str) -> StoreFuture<'a, Option<Object>> {
         self.inner.get(key)
     }
 
@@ -59,7 +61,7 @@ impl ObjectStore for Careless {
         key: &'a str,
         bytes: Vec<u8>,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         if self.ignores == "create" {
             return Box::pin(self.force(key, bytes));
         }
@@ -72,14 +74,14 @@ impl ObjectStore for Careless {
         bytes: Vec<u8>,
         version: &'a Version,
         durability: Durability,
-    ) -> Answer<'a, Written> {
+    ) -> StoreFuture<'a, WriteOutcome> {
         if self.ignores == "replace" {
             return Box::pin(self.force(key, bytes));
         }
         self.inner.replace(key, bytes, version, durability)
     }
 
-    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> Answer<'a, bool> {
+    fn delete<'a>(&'a self, key: &'a str, version: &'a Version) -> StoreFuture<'a, bool> {
         if self.ignores != "delete" {
             return self.inner.delete(key, version);
         }
@@ -92,7 +94,7 @@ impl ObjectStore for Careless {
         })
     }
 
-    fn list<'a>(&'a self, prefix: &'a str) -> Answer<'a, Vec<String>> {
+    fn list<'a>(&'a self, prefix: &'a str) -> StoreFuture<'a, Vec<String>> {
         self.inner.list(prefix)
     }
 }

@@ -1,10 +1,10 @@
 //! Pushes a copy onto an existing state, after checking that it may be overwritten.
 
-use super::{Contents, Copied, LOG, Overwrite, contents, copy_head, mirror};
+use super::{Contents, CopyReport, LOG, Overwrite, contents, copy_head, mirror};
 use crate::state::{POLICIES, address_of, policy_key, record_key};
 use crate::{
-    Error, Finding, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, Versioned,
-    Written,
+    Error, LockError, Locker, OUTPUTS, Problem, RECORDS, Records, State, VerifyFinding, Versioned,
+    WriteOutcome,
 };
 use pravo_model::diagnostic::few;
 use pravo_model::policy::{Policies, Policy};
@@ -61,7 +61,7 @@ impl Side {
         }
         let (mut records, mut faulty) = (state.salvage_records().await?.whole, BTreeMap::new());
         for finding in findings {
-            let Finding { key, logged, .. } = &finding;
+            let VerifyFinding { key, logged, .. } = &finding;
             faulty.insert(key.clone(), state.revision_seen(key).max(*logged));
             if !key.starts_with(RECORDS) || finding.problem == Problem::Removed {
                 continue;
@@ -105,7 +105,11 @@ impl Locker {
     /// # Errors
     /// Unless forced, fails if the state is newer than the source, is damaged or is in use. A lock
     /// on a node that has to be written is never overridden.
-    pub async fn push(&self, source: &State, overwrite: Overwrite) -> Result<Copied, LockError> {
+    pub async fn push(
+        &self,
+        source: &State,
+        overwrite: Overwrite,
+    ) -> Result<CopyReport, LockError> {
         let (state, from) = (self.state(), Side::read(source).await?);
         let to = match overwrite {
             Overwrite::Force => Side::salvage(state).await?,
@@ -132,7 +136,7 @@ impl Locker {
         let policies = push.policies.iter().map(|(policy, _)| &policy.addr);
         let policies = policies.filter(|addr| !from.policies.contains_key(*addr));
         let records = push.removed.iter().map(|stored| record_key(&stored.addr));
-        Ok(Copied {
+        Ok(CopyReport {
             written: push.written.len(),
             removed: policies.map(policy_key).chain(records).collect(),
         })
@@ -238,8 +242,8 @@ impl Locker {
 async fn overwrite_object(state: &State, key: &str, text: String) -> Result<(), Error> {
     let over = state.stored_version(key).await?;
     match state.put(key, text, over.as_ref()).await? {
-        Written::Done(_) => Ok(()),
-        Written::Refused => Err(state.conflict(key)),
+        WriteOutcome::Done(_) => Ok(()),
+        WriteOutcome::Refused => Err(state.conflict(key)),
     }
 }
 

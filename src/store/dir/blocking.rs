@@ -1,9 +1,9 @@
 //! The blocking file operations of the directory backend.
 
-use super::swap::{self, Swap, is_leftover};
+use super::swap::{self, SwapFile, is_leftover};
 use super::sync::{self, Directories};
 use super::{IndexOptions, git, index, lock, owner};
-use crate::{Durability, Error, META, Object, Version, Written};
+use crate::{Durability, Error, META, Object, Version, WriteOutcome};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use pravo_model::Name;
@@ -169,8 +169,8 @@ impl Root {
     }
 
     /// Writes an object if the condition of the write holds.
-    pub(super) fn put(&self, put: &Put, durability: Durability) -> Result<Written, Error> {
-        let write = |swap: &mut Swap<'_>| {
+    pub(super) fn put(&self, put: &Put, durability: Durability) -> Result<WriteOutcome, Error> {
+        let write = |swap: &mut SwapFile<'_>| {
             swap.fill(&put.bytes)?;
             if durability == Durability::Synced {
                 swap.sync()?;
@@ -185,20 +185,20 @@ impl Root {
             index::make_secret(self);
         }
         if !done {
-            return Ok(Written::Refused);
+            return Ok(WriteOutcome::Refused);
         }
         if durability == Durability::Synced {
             self.sync_directory(&self.path_of(&put.key))
                 .map_err(|source| self.failed("write", &put.key, source))?;
         }
-        Ok(Written::Done(version_of(&put.bytes)))
+        Ok(WriteOutcome::Done(version_of(&put.bytes)))
     }
 
     /// Runs `work` if the object does not exist.
     fn if_absent(
         &self,
         key: &str,
-        work: impl FnOnce(&mut Swap<'_>) -> io::Result<bool>,
+        work: impl FnOnce(&mut SwapFile<'_>) -> io::Result<bool>,
     ) -> Result<bool, Error> {
         let target = self.path_of(key);
         if target.symlink_metadata().is_ok() {
@@ -226,7 +226,7 @@ impl Root {
         &self,
         key: &str,
         version: &Version,
-        work: impl FnOnce(&mut Swap<'_>) -> io::Result<bool>,
+        work: impl FnOnce(&mut SwapFile<'_>) -> io::Result<bool>,
     ) -> Result<bool, Error> {
         let done = swap::under(self, self.path_of(key), |swap| {
             Ok(swap.finds(version)? && work(swap)?)

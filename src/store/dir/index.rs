@@ -1,5 +1,5 @@
 //! The record index: a cache file that saves a command from opening and parsing every record. An
-//! entry is used only if its file is still listed and has the same [`Stamp`].
+//! entry is used only if its file is still listed and has the same [`FileStamp`].
 //!
 //! The index is a sequence of blocks, each encrypted separately so that several threads can read
 //! them.
@@ -13,13 +13,13 @@ use super::local::is_local;
 use super::lock;
 use crate::cache::{Key, write_file};
 use crate::state::{is_own, record_key};
-use crate::{Error, Indexed, META, RECORDS, Version, Versioned};
+use crate::{Error, IndexedRecords, META, RECORDS, Version, Versioned};
 use chacha20poly1305::aead::Generate;
 use pravo_model::record::PackedRecords;
 use pravo_model::{Address, Name, Record, Time, hash};
 use rustc_hash::FxHashSet;
 use rustix::fs::{self as system, AtFlags, Mode, OFlags, XattrFlags};
-use stamp::Stamp;
+use stamp::FileStamp;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -53,12 +53,12 @@ pub struct IndexOptions {
 }
 
 /// The file name, stamp and version of each record, and the records.
-type Block<'a> = (Vec<(&'a str, Stamp, &'a str)>, PackedRecords<'a>);
+type Block<'a> = (Vec<(&'a str, FileStamp, &'a str)>, PackedRecords<'a>);
 
 /// A record, and the file that it was read from.
 struct Entry {
     file: Name,
-    stamp: Stamp,
+    stamp: FileStamp,
     address: Address,
     stored: Arc<Versioned<Record>>,
 }
@@ -91,7 +91,7 @@ fn secret(head: &Path) -> Option<[u8; 32]> {
 
 /// Reads all records, using the index for files that have not changed. Returns `None` if the
 /// directory can't have an index.
-pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
+pub(super) fn records(root: &Root) -> Result<Option<IndexedRecords>, Error> {
     let Some(index) = Index::of(root) else {
         return Ok(None);
     };
@@ -126,7 +126,7 @@ pub(super) fn records(root: &Root) -> Result<Option<Indexed>, Error> {
     }
     let entries = known.into_iter().flatten().chain(read);
     let records = entries.map(|entry| (entry.address, entry.stored)).collect();
-    Ok(Some(Indexed { records, others }))
+    Ok(Some(IndexedRecords { records, others }))
 }
 
 impl<'a> Index<'a> {
@@ -166,9 +166,9 @@ impl<'a> Index<'a> {
     fn confirm(&self, mut bytes: Vec<u8>) -> Option<(usize, Vec<Entry>)> {
         let (files, packed): Block<'_> = self.key.decrypt(&mut bytes)?;
         let directory = File::open(&self.directory).ok()?;
-        let is_same = |&(file, stamp, _): &(&str, Stamp, &str)| {
+        let is_same = |&(file, stamp, _): &(&str, FileStamp, &str)| {
             let now = system::statat(&directory, file, AtFlags::SYMLINK_NOFOLLOW);
-            now.is_ok_and(|now| Stamp::of(&now) == stamp)
+            now.is_ok_and(|now| FileStamp::of(&now) == stamp)
         };
         let same: Vec<bool> = files.iter().map(is_same).collect();
         let mut entries = Vec::with_capacity(files.len());
@@ -210,7 +210,7 @@ impl<'a> Index<'a> {
             );
             let file = system::openat(directory.as_ref()?, name, flags, Mode::empty()).ok()?;
             // The stamp comes first, so that a write during the read outdates the entry.
-            let stamp = Stamp::of(&system::fstat(&file).ok()?);
+            let stamp = FileStamp::of(&system::fstat(&file).ok()?);
             let bytes = read(&file.into()).ok()?;
             let record = Record::parse(&bytes)
                 .ok()
@@ -263,7 +263,7 @@ impl<'a> Index<'a> {
 }
 
 impl Entry {
-    fn new(file: &str, stamp: Stamp, value: Record, version: Version) -> Self {
+    fn new(file: &str, stamp: FileStamp, value: Record, version: Version) -> Self {
         Self {
             file: file.into(),
             stamp,

@@ -18,7 +18,7 @@ pub(super) const ENDING: &str = ".swap";
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A swap file that this process holds.
-pub(super) struct Swap<'a> {
+pub(super) struct SwapFile<'a> {
     root: &'a Root,
     target: PathBuf,
     path: PathBuf,
@@ -36,10 +36,10 @@ pub(super) struct Swap<'a> {
 pub(super) fn under<T>(
     root: &Root,
     target: PathBuf,
-    work: impl FnOnce(&mut Swap<'_>) -> io::Result<T>,
+    work: impl FnOnce(&mut SwapFile<'_>) -> io::Result<T>,
 ) -> io::Result<T> {
     let path = swap_path(&target);
-    let mut swap = Swap {
+    let mut swap = SwapFile {
         root,
         target,
         file: hold(&path)?,
@@ -50,7 +50,7 @@ pub(super) fn under<T>(
     swap.end().and(done)
 }
 
-impl Swap<'_> {
+impl SwapFile<'_> {
     /// Removes the file unless it was renamed.
     fn end(self) -> io::Result<()> {
         if !self.is_renamed {

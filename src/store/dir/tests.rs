@@ -20,7 +20,7 @@ impl Root {
         key: &str,
         bytes: &[u8],
         durability: Durability,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         self.put(&Put::new(key, bytes.to_vec(), None), durability)
     }
 
@@ -30,15 +30,15 @@ impl Root {
         bytes: &[u8],
         over: &Version,
         durability: Durability,
-    ) -> Result<Written, Error> {
+    ) -> Result<WriteOutcome, Error> {
         self.put(&Put::new(key, bytes.to_vec(), Some(over)), durability)
     }
 }
 
-fn done(written: Result<Written, Error>) -> Version {
+fn done(written: Result<WriteOutcome, Error>) -> Version {
     match written.unwrap() {
-        Written::Done(version) => version,
-        Written::Refused => panic!("refused"),
+        WriteOutcome::Done(version) => version,
+        WriteOutcome::Refused => panic!("refused"),
     }
 }
 

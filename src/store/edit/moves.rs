@@ -7,7 +7,7 @@
 mod back;
 mod unfinished;
 
-pub use back::{Expected, as_expected};
+pub use back::{ExpectedRevisions, as_expected};
 pub use unfinished::{as_finished, unfinished};
 
 use super::Edit;

@@ -1,7 +1,7 @@
 //! Tests for removing, moving and recovering records.
 
 use super::*;
-use crate::recovery::Refused;
+use crate::recovery::FailedWrite;
 use crate::testing::{Machine, TestClock, address, record};
 use crate::{Fault, MemoryStore, ObjectStore, State};
 use pravo_model::{ClockAndRng, Holder, HostId, Revision};
@@ -241,9 +241,9 @@ async fn a_node_that_a_stopped_apply_left_is_read_again_where_it_went() {
     let mut a = record("a");
     a.refreshed_at = Some(TestClock::new().now());
     let fixture = Fixture::new(&[a]).await;
-    let purpose = Purpose {
+    let purpose = LockOptions {
         txn: Some(TransactionId::parse("T1").unwrap()),
-        ..Purpose::default()
+        ..LockOptions::default()
     };
     fixture
         .locker
@@ -265,7 +265,7 @@ async fn what_a_failing_state_did_not_take_is_put_back_where_it_fits() {
     let mut moved = record("b");
     moved.revision = 5;
     let fixture = Fixture::new(&[record("a"), moved]).await;
-    let write = |addr: &str, revision| Refused {
+    let write = |addr: &str, revision| FailedWrite {
         addr: address(addr),
         expects: Revision {
             count: revision - 1,

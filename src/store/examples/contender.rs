@@ -5,7 +5,9 @@
 //! `SIDE/violated` if another live process holds the same locks.
 
 use pravo_model::{Address, ClockAndRng, Holder, HostId, Time};
-use pravo_store::{DirStore, Ending, HeldLock, Locker, Processes, Purpose, State, SystemProcesses};
+use pravo_store::{
+    DirStore, HeldLock, LockOptions, Locker, Processes, ReleaseMode, State, SystemProcesses,
+};
 use std::error::Error;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -56,9 +58,9 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
         plan: None,
     };
     let locker = Locker::new(state, processes, Arc::new(Real), holder);
-    let purpose = Purpose {
+    let purpose = LockOptions {
         timeout: Duration::from_secs(60),
-        ..Purpose::default()
+        ..LockOptions::default()
     };
     let addrs = ["a", "b"].iter().map(|addr| Address::parse(addr));
     let addrs = addrs.collect::<Result<_, _>>()?;
@@ -66,7 +68,7 @@ async fn contend(path: &Path, side: &Path, rounds: usize) -> Result<(), Box<dyn 
         let held = locker.acquire_all(&addrs, &purpose).await;
         let held = held.map_err(|refusal| refusal.text(&Default::default()))?;
         count(&locker, &held, side).await?;
-        locker.release_all(held, Ending::Done).await?;
+        locker.release_all(held, ReleaseMode::Done).await?;
     }
     Ok(())
 }

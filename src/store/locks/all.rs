@@ -1,7 +1,7 @@
 //! Takes all locks of a run or none, and makes the reservations of a plan.
 
-use super::{Ending, HeldLock, LockError, Locker, Purpose, lock_key};
-use crate::{Durability, Error, Written};
+use super::{HeldLock, LockError, LockOptions, Locker, ReleaseMode, lock_key};
+use crate::{Durability, Error, WriteOutcome};
 use pravo_model::{Address, LeaseStatus, Lock, LockKind, Status, Time};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -35,7 +35,7 @@ impl Locker {
     pub async fn acquire_all(
         &self,
         addrs: &BTreeSet<Address>,
-        purpose: &Purpose,
+        purpose: &LockOptions,
     ) -> Result<Vec<HeldLock>, LockError> {
         self.acquire_all_with(addrs, purpose, |_| {}).await
     }
@@ -47,7 +47,7 @@ impl Locker {
     pub async fn acquire_all_with(
         &self,
         addrs: &BTreeSet<Address>,
-        purpose: &Purpose,
+        purpose: &LockOptions,
         on_wait: impl FnOnce(&Lock),
     ) -> Result<Vec<HeldLock>, LockError> {
         let mut on_wait = Some(on_wait);
@@ -67,7 +67,7 @@ impl Locker {
             let Some(refusal) = refusal else {
                 return Ok(held);
             };
-            self.release_all(held, Ending::Nothing).await?;
+            self.release_all(held, ReleaseMode::Nothing).await?;
             let waited = started.elapsed();
             let limit = match &refusal {
                 _ if purpose.is_stopped() => return Err(LockError::State(Error::Stopped)),
@@ -91,7 +91,7 @@ impl Locker {
     }
 
     /// Makes one attempt. The first lock is taken alone, because most races are decided there.
-    async fn attempt(&self, addrs: &BTreeSet<Address>, purpose: &Purpose) -> Attempt {
+    async fn attempt(&self, addrs: &BTreeSet<Address>, purpose: &LockOptions) -> Attempt {
         let mut held = Vec::with_capacity(addrs.len());
         let mut refusals = BTreeMap::new();
         let addrs: Vec<Address> = addrs.iter().cloned().collect();
@@ -171,7 +171,7 @@ impl Locker {
     ///
     /// # Errors
     /// Returns the first failure.
-    pub async fn release_all(&self, held: Vec<HeldLock>, ending: Ending) -> Result<(), Error> {
+    pub async fn release_all(&self, held: Vec<HeldLock>, ending: ReleaseMode) -> Result<(), Error> {
         tracing::debug!(count = held.len(), "releasing locks");
         let held = self.release_in_bulk(held, ending).await;
 
@@ -191,7 +191,7 @@ impl Locker {
     }
 
     /// Deletes as many locks at once as the backend can. Returns those that are left to release.
-    async fn release_in_bulk(&self, held: Vec<HeldLock>, ending: Ending) -> Vec<HeldLock> {
+    async fn release_in_bulk(&self, held: Vec<HeldLock>, ending: ReleaseMode) -> Vec<HeldLock> {
         let (plain, mut left): (Vec<_>, Vec<_>) = held
             .into_iter()
             .partition(|lock| self.restored(lock, ending).is_none());
@@ -219,9 +219,9 @@ impl Locker {
         span: Duration,
         timeout: Duration,
     ) -> Result<Time, LockError> {
-        let purpose = Purpose {
+        let purpose = LockOptions {
             timeout,
-            ..Purpose::default()
+            ..LockOptions::default()
         };
         let held = self.acquire_all(addrs, &purpose).await?;
         let since = self.clock.now();
@@ -234,7 +234,7 @@ impl Locker {
                 Err(refusal) => {
                     reserved.push(lock);
                     reserved.extend(held);
-                    self.release_all(reserved, Ending::Nothing).await?;
+                    self.release_all(reserved, ReleaseMode::Nothing).await?;
                     return Err(refusal);
                 }
             }
@@ -258,11 +258,11 @@ impl Locker {
         let (text, durability) = (lock.to_text(), Durability::Synced);
         let written = self.state.replace(&key, text, &held.version, durability);
         match written.await? {
-            Written::Done(version) => {
+            WriteOutcome::Done(version) => {
                 held.version = version;
                 Ok(())
             }
-            Written::Refused => Err(LockError::State(self.state.conflict(&key))),
+            WriteOutcome::Refused => Err(LockError::State(self.state.conflict(&key))),
         }
     }
 }

@@ -6,7 +6,7 @@ use pravo_model::{Address, LeaseStatus, Lock, LockKind, Record};
 
 /// A node whose lock was released.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Released {
+pub struct UnlockedNode {
     /// The node.
     pub addr: Address,
     /// The released lock, or `None` if it was unreadable.
@@ -17,9 +17,9 @@ pub struct Released {
 
 /// The result of trying to release a lock.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Unlocked {
+pub enum UnlockOutcome {
     /// It is released.
-    Released(Released),
+    Released(UnlockedNode),
     /// Nobody held the node.
     Free,
     /// A running command holds it, so only force releases it.
@@ -33,21 +33,21 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the state can't be written, or another command took the lock in the meantime.
-    pub async fn unlock(&self, addr: &Address, force: bool) -> Result<Unlocked, Error> {
+    pub async fn unlock(&self, addr: &Address, force: bool) -> Result<UnlockOutcome, Error> {
         let found = match self.state.lock(addr).await {
             Err(Error::Broken { .. }) => return self.unlock_broken(addr).await,
             found => found?,
         };
         let Some(found) = found else {
-            return Ok(Unlocked::Free);
+            return Ok(UnlockOutcome::Free);
         };
         let live = found.kind == LockKind::Lock && self.lease_status(&found) == LeaseStatus::Live;
         if live && !force {
-            return Ok(Unlocked::Live(Box::new(found.value)));
+            return Ok(UnlockOutcome::Live(Box::new(found.value)));
         }
         if let Some(released) = self.drop_lock(&found).await? {
             self.state.remove_journals(&found.txn).await;
-            return Ok(Unlocked::Released(released));
+            return Ok(UnlockOutcome::Released(released));
         }
         Err(self.state.conflict(&lock_key(addr)))
     }
@@ -56,14 +56,14 @@ impl Locker {
     ///
     /// # Errors
     /// A state that can't be read or written.
-    pub async fn unlock_stale(&self) -> Result<Vec<Released>, Error> {
+    pub async fn unlock_stale(&self) -> Result<Vec<UnlockedNode>, Error> {
         let mut released = Vec::new();
         let locks = self.state.list_locks().await?;
         for (key, error) in locks.unreadable {
             let Some(addr) = locked_by(&key) else {
                 return Err(error);
             };
-            if let Unlocked::Released(unreadable) = self.unlock_broken(&addr).await? {
+            if let UnlockOutcome::Released(unreadable) = self.unlock_broken(&addr).await? {
                 released.push(unreadable);
             }
         }
@@ -80,7 +80,7 @@ impl Locker {
 
     /// Deletes a lock, or returns `None` if it changed since it was read. The record of an apply
     /// that stopped is first marked to be read again.
-    async fn drop_lock(&self, found: &Versioned<Lock>) -> Result<Option<Released>, Error> {
+    async fn drop_lock(&self, found: &Versioned<Lock>) -> Result<Option<UnlockedNode>, Error> {
         let mut is_create_in_doubt = false;
         if found.txn.is_some() {
             let record = self.readable_record(&found.addr).await?;
@@ -91,7 +91,7 @@ impl Locker {
         }
         let key = lock_key(&found.addr);
         let is_deleted = self.state.delete(&key, &found.version).await?;
-        Ok(is_deleted.then(|| Released {
+        Ok(is_deleted.then(|| UnlockedNode {
             addr: found.addr.clone(),
             lock: Some(Box::new(found.value.clone())),
             is_create_in_doubt,
@@ -121,17 +121,17 @@ impl Locker {
 
     /// Removes an unreadable lock. An apply may have left it, so the record is always marked for a
     /// refresh.
-    async fn unlock_broken(&self, addr: &Address) -> Result<Unlocked, Error> {
+    async fn unlock_broken(&self, addr: &Address) -> Result<UnlockOutcome, Error> {
         self.forget_refresh(self.readable_record(addr).await?)
             .await?;
         let key = lock_key(addr);
         let Some(object) = self.state.objects().get(&key).await? else {
-            return Ok(Unlocked::Free);
+            return Ok(UnlockOutcome::Free);
         };
         if !self.state.delete(&key, &object.version).await? {
             return Err(self.state.conflict(&key));
         }
-        Ok(Unlocked::Released(Released {
+        Ok(UnlockOutcome::Released(UnlockedNode {
             addr: addr.clone(),
             lock: None,
             is_create_in_doubt: false,

@@ -1,7 +1,7 @@
-//! Finds the running applies that conflict with an [`Intent`].
+//! Finds the running applies that conflict with an [`ApplyIntent`].
 
 use super::all::LOCK_GRACE_PERIOD;
-use super::{Intent, LockError, Locker, lock_key};
+use super::{ApplyIntent, LockError, Locker, lock_key};
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, LeaseStatus, Lock, Status, TransactionId};
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ impl Locker {
     /// Names the first lock of such an apply, or one that can't be read.
     pub async fn refuse_conflicts(
         &self,
-        intent: &Intent,
+        intent: &ApplyIntent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
         self.refuse_conflicts_within(LOCK_GRACE_PERIOD, intent, own)
@@ -31,7 +31,7 @@ impl Locker {
     pub(super) async fn refuse_conflicts_within(
         &self,
         timeout: Duration,
-        intent: &Intent,
+        intent: &ApplyIntent,
         own: impl Iterator<Item = &Address>,
     ) -> Result<(), LockError> {
         let mut keys = BTreeSet::from_iter(self.state.keys("locks/", ".lock").await?);
@@ -58,7 +58,7 @@ impl Locker {
         let deadline = Instant::now() + timeout;
         let wildcards = suspects
             .iter()
-            .filter(|lock| Intent::has_wildcard_scope(lock));
+            .filter(|lock| ApplyIntent::has_wildcard_scope(lock));
         for txn in BTreeSet::from_iter(wildcards.filter_map(|lock| lock.txn.as_ref())) {
             if !scopes.contains_key(txn)
                 && let Some(scope) = self.wait_for_scope(txn, deadline).await

@@ -18,14 +18,14 @@ const MAX_LISTED: usize = 50;
 
 /// The part of an apply's plan that concerns other applies.
 #[derive(Clone, Debug, Default)]
-pub struct Intent {
+pub struct ApplyIntent {
     /// The records that it does not lock, and that its objects come to depend on.
     pub uses: BTreeSet<Address>,
     /// The records whose objects it destroys.
     pub destroys: BTreeSet<Address>,
 }
 
-impl Intent {
+impl ApplyIntent {
     /// Returns true if it can't conflict with any other apply.
     pub fn is_empty(&self) -> bool {
         self.uses.is_empty() && self.destroys.is_empty()
@@ -84,18 +84,18 @@ impl Intent {
 
 #[cfg(test)]
 mod tests {
-    use super::{Intent, MAX_LISTED};
+    use super::{ApplyIntent, MAX_LISTED};
     use pravo_model::{Address, Lock};
 
-    fn intent(uses: &[&str], destroys: &[&str]) -> Intent {
+    fn intent(uses: &[&str], destroys: &[&str]) -> ApplyIntent {
         let addresses = |names: &[&str]| names.iter().map(|n| Address::parse(n).unwrap()).collect();
-        Intent {
+        ApplyIntent {
             uses: addresses(uses),
             destroys: addresses(destroys),
         }
     }
 
-    fn lock(address: &str, intent: &Intent) -> Lock {
+    fn lock(address: &str, intent: &ApplyIntent) -> Lock {
         let mut lock = Lock::lost(Address::parse(address).unwrap());
         intent.announce(&mut lock);
         Lock::parse(lock.to_text().as_bytes()).unwrap()
@@ -107,7 +107,7 @@ mod tests {
         assert!(create.conflicts_with(&lock("net", &delete)));
         assert!(delete.conflicts_with(&lock("web", &create)));
         assert!(!create.conflicts_with(&lock("db", &create)));
-        assert!(!create.conflicts_with(&lock("net", &Intent::default())));
+        assert!(!create.conflicts_with(&lock("net", &ApplyIntent::default())));
         assert!(!intent(&[], &["other"]).conflicts_with(&lock("web", &create)));
     }
 

@@ -15,7 +15,7 @@ const FEW: usize = 32;
 
 /// The locks of a state.
 #[derive(Debug)]
-pub struct Survey {
+pub struct LockListing {
     /// The locks that were read, by address. Every holder has at least one among them.
     pub read: Listing<Versioned<Lock>>,
     /// The other locks of running applies, each made from one of the same apply that was read.
@@ -29,13 +29,13 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the locks can't be listed.
-    pub async fn lock_listing(&self) -> Result<Survey, Error> {
+    pub async fn lock_listing(&self) -> Result<LockListing, Error> {
         let keys = self.state.keys("locks/", ".lock").await?;
         Ok(self.lock_listing_of(keys.into_iter().collect()).await)
     }
 
-    pub(super) async fn lock_listing_of(&self, mut unread: BTreeSet<String>) -> Survey {
-        let mut listing = Survey {
+    pub(super) async fn lock_listing_of(&self, mut unread: BTreeSet<String>) -> LockListing {
+        let mut listing = LockListing {
             read: Listing::default(),
             skipped: Vec::new(),
             scopes: BTreeMap::new(),

@@ -1,7 +1,9 @@
 //! Takes, renews and releases a single lock.
 
-use super::{Ending, HeldLock, Inherit, LockError, LockLost, Locker, Purpose, lock_key};
-use crate::{Durability, Error, Version, Versioned, Written, mutex};
+use super::{
+    HeldLock, InheritLocks, LockError, LockLost, LockOptions, Locker, ReleaseMode, lock_key,
+};
+use crate::{Durability, Error, Version, Versioned, WriteOutcome, mutex};
 use pravo_model::{Address, LeaseStatus, Lock, LockKind};
 
 /// The number of retries when a lock changes between a read and a write.
@@ -12,7 +14,11 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the node is locked, or the state can't be written.
-    pub async fn acquire(&self, addr: &Address, purpose: &Purpose) -> Result<HeldLock, LockError> {
+    pub async fn acquire(
+        &self,
+        addr: &Address,
+        purpose: &LockOptions,
+    ) -> Result<HeldLock, LockError> {
         let nonce = self.nonce();
         let taken = self.take(addr, &nonce, purpose).await;
         tracing::debug!(%addr, is_taken = taken.is_ok(), "asked for a lock");
@@ -26,7 +32,7 @@ impl Locker {
         &self,
         addr: &Address,
         nonce: &str,
-        purpose: &Purpose,
+        purpose: &LockOptions,
     ) -> Result<HeldLock, LockError> {
         let mut seen = None;
         for _ in 0..ROUNDS {
@@ -35,7 +41,7 @@ impl Locker {
             let free = self
                 .state
                 .create(&key, lock.to_text(), Durability::Unsynced);
-            if let Written::Done(version) = free.await? {
+            if let WriteOutcome::Done(version) = free.await? {
                 let previous = None;
                 return Ok(HeldLock {
                     lock,
@@ -75,15 +81,17 @@ impl Locker {
 
     /// Returns true if an existing lock may be replaced, because it is stale or is this actor's
     /// reservation.
-    fn may_take(&self, found: &Lock, purpose: &Purpose) -> Result<bool, LockError> {
+    fn may_take(&self, found: &Lock, purpose: &LockOptions) -> Result<bool, LockError> {
         let own = found.is_reserved_for(&self.holder);
         if !own && self.lease_status(found) != LeaseStatus::Stale {
             return Ok(false);
         }
         match (&found.txn, &purpose.inherit) {
-            (Some(txn), Inherit::Only(known)) if !known.contains(txn) => Err(LockError::Left {
-                lock: Box::new(found.clone()),
-            }),
+            (Some(txn), InheritLocks::Only(known)) if !known.contains(txn) => {
+                Err(LockError::Left {
+                    lock: Box::new(found.clone()),
+                })
+            }
             _ => Ok(true),
         }
     }
@@ -94,7 +102,7 @@ impl Locker {
         &self,
         found: &Versioned<Lock>,
         nonce: &str,
-        purpose: &Purpose,
+        purpose: &LockOptions,
     ) -> Result<Option<HeldLock>, LockError> {
         let mut lock = self.draft(&found.addr, nonce, purpose);
         if purpose.txn.is_none() {
@@ -102,7 +110,7 @@ impl Locker {
             // A plan or a reservation must not wipe out the mark of a create.
             lock.rest = found.rest.clone();
             std::sync::Arc::make_mut(&mut lock.rest)
-                .retain(|name, _| !super::Intent::is_field(name));
+                .retain(|name, _| !super::ApplyIntent::is_field(name));
         } else {
             self.inherit_mark(found, &mut lock).await?;
         }
@@ -111,16 +119,16 @@ impl Locker {
         let (text, durability) = (lock.to_text(), Durability::Synced);
         let written = self.state.replace(&key, text, &found.version, durability);
         Ok(match written.await? {
-            Written::Done(version) => Some(HeldLock {
+            WriteOutcome::Done(version) => Some(HeldLock {
                 lock,
                 previous: Some(Box::new(found.value.clone())),
                 version,
             }),
-            Written::Refused => None,
+            WriteOutcome::Refused => None,
         })
     }
 
-    fn draft(&self, addr: &Address, nonce: &str, purpose: &Purpose) -> Lock {
+    fn draft(&self, addr: &Address, nonce: &str, purpose: &LockOptions) -> Lock {
         let now = self.clock.now();
         let mut lock = Lock {
             addr: addr.clone(),
@@ -139,9 +147,13 @@ impl Locker {
 
     /// Overwrites a lock of this command. Only a lock with create marks is synced to disk; any
     /// other is stale after a power cut anyway.
-    async fn rewrite(&self, lock: &Lock, version: &Version) -> Result<Written, Error> {
+    async fn rewrite(&self, lock: &Lock, version: &Version) -> Result<WriteOutcome, Error> {
         let (key, text) = (lock_key(&lock.addr), lock.to_text());
-        let durability = if lock.rest.keys().all(|name| super::Intent::is_field(name)) {
+        let durability = if lock
+            .rest
+            .keys()
+            .all(|name| super::ApplyIntent::is_field(name))
+        {
             Durability::Unsynced
         } else {
             Durability::Synced
@@ -160,12 +172,12 @@ impl Locker {
         for _ in 0..2 {
             let written = self.rewrite(&lock, &held.version);
             match written.await.map_err(LockLost::Unconfirmed)? {
-                Written::Done(version) => {
+                WriteOutcome::Done(version) => {
                     held.lock = lock;
                     held.version = version;
                     return Ok(());
                 }
-                Written::Refused => {
+                WriteOutcome::Refused => {
                     let found = self
                         .state
                         .lock(&addr)
@@ -191,7 +203,7 @@ impl Locker {
     /// # Errors
     /// Fails if the state can't be written. The lock is then stale for this command, and for others
     /// once this process has exited.
-    pub async fn release(&self, held: HeldLock, ending: Ending) -> Result<(), Error> {
+    pub async fn release(&self, held: HeldLock, ending: ReleaseMode) -> Result<(), Error> {
         let released = self.give_back(&held, ending).await;
         if released.is_err() {
             mutex::lock(&self.given_up).insert(held.lock.nonce);
@@ -199,7 +211,7 @@ impl Locker {
         released
     }
 
-    async fn give_back(&self, held: &HeldLock, ending: Ending) -> Result<(), Error> {
+    async fn give_back(&self, held: &HeldLock, ending: ReleaseMode) -> Result<(), Error> {
         let key = lock_key(&held.lock.addr);
         let restored = self.restored(held, ending);
         let mut version = held.version.clone();
@@ -208,7 +220,7 @@ impl Locker {
                 Some(lock) => {
                     let (text, durability) = (lock.to_text(), Durability::Synced);
                     let written = self.state.replace(&key, text, &version, durability);
-                    matches!(written.await?, Written::Done(_))
+                    matches!(written.await?, WriteOutcome::Done(_))
                 }
                 None => self.state.delete(&key, &version).await?,
             };
@@ -225,13 +237,13 @@ impl Locker {
     }
 
     /// Returns the earlier lock that has to be restored, if any.
-    pub(super) fn restored(&self, held: &HeldLock, ending: Ending) -> Option<Lock> {
+    pub(super) fn restored(&self, held: &HeldLock, ending: ReleaseMode) -> Option<Lock> {
         let previous = held.previous.as_deref()?;
         let keep = match (ending, previous.kind) {
-            (Ending::Done, _) | (Ending::Written, LockKind::Lock) => false,
-            (Ending::Nothing, _) if previous.txn.is_some() => true,
+            (ReleaseMode::Done, _) | (ReleaseMode::Written, LockKind::Lock) => false,
+            (ReleaseMode::Nothing, _) if previous.txn.is_some() => true,
             (_, LockKind::Reservation) => self.lease_status(previous) != LeaseStatus::Stale,
-            (Ending::Nothing, LockKind::Lock) => false,
+            (ReleaseMode::Nothing, LockKind::Lock) => false,
         };
         keep.then(|| previous.clone())
     }

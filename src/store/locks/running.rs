@@ -1,7 +1,7 @@
 //! Finds the applies that are running, and waits for them.
 
 use super::all::LOCK_GRACE_PERIOD;
-use super::{Locker, Survey, lock_key};
+use super::{LockListing, Locker, lock_key};
 use crate::Error;
 use pravo_model::text::one_line;
 use pravo_model::transaction::{ApplyScope, ForcedChanges, short_hash};
@@ -42,7 +42,7 @@ impl fmt::Display for RunningApply {
 
 impl Locker {
     /// Returns the applies that hold the live locks of a listing, the oldest first.
-    pub async fn running_applies(&self, listing: &Survey) -> Vec<RunningApply> {
+    pub async fn running_applies(&self, listing: &LockListing) -> Vec<RunningApply> {
         let read = listing.read.found.iter().map(|stored| &stored.value);
         let mut by_txn = BTreeMap::new();
         for lock in read.chain(&listing.skipped) {

@@ -9,7 +9,7 @@
 
 use super::{Locker, RENEW_EVERY};
 use crate::backoff::Backoff;
-use crate::{Error, State, Version, Written};
+use crate::{Error, State, Version, WriteOutcome};
 use pravo_model::holder::{lease_status, random_id};
 use pravo_model::{Holder, HostId, LeaseStatus, LockKind, Time, json};
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,7 @@ pub struct StoppedJobs {
 }
 
 /// The answer to a job that wants to enter the list.
-pub enum Entry {
+pub enum JoinOutcome {
     /// The job may take the lock with this ID.
     Admitted(String),
     /// Another job is releasing the lock.
@@ -108,7 +108,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the list can't be written.
-    pub async fn enter_list(&self, name: &str, takes_turns: bool) -> Result<Entry, Error> {
+    pub async fn enter_list(&self, name: &str, takes_turns: bool) -> Result<JoinOutcome, Error> {
         let own = Job {
             who: self.holder.who().to_owned(),
             host: self.holder.host.clone(),
@@ -121,8 +121,8 @@ impl Locker {
         self.change_list(|list| {
             let mut others = list.jobs.iter().filter(|(other, _)| *other != name);
             match others.find(|(other, job)| !stopped.has(other, job)) {
-                Some(_) if list.is_closed => return Entry::Closed,
-                Some((_, job)) if takes_turns => return Entry::Occupied(job.description()),
+                Some(_) if list.is_closed => return JoinOutcome::Closed,
+                Some((_, job)) if takes_turns => return JoinOutcome::Occupied(job.description()),
                 _ => {}
             }
 
@@ -134,7 +134,7 @@ impl Locker {
             if entered_at.is_none_or(|it| self.clock.now().since(it) > RENEW_EVERY) {
                 list.jobs.insert(name.to_owned(), own.clone());
             }
-            Entry::Admitted(list.id.clone())
+            JoinOutcome::Admitted(list.id.clone())
         })
         .await
     }
@@ -247,7 +247,9 @@ impl Locker {
             let is_stored = match version.as_ref() {
                 _ if list == before => true,
                 Some(version) if list.jobs.is_empty() => self.state.delete(KEY, version).await?,
-                over => self.state.put(KEY, json::pretty(&list), over).await? != Written::Refused,
+                over => {
+                    self.state.put(KEY, json::pretty(&list), over).await? != WriteOutcome::Refused
+                }
             };
             if is_stored {
                 return Ok(result);

@@ -91,10 +91,10 @@ fn set(addrs: &[&str]) -> BTreeSet<Address> {
     addrs.iter().map(|addr| address(addr)).collect()
 }
 
-fn apply(txn: &str) -> Purpose {
-    Purpose {
+fn apply(txn: &str) -> LockOptions {
+    LockOptions {
         txn: Some(id(txn)),
-        ..Purpose::default()
+        ..LockOptions::default()
     }
 }
 

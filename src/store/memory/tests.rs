@@ -15,7 +15,7 @@ async fn faults_come_before_or_after_the_work() {
     assert_eq!(memory.contents()["a"], b"1");
     assert_eq!(
         memory.create("a", b"2".to_vec(), Synced).await.unwrap(),
-        Written::Refused
+        WriteOutcome::Refused
     );
     assert!(memory.get("a").await.is_err());
     assert!(memory.get("a").await.is_err());
@@ -35,6 +35,6 @@ async fn cases_fold_where_asked_for() {
         .create("resources/web", b"2".to_vec(), Synced)
         .await
         .unwrap();
-    assert_eq!(again, Written::Refused);
+    assert_eq!(again, WriteOutcome::Refused);
     assert_eq!(memory.list("resources/").await.unwrap(), ["resources/Web"]);
 }

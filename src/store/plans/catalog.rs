@@ -2,8 +2,8 @@
 //!
 //! A listing may lag behind. So whoever claims, approves or removes a plan reads it again.
 
-use super::{PLAN, PROGRESS, Progress, SUMMARY, Summary, key, split};
-use crate::{Error, Listed, Object, PLANS, Records, State, Versioned};
+use super::{PLAN, PROGRESS, PlanProgress, SUMMARY, Summary, key, split};
+use crate::{Error, ListedObject, Object, PLANS, Records, State, Versioned};
 use pravo_model::policy::Policies;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
@@ -11,7 +11,7 @@ use tokio::sync::OnceCell;
 
 /// The stored plans of a state.
 #[derive(Debug, Default)]
-pub struct Catalog {
+pub struct PlanCatalog {
     /// The plans, newest first.
     pub plans: Vec<ListedPlan>,
     /// The errors of the summaries that can't be read.
@@ -26,7 +26,7 @@ pub struct ListedPlan {
     /// The summary.
     pub summary: Summary,
     /// The progress, unless it can't be read.
-    pub progress: Option<Versioned<Progress>>,
+    pub progress: Option<Versioned<PlanProgress>>,
 }
 
 /// The records and policies that many plans are compared with. Each are read at most once.
@@ -67,7 +67,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the plans can't be listed.
-    pub async fn plan_catalog(&self) -> Result<Catalog, Error> {
+    pub async fn plan_catalog(&self) -> Result<PlanCatalog, Error> {
         let mut listing = self.objects().list_versions(PLANS).await?;
         let all = ids(&listing, |_| true);
         let whole = ids(&listing, |part| part == PLAN);
@@ -77,9 +77,9 @@ impl State {
         });
         let mut objects = self.read_listed(&listing).await;
 
-        let mut catalog = Catalog {
+        let mut catalog = PlanCatalog {
             incomplete: all.difference(&whole).cloned().collect(),
-            ..Catalog::default()
+            ..PlanCatalog::default()
         };
         for id in &whole {
             let name = key(id, SUMMARY);
@@ -110,7 +110,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the plans can't be listed.
-    pub async fn plan_versions(&self) -> Result<Vec<Listed>, Error> {
+    pub async fn plan_versions(&self) -> Result<Vec<ListedObject>, Error> {
         let mut listing = self.objects().list_versions(PLANS).await?;
         for listed in &mut listing {
             if listed.version.is_none()
@@ -124,8 +124,11 @@ impl State {
     }
 
     /// Reads the objects that still exist, by key.
-    async fn read_listed(&self, listing: &[Listed]) -> HashMap<String, Result<Object, Error>> {
-        let keys = Listed::keys(listing);
+    async fn read_listed(
+        &self,
+        listing: &[ListedObject],
+    ) -> HashMap<String, Result<Object, Error>> {
+        let keys = ListedObject::keys(listing);
         let objects = match self.objects().get_listed(listing).await {
             Ok(objects) => objects.into_iter().map(Ok).collect(),
             Err(_) => self.one_by_one(&keys).await,
@@ -137,7 +140,7 @@ impl State {
     }
 }
 
-fn ids(listing: &[Listed], is_wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
+fn ids(listing: &[ListedObject], is_wanted: impl Fn(&str) -> bool) -> BTreeSet<String> {
     let parts = listing.iter().filter_map(|listed| split(&listed.key));
     parts
         .filter(|(_, part)| is_wanted(part))
@@ -145,9 +148,9 @@ fn ids(listing: &[Listed], is_wanted: impl Fn(&str) -> bool) -> BTreeSet<String>
         .collect()
 }
 
-fn progress_in(object: Object) -> Option<Versioned<Progress>> {
+fn progress_in(object: Object) -> Option<Versioned<PlanProgress>> {
     Some(Versioned {
-        value: Progress::parse(&object.bytes).ok()?,
+        value: PlanProgress::parse(&object.bytes).ok()?,
         version: object.version,
     })
 }

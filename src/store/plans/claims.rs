@@ -1,7 +1,9 @@
 //! Changes the progress of a stored plan: claims, applied changes and approvals.
 
-use super::{Claim, ClaimKind, Done, PROGRESS, PlanStatus, Progress, Stored, Summary, key};
-use crate::{Error, Locker, Written};
+use super::{
+    AppliedChange, Claim, ClaimKind, PROGRESS, PlanProgress, PlanStatus, Stored, Summary, key,
+};
+use crate::{Error, Locker, WriteOutcome};
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Revision, TransactionId};
 use std::cell::Cell;
@@ -21,7 +23,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(3);
 
 /// The reason why a plan was not claimed.
 #[derive(Debug)]
-pub enum Unclaimed {
+pub enum ClaimError {
     /// Another command has a claim that excludes this one.
     Held(Box<Claim>),
     /// The plan has this status.
@@ -30,7 +32,7 @@ pub enum Unclaimed {
     State(Error),
 }
 
-impl From<Error> for Unclaimed {
+impl From<Error> for ClaimError {
     fn from(error: Error) -> Self {
         Self::State(error)
     }
@@ -45,7 +47,7 @@ impl Locker {
         &self,
         summary: &Summary,
         addrs: Vec<Address>,
-    ) -> Result<(Claim, Progress), Unclaimed> {
+    ) -> Result<(Claim, PlanProgress), ClaimError> {
         let txn = Some(TransactionId::make(self.clock.as_ref()));
         let claim = Claim {
             addrs,
@@ -56,7 +58,7 @@ impl Locker {
         let read = async || {
             let mut stored = self.read_progress(summary).await?;
             if !stored.status.is_open() {
-                return Err(Unclaimed::Closed(stored.status));
+                return Err(ClaimError::Closed(stored.status));
             }
             stored.progress.add(&claim)?;
             Ok(stored)
@@ -69,7 +71,7 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if the state can't be written.
-    pub async fn renew_claim(&self, id: &str, claim: &Claim) -> Result<Progress, Error> {
+    pub async fn renew_claim(&self, id: &str, claim: &Claim) -> Result<PlanProgress, Error> {
         self.change_progress(id, |progress| {
             progress.claims.retain(|other| other.nonce != claim.nonce);
             progress.claims.push(Claim {
@@ -90,7 +92,7 @@ impl Locker {
         claim: &Claim,
         done: &BTreeMap<Address, Revision>,
         is_finished: bool,
-    ) -> Result<Progress, Error> {
+    ) -> Result<PlanProgress, Error> {
         let (at, txn) = (
             self.clock.now(),
             claim.txn.clone().unwrap_or_else(TransactionId::unknown),
@@ -100,7 +102,7 @@ impl Locker {
             for (addr, left) in done {
                 progress.applied.insert(
                     addr.clone(),
-                    Done {
+                    AppliedChange {
                         txn: txn.clone(),
                         at,
                         left: left.clone(),
@@ -120,14 +122,14 @@ impl Locker {
         &self,
         summary: &Summary,
         approval: &Approval,
-    ) -> Result<Stored, Unclaimed> {
+    ) -> Result<Stored, ClaimError> {
         self.update_by_status(
             summary,
             |Stored {
                  status, progress, ..
              }| {
                 if !status.is_open() {
-                    return Err(Unclaimed::Closed(*status));
+                    return Err(ClaimError::Closed(*status));
                 }
                 progress.refuse(|other| other.kind == ClaimKind::Remove)?;
                 progress.approvals.retain(|other| other.key != approval.key);
@@ -142,11 +144,15 @@ impl Locker {
     ///
     /// # Errors
     /// Fails if it is too late: the plan is applied, or an apply has begun with that approval.
-    pub async fn withdraw_approval(&self, summary: &Summary, key: &str) -> Result<bool, Unclaimed> {
+    pub async fn withdraw_approval(
+        &self,
+        summary: &Summary,
+        key: &str,
+    ) -> Result<bool, ClaimError> {
         let was_there = Cell::new(false);
         let withdraw = |stored: &mut Stored| {
             if let PlanStatus::Applied(_) = stored.status {
-                return Err(Unclaimed::Closed(stored.status));
+                return Err(ClaimError::Closed(stored.status));
             }
             stored.progress.refuse(|_| true)?;
             let approvals = &mut stored.progress.approvals;
@@ -183,8 +189,8 @@ impl Locker {
     pub(super) async fn update_by_status(
         &self,
         summary: &Summary,
-        change: impl Fn(&mut Stored) -> Result<(), Unclaimed>,
-    ) -> Result<Stored, Unclaimed> {
+        change: impl Fn(&mut Stored) -> Result<(), ClaimError>,
+    ) -> Result<Stored, ClaimError> {
         let read = async || {
             let mut stored = self.plan_status(summary).await?;
             change(&mut stored).map(|()| stored)
@@ -195,8 +201,8 @@ impl Locker {
     async fn change_progress(
         &self,
         id: &str,
-        change: impl Fn(&mut Progress),
-    ) -> Result<Progress, Error> {
+        change: impl Fn(&mut PlanProgress),
+    ) -> Result<PlanProgress, Error> {
         let read = async || {
             let mut stored = Stored::new(self.state().progress(id).await?);
             change(&mut stored.progress);
@@ -219,7 +225,7 @@ impl Locker {
             let started = Instant::now();
             let stored = read().await?;
             let text = stored.progress.to_text(id);
-            if state.put(&key, text, Some(&stored.version)).await? != Written::Refused {
+            if state.put(&key, text, Some(&stored.version)).await? != WriteOutcome::Refused {
                 return Ok(stored);
             }
             let window = (started.elapsed() * SPREAD * round).clamp(MIN_PAUSE, MAX_PAUSE);
@@ -230,9 +236,9 @@ impl Locker {
     }
 }
 
-impl Progress {
+impl PlanProgress {
     /// Adds a claim unless another one excludes it.
-    pub(super) fn add(&mut self, claim: &Claim) -> Result<(), Unclaimed> {
+    pub(super) fn add(&mut self, claim: &Claim) -> Result<(), ClaimError> {
         // Removes this claim first: an earlier round may have written it and lost the answer.
         self.claims.retain(|other| other.nonce != claim.nonce);
         self.refuse(|other| [other.kind, claim.kind].contains(&ClaimKind::Remove))?;
@@ -240,10 +246,10 @@ impl Progress {
         Ok(())
     }
 
-    fn refuse(&self, excludes: impl Fn(&Claim) -> bool) -> Result<(), Unclaimed> {
+    fn refuse(&self, excludes: impl Fn(&Claim) -> bool) -> Result<(), ClaimError> {
         let other = self.claims.iter().find(|other| excludes(other));
         other.map_or(Ok(()), |other| {
-            Err(Unclaimed::Held(Box::new(other.clone())))
+            Err(ClaimError::Held(Box::new(other.clone())))
         })
     }
 }

@@ -1,8 +1,8 @@
 //! Garbage collection of stored plans.
 
 use super::{
-    Baseline, ClaimKind, ListedPlan, PLAN, PROGRESS, PlanStatus, Progress, SUMMARY, Stored,
-    Summary, Unclaimed, key,
+    Baseline, ClaimError, ClaimKind, ListedPlan, PLAN, PROGRESS, PlanProgress, PlanStatus, SUMMARY,
+    Stored, Summary, key,
 };
 use crate::{Error, Locker};
 use std::time::Duration;
@@ -48,8 +48,8 @@ impl PlanGc<'_> {
             }
             match self.collect(locker, plan, baseline).await {
                 Ok(true) => removed.push(id.clone()),
-                Err(Unclaimed::State(error)) => troubles.push(error),
-                Ok(false) | Err(Unclaimed::Held(_) | Unclaimed::Closed(_)) => {}
+                Err(ClaimError::State(error)) => troubles.push(error),
+                Ok(false) | Err(ClaimError::Held(_) | ClaimError::Closed(_)) => {}
             }
         }
         for id in &catalog.incomplete {
@@ -63,7 +63,7 @@ impl PlanGc<'_> {
         locker: &Locker,
         plan: &ListedPlan,
         baseline: &Baseline,
-    ) -> Result<bool, Unclaimed> {
+    ) -> Result<bool, ClaimError> {
         let summary = &plan.summary;
         let now = locker.clock.now();
         if plan.progress.is_none() && !self.dry_run && now.since(summary.created) > GRACE {
@@ -125,7 +125,7 @@ impl Locker {
         &self,
         summary: &Summary,
         condition: impl Fn(&Stored) -> bool,
-    ) -> Result<(), Unclaimed> {
+    ) -> Result<(), ClaimError> {
         let (state, id, claim) = (
             self.state(),
             &summary.id,
@@ -137,7 +137,7 @@ impl Locker {
             if condition(stored) {
                 stored.progress.add(&claim)
             } else {
-                Err(Unclaimed::Closed(stored.status))
+                Err(ClaimError::Closed(stored.status))
             }
         })
         .await?;
@@ -168,7 +168,7 @@ async fn repair_progress(locker: &Locker, id: &str) -> Result<(), Error> {
     let found = state.objects().get(&key).await?;
     if found
         .as_ref()
-        .is_none_or(|object| Progress::parse(&object.bytes).is_err())
+        .is_none_or(|object| PlanProgress::parse(&object.bytes).is_err())
     {
         state
             .put(

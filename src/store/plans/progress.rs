@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 
 /// The applied changes of a plan, the commands at work on it, and its approvals.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Progress {
+pub struct PlanProgress {
     /// The changes that are applied.
-    pub applied: BTreeMap<Address, Done>,
+    pub applied: BTreeMap<Address, AppliedChange>,
     /// The commands that apply or remove it.
     pub claims: Vec<Claim>,
     /// The approvals, not verified.
@@ -27,7 +27,7 @@ pub struct Progress {
 
 /// A change that is applied.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Done {
+pub struct AppliedChange {
     /// The transaction.
     pub txn: TransactionId,
     /// The time.
@@ -94,7 +94,7 @@ impl Claim {
     }
 }
 
-impl Progress {
+impl PlanProgress {
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, String> {
         let mut fields = Fields::parse(bytes)?;
         Ok(Self {

@@ -1,7 +1,7 @@
 //! Computes the status of a stored plan by comparing each change with the state.
 
-use super::{Baseline, Claim, Done, Entry, ListedPlan, Progress, Summary};
-use crate::moves::{Expected, as_expected};
+use super::{AppliedChange, Baseline, Claim, Entry, ListedPlan, PlanProgress, Summary};
+use crate::moves::{ExpectedRevisions, as_expected};
 use crate::{Error, Locker, Records, Version, Versioned};
 use pravo_model::holder::lease_status;
 use pravo_model::{Address, LeaseStatus, Mode, Record, Revision, Time, TransactionId};
@@ -52,7 +52,7 @@ pub struct Stored {
     /// Its status.
     pub status: PlanStatus,
     /// Its progress. The claims of dead commands are replaced by what those have applied.
-    pub progress: Progress,
+    pub progress: PlanProgress,
     /// The changes that can't be applied any more.
     pub conflicts: Vec<Address>,
     /// The changes that still can.
@@ -140,7 +140,7 @@ impl Locker {
     async fn with_progress(
         &self,
         summary: &Summary,
-        progress: Versioned<Progress>,
+        progress: Versioned<PlanProgress>,
     ) -> Result<Stored, Error> {
         let mut plan = Stored::new(progress);
         let claims = &mut plan.progress.claims;
@@ -198,7 +198,7 @@ impl Locker {
 }
 
 impl Stored {
-    pub(super) fn new(progress: Versioned<Progress>) -> Self {
+    pub(super) fn new(progress: Versioned<PlanProgress>) -> Self {
         Self {
             status: PlanStatus::Pending,
             progress: progress.value,
@@ -219,7 +219,7 @@ impl Stored {
         {
             let record = records.get(&entry.addr).map(|stored| &stored.value);
             if is_made_by(entry, record, txn) {
-                let done = Done {
+                let done = AppliedChange {
                     txn: txn.clone(),
                     at: claim.renewed_at,
                     left: record.map(Record::at).unwrap_or_default(),
@@ -234,7 +234,7 @@ impl Stored {
 
     /// Sorts the changes that are not applied into conflicts and live ones.
     fn split(&mut self, summary: &Summary, records: &Records, in_use: &BTreeSet<Address>) {
-        let Progress {
+        let PlanProgress {
             applied, claims, ..
         } = &self.progress;
         let (mut needed_by, mut open) = (HashMap::<&Address, Vec<&Address>>::new(), Vec::new());
@@ -290,8 +290,8 @@ impl Stored {
 }
 
 /// Returns the revision that a plan expects of each record, after the parts that are applied.
-fn expected<'a>(summary: &'a Summary, progress: &'a Progress) -> Expected<'a> {
-    let mut expected = Expected::from_iter(&summary.reads);
+fn expected<'a>(summary: &'a Summary, progress: &'a PlanProgress) -> ExpectedRevisions<'a> {
+    let mut expected = ExpectedRevisions::from_iter(&summary.reads);
     expected.extend(summary.changes.iter().map(|it| (&it.addr, &it.expects)));
     expected.extend(
         progress
@@ -303,7 +303,7 @@ fn expected<'a>(summary: &'a Summary, progress: &'a Progress) -> Expected<'a> {
 }
 
 /// Returns true if a later plan may have moved one of the expected records.
-fn may_be_moved(records: &Records, expected: &Expected<'_>) -> bool {
+fn may_be_moved(records: &Records, expected: &ExpectedRevisions<'_>) -> bool {
     expected
         .iter()
         .any(|(addr, revision)| match records.get(*addr) {

@@ -122,7 +122,7 @@ impl Summary {
     }
 
     /// Returns true if everything in the plan is marked as applied.
-    pub fn ends_with(&self, progress: &super::Progress) -> bool {
+    pub fn ends_with(&self, progress: &super::PlanProgress) -> bool {
         let mut changes = self.changes.iter();
         self.outputs.is_empty()
             && self.policies.is_empty()

@@ -15,7 +15,7 @@ fn recovery() -> Recovery {
         count,
         generation: None,
     };
-    let write = |addr: &str, count, record| Refused {
+    let write = |addr: &str, count, record| FailedWrite {
         addr: address(addr),
         expects: at(count),
         record,

@@ -8,18 +8,18 @@ use pravo_model::policy::Policies;
 use pravo_model::{Address, Mode, Record, name};
 
 /// The objects of a directory that can be used, and the keys and errors of the others.
-pub(crate) struct Salvaged<T> {
+pub(crate) struct SalvagedObjects<T> {
     pub(crate) whole: T,
     pub(crate) damaged: Vec<(String, Error)>,
 }
 
 impl State {
     /// Reads all records. It fails only if the backend itself can't be read.
-    pub(crate) async fn salvage_records(&self) -> Result<Salvaged<Records>, Error> {
+    pub(crate) async fn salvage_records(&self) -> Result<SalvagedObjects<Records>, Error> {
         match self.uncached_records().await {
             Err(error) if error.is_damage() => {}
             read => {
-                return read.map(|whole| Salvaged {
+                return read.map(|whole| SalvagedObjects {
                     whole,
                     damaged: Vec::new(),
                 });
@@ -31,7 +31,7 @@ impl State {
     }
 
     /// Reads all policies. It fails only if the backend itself can't be read.
-    pub(crate) async fn salvage_policies(&self) -> Result<Salvaged<Policies>, Error> {
+    pub(crate) async fn salvage_policies(&self) -> Result<SalvagedObjects<Policies>, Error> {
         let (keys, unlisted) = match self.keys(POLICIES, ".json").await {
             Err(error) if error.is_damage() => {
                 (keys(self.stored(), POLICIES, ".json").await?, Some(error))
@@ -89,7 +89,7 @@ pub fn address_of(key: &str) -> Option<Address> {
 /// Returns damaged objects as data, and a failure of the backend as an error.
 pub(super) fn salvaged<T, All: FromIterator<T>>(
     listing: Listing<T>,
-) -> Result<Salvaged<All>, Error> {
+) -> Result<SalvagedObjects<All>, Error> {
     let mut damaged = Vec::new();
     for (key, error) in listing.unreadable {
         if !error.is_damage() {
@@ -97,7 +97,7 @@ pub(super) fn salvaged<T, All: FromIterator<T>>(
         }
         damaged.push((key, error));
     }
-    Ok(Salvaged {
+    Ok(SalvagedObjects {
         whole: listing.found.into_iter().collect(),
         damaged,
     })

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 
 /// The last change that the log has of a record or policy.
 #[derive(Clone, Copy)]
-pub(crate) struct Last<'a> {
+pub(crate) struct LastLoggedChange<'a> {
     /// The revision or version after the change; 0 if it removed the record.
     pub(crate) revision: u64,
     pub(crate) txn: &'a Transaction,
@@ -18,8 +18,8 @@ pub(crate) struct Last<'a> {
 /// The result of replaying a log. The log may be pruned, and a killed run has not logged all that
 /// it did.
 pub struct History<'a> {
-    pub(crate) records: BTreeMap<&'a Address, Last<'a>>,
-    pub(crate) policies: BTreeMap<&'a Address, Last<'a>>,
+    pub(crate) records: BTreeMap<&'a Address, LastLoggedChange<'a>>,
+    pub(crate) policies: BTreeMap<&'a Address, LastLoggedChange<'a>>,
     log: &'a [Transaction],
     ids: HashSet<&'a TransactionId>,
     /// The start time of the oldest transaction.
@@ -56,7 +56,7 @@ impl<'a> History<'a> {
         let revision = change.after_revision.max(change.before_revision + 1);
         let known = self.policies.get(&change.addr);
         if known.is_none_or(|known| known.revision < revision) {
-            let last = Last {
+            let last = LastLoggedChange {
                 revision,
                 txn,
                 created_by: None,
@@ -88,7 +88,7 @@ impl<'a> History<'a> {
             _ if before == 0 || after < before => Some(txn),
             _ => known.and_then(|known| known.created_by),
         };
-        let last = Last {
+        let last = LastLoggedChange {
             revision: after,
             txn,
             created_by,

@@ -2,7 +2,7 @@
 
 use super::{META, RECORDS, State, keys};
 use crate::backoff::Backoff;
-use crate::{Durability, Error, ObjectStore, Written};
+use crate::{Durability, Error, ObjectStore, WriteOutcome};
 use pravo_model::meta::StatesRead;
 use pravo_model::meta::{GROUPS_FORMAT, MetaError};
 use pravo_model::{ClockAndRng, Meta};
@@ -34,7 +34,7 @@ impl State {
             let written = self
                 .put(META, meta.to_text(), Some(&stored.version))
                 .await?;
-            if written != Written::Refused {
+            if written != WriteOutcome::Refused {
                 // The key of the cached records went with the old file.
                 self.objects.prepare().await?;
                 return Ok(true);
@@ -118,7 +118,7 @@ pub(super) async fn make_meta(
     let made = Meta::make(clock);
     let text = made.to_text().into_bytes();
     let answer = objects.create(META, text, Durability::Synced).await;
-    if let Ok(Written::Done(_)) = answer {
+    if let Ok(WriteOutcome::Done(_)) = answer {
         return Ok(made);
     }
 

@@ -1,7 +1,7 @@
 //! The mark of the newest job: one object that changes by compare-and-swap.
 
 use super::{NEWEST, State};
-use crate::{Error, Object, Written};
+use crate::{Error, Object, WriteOutcome};
 use pravo_model::{NewestJobMark, json};
 
 /// The maximum number of retries after losing a race.
@@ -37,7 +37,7 @@ impl State {
             tracing::debug!(?old, ?new, "writing the mark of the newest job");
             self.refuse_if_sealed_since().await?;
             let version = object.as_ref().map(|it| &it.version);
-            if self.put(NEWEST, json::pretty(&new), version).await? != Written::Refused {
+            if self.put(NEWEST, json::pretty(&new), version).await? != WriteOutcome::Refused {
                 return Ok(old);
             }
         }

@@ -1,7 +1,7 @@
 //! The outputs of a state: one object that changes by compare-and-swap.
 
 use super::{OUTPUTS, State};
-use crate::{Error, Written};
+use crate::{Error, WriteOutcome};
 use pravo_model::{OutputEdits, Outputs};
 
 /// The maximum number of retries after losing a race.
@@ -43,7 +43,7 @@ impl State {
             if version.is_some() && outputs == before {
                 return Ok(outputs);
             }
-            if self.put(OUTPUTS, outputs.to_text(), version).await? != Written::Refused {
+            if self.put(OUTPUTS, outputs.to_text(), version).await? != WriteOutcome::Refused {
                 return Ok(outputs);
             }
         }

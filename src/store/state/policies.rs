@@ -1,7 +1,7 @@
 //! The policies of a state, one object each.
 
 use super::State;
-use crate::{Error, Object, Written};
+use crate::{Error, Object, WriteOutcome};
 use pravo_model::policy::{Policies, Policy, PolicyChange};
 use pravo_model::{Address, Time, TransactionId, json, name};
 
@@ -52,7 +52,7 @@ impl State {
             object.map(|object| object.version),
         );
         if change.conflict(found.as_ref()).is_some()
-            || self.put(&key, text, over.as_ref()).await? == Written::Refused
+            || self.put(&key, text, over.as_ref()).await? == WriteOutcome::Refused
         {
             return Err(self.conflict(&key));
         }

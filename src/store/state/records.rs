@@ -1,7 +1,7 @@
 //! Records of a state, each written on its own.
 
 use super::{RECORDS, State, Versioned, is_own};
-use crate::{Error, Indexed, Listed, Object, Version, Written};
+use crate::{Error, IndexedRecords, ListedObject, Object, Version, WriteOutcome};
 use pravo_model::{Address, Record, name};
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
@@ -49,7 +49,7 @@ impl State {
     /// Fails like [`State::record`], for the first damaged record in the order of file names.
     pub async fn records(&self) -> Result<Records, Error> {
         if self.meta().is_some_and(|meta| !meta.sealed)
-            && let Some(Indexed {
+            && let Some(IndexedRecords {
                 mut records,
                 others,
             }) = self.objects.indexed().await?
@@ -131,9 +131,9 @@ impl State {
         self.records_in(&listing).await
     }
 
-    async fn records_in(&self, listing: &[Listed]) -> Result<Records, Error> {
+    async fn records_in(&self, listing: &[ListedObject]) -> Result<Records, Error> {
         if listing.iter().all(|listed| listed.version.is_none()) {
-            return self.records_of(&Listed::keys(listing)).await;
+            return self.records_of(&ListedObject::keys(listing)).await;
         }
 
         let objects = self.objects.get_listed(listing).await?;
@@ -224,8 +224,8 @@ impl State {
         }
 
         match self.put(&key, record.to_text(), expected).await? {
-            Written::Done(version) => Ok(version),
-            Written::Refused => {
+            WriteOutcome::Done(version) => Ok(version),
+            WriteOutcome::Refused => {
                 // If the existing record has another address, this reports the collision.
                 self.record(&record.addr).await?;
                 Err(self.conflict(&key))

@@ -1,7 +1,7 @@
 //! The log of a state: one object for each run.
 
 use super::{Listing, State, Versioned, is_own};
-use crate::{Durability, Error, Object, Seal, Version, Written};
+use crate::{Durability, Error, Object, Seal, Version, WriteOutcome};
 use pravo_model::transaction::{Authorship, Status, TouchedNode, Transaction};
 use pravo_model::{Address, Time, TransactionId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -84,14 +84,14 @@ impl State {
         let key = transaction_key(&transaction.id);
         let begun = self.create(&key, transaction.to_text(), Durability::Synced);
         match begun.await? {
-            Written::Done(version) => Ok(OpenTransaction {
+            WriteOutcome::Done(version) => Ok(OpenTransaction {
                 state: self.clone(),
                 stored: Versioned {
                     value: transaction,
                     version,
                 },
             }),
-            Written::Refused => Err(self.conflict(&key)),
+            WriteOutcome::Refused => Err(self.conflict(&key)),
         }
     }
 
@@ -164,7 +164,7 @@ impl OpenTransaction {
         let mut written = state
             .replace(&key, text.clone(), &version, durability)
             .await?;
-        if written == Written::Refused {
+        if written == WriteOutcome::Refused {
             // The log was pruned, or an earlier response was lost. No other command writes this
             // object.
             written = match state.objects.get(&key).await? {
@@ -177,11 +177,11 @@ impl OpenTransaction {
             };
         }
         match written {
-            Written::Done(version) => {
+            WriteOutcome::Done(version) => {
                 self.stored.version = version;
                 Ok(())
             }
-            Written::Refused => Err(self.state.conflict(&key)),
+            WriteOutcome::Refused => Err(self.state.conflict(&key)),
         }
     }
 }

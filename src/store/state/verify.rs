@@ -1,6 +1,6 @@
 //! Compares the records and policies of a state with its log.
 
-use super::damage::{Salvaged, address_of, salvaged};
+use super::damage::{SalvagedObjects, address_of, salvaged};
 use super::history::History;
 use super::policies::{POLICIES, policy_key};
 use super::records::record_key;
@@ -37,7 +37,7 @@ impl Problem {
 
 /// An object that has a problem.
 #[derive(Debug)]
-pub struct Finding {
+pub struct VerifyFinding {
     /// Its key.
     pub key: String,
     /// Its address, if it is a record or a policy.
@@ -52,7 +52,7 @@ pub struct Finding {
 
 /// The result of [`State::verify`].
 #[derive(Debug, Default)]
-pub struct Verified {
+pub struct VerifyReport {
     /// The number of records that could be read.
     pub records: usize,
     /// The number of policies in force.
@@ -60,14 +60,14 @@ pub struct Verified {
     /// The number of transactions that could be read.
     pub transactions: usize,
     /// The problems, sorted by key.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<VerifyFinding>,
     /// Doubts that the log can neither confirm nor refute.
     pub warnings: Vec<String>,
 }
 
-impl Verified {
+impl VerifyReport {
     fn add(&mut self, key: String, problem: Problem, message: String) {
-        self.findings.push(Finding {
+        self.findings.push(VerifyFinding {
             addr: address_of(&key),
             key,
             problem,
@@ -131,7 +131,7 @@ impl Verified {
         }
     }
 
-    fn check_policies(&mut self, history: &History<'_>, policies: &Salvaged<Policies>) {
+    fn check_policies(&mut self, history: &History<'_>, policies: &SalvagedObjects<Policies>) {
         for (addr, last) in &history.policies {
             let (key, id, logged) = (policy_key(addr), &last.txn.id, last.revision);
             let evidence = format!("transaction {id} wrote version {logged}");
@@ -158,7 +158,7 @@ impl State {
     ///
     /// # Errors
     /// Fails if the backend can't be read.
-    pub async fn verify(&self) -> Result<Verified, Error> {
+    pub async fn verify(&self) -> Result<VerifyReport, Error> {
         let (mut log, mut round) = (self.salvage_log().await?, 1);
         loop {
             let mut verified = self.verify_against(&log.whole).await?;
@@ -175,19 +175,19 @@ impl State {
         }
     }
 
-    pub(crate) async fn salvage_log(&self) -> Result<Salvaged<Vec<Transaction>>, Error> {
+    pub(crate) async fn salvage_log(&self) -> Result<SalvagedObjects<Vec<Transaction>>, Error> {
         salvaged(self.transactions(usize::MAX).await?)
     }
 
-    async fn verify_against(&self, log: &[Transaction]) -> Result<Verified, Error> {
+    async fn verify_against(&self, log: &[Transaction]) -> Result<VerifyReport, Error> {
         let history = History::of(log);
         let records = self.salvage_records().await?;
         let policies = self.salvage_policies().await?;
-        let mut verified = Verified {
+        let mut verified = VerifyReport {
             records: records.whole.len(),
             policies: policies.whole.values().filter(|p| !p.removed).count(),
             transactions: log.len(),
-            ..Verified::default()
+            ..VerifyReport::default()
         };
         verified.check_records(&history, &records.whole);
         let damaged = BTreeSet::from_iter(records.damaged.iter().map(|(key, _)| key));
@@ -229,7 +229,7 @@ impl State {
 
     async fn add_damaged(
         &self,
-        verified: &mut Verified,
+        verified: &mut VerifyReport,
         damaged: Vec<(String, Error)>,
     ) -> Result<(), Error> {
         for (key, error) in damaged {

@@ -5,7 +5,8 @@ use crate::world::World;
 use pravo_model::meta::Cloud;
 use pravo_model::{Address, ClockAndRng, Lock, Time};
 use pravo_store::{
-    DirStore, Ending, LockError, Locker, ObjectStore, Purpose, State, SystemProcesses, block_on,
+    DirStore, LockError, LockOptions, Locker, ObjectStore, ReleaseMode, State, SystemProcesses,
+    block_on,
 };
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, Stdio};
@@ -71,12 +72,12 @@ fn racer() {
         for order in std::io::stdin().lines() {
             let mut count = None;
             match order.unwrap().as_str() {
-                "take" => match locker.acquire(&left.addr, &Purpose::default()).await {
+                "take" => match locker.acquire(&left.addr, &LockOptions::default()).await {
                     Err(LockError::Held { .. }) => {}
                     taken => held.push(taken.unwrap()),
                 },
                 "release" => locker
-                    .release_all(std::mem::take(&mut held), Ending::Done)
+                    .release_all(std::mem::take(&mut held), ReleaseMode::Done)
                     .await
                     .unwrap(),
                 "leave" => drop(

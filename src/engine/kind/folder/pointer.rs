@@ -222,7 +222,7 @@ async fn store(
                 .await?
         }
     };
-    Ok(written != pravo_store::Written::Refused)
+    Ok(written != pravo_store::WriteOutcome::Refused)
 }
 
 /// Returns the URL or the path of the pointer.

@@ -9,7 +9,7 @@ use pravo_model::meta::Cloud;
 use pravo_model::terraform::LockInfo;
 use pravo_model::{BucketLocation, StateLocation};
 use pravo_spec::terraform::Tfstate;
-use pravo_store::{Durability, ObjectStore, Version, Written};
+use pravo_store::{Durability, ObjectStore, Version, WriteOutcome};
 
 /// The state file as it was at one moment.
 #[derive(PartialEq)]
@@ -90,7 +90,7 @@ impl StoredFile {
             Some(version) => bucket.replace(&place.path, bytes, version, Durability::Synced),
             None => bucket.create(&place.path, bytes, Durability::Synced),
         })?;
-        Ok(written != Written::Refused)
+        Ok(written != WriteOutcome::Refused)
     }
 }
 

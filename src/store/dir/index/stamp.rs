@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 /// The inode, size and change time of a file. The kernel sets that time with each write, rename and
 /// change of permissions, and no program can set it back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Stamp {
+pub(super) struct FileStamp {
     inode: u64,
     size: i64,
     seconds: i64,
     nanoseconds: i64,
 }
 
-impl Stamp {
+impl FileStamp {
     #[allow(clippy::unnecessary_cast, reason = "the types differ between systems")]
     pub(super) fn of(file: &Stat) -> Self {
         Self {

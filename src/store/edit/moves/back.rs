@@ -9,14 +9,14 @@ use pravo_model::{Address, Record, Revision};
 use std::collections::BTreeMap;
 
 /// The revision that a saved plan expects at each address.
-pub type Expected<'a> = BTreeMap<&'a Address, &'a Revision>;
+pub type ExpectedRevisions<'a> = BTreeMap<&'a Address, &'a Revision>;
 
 /// The limit of rounds, in each of which a move may free the address for another.
 const MAX_ROUNDS: usize = 16;
 
 /// Changes records in memory as [`Locker::move_back`] changes them in the state. Returns true if
 /// any moved.
-pub fn as_expected(records: &mut Records, expected: &Expected<'_>) -> bool {
+pub fn as_expected(records: &mut Records, expected: &ExpectedRevisions<'_>) -> bool {
     for round in 0..MAX_ROUNDS {
         match next_round(records, expected) {
             Some(moving) => moving.apply_to(records),
@@ -31,7 +31,7 @@ impl Locker {
     ///
     /// # Errors
     /// See [`Locker::move_records`].
-    pub async fn move_back(&self, expected: &Expected<'_>) -> Result<(), LockError> {
+    pub async fn move_back(&self, expected: &ExpectedRevisions<'_>) -> Result<(), LockError> {
         for _ in 0..MAX_ROUNDS {
             let records = self.state().records().await?;
             let Some(moving) = next_round(&records, expected) else {
@@ -44,7 +44,7 @@ impl Locker {
 }
 
 /// Returns the moves to free addresses that only one record may have had.
-fn next_round(records: &Records, expected: &Expected<'_>) -> Option<Moving> {
+fn next_round(records: &Records, expected: &ExpectedRevisions<'_>) -> Option<Moving> {
     let mut claims = BTreeMap::<&Address, Vec<&Address>>::new();
     for record in records.values() {
         if let Some(to) = destination(record, expected).filter(|to| !records.contains_key(*to)) {
@@ -63,7 +63,7 @@ fn next_round(records: &Records, expected: &Expected<'_>) -> Option<Moving> {
 }
 
 /// Returns the address at which the plan expects a record, or its home if it is only in the way.
-fn destination<'r>(record: &'r Record, expected: &Expected<'_>) -> Option<&'r Address> {
+fn destination<'r>(record: &'r Record, expected: &ExpectedRevisions<'_>) -> Option<&'r Address> {
     let trail = record.trail()?;
     let here = expected.get(&record.addr);
     if here.is_some_and(|revision| record.fits(revision)) {

@@ -22,7 +22,7 @@ async fn a_lock_is_there_while_it_is_held() {
     assert_eq!((lock.txn, lock.holder.pid), (Some(id("T1")), 1));
     let nonces: BTreeSet<&str> = held.iter().map(|held| held.lock.nonce.as_str()).collect();
     assert_eq!(nonces.len(), 3);
-    one.release_all(held, Ending::Done).await.unwrap();
+    one.release_all(held, ReleaseMode::Done).await.unwrap();
     assert!(scene.lock_keys().is_empty());
 }
 
@@ -73,7 +73,7 @@ async fn a_command_that_has_not_begun_is_looked_at_for_three_seconds() {
     let waiting =
         tokio::spawn(async move { waiting.acquire_all(&set(&["a"]), &apply("T2")).await });
     tokio::time::sleep(Duration::from_secs(1)).await;
-    one.release_all(held, Ending::Nothing).await.unwrap();
+    one.release_all(held, ReleaseMode::Nothing).await.unwrap();
     let got = waiting.await.unwrap().unwrap();
     assert_eq!(got[0].previous, None);
 }
@@ -100,14 +100,14 @@ async fn timeout_waits_for_a_run_as_well() {
     let held = one.acquire_all(&set(&["a"]), &apply("T1")).await.unwrap();
     let mut open = scene.begin(&one, "T1").await;
     let two = scene.command(2, "u");
-    let purpose = Purpose {
+    let purpose = LockOptions {
         timeout: Duration::from_secs(60),
         ..apply("T2")
     };
     let waiting = tokio::spawn(async move { two.acquire_all(&set(&["a"]), &purpose).await });
     tokio::time::sleep(Duration::from_secs(30)).await;
     open.finish(Status::Applied, "", scene.now()).await.unwrap();
-    one.release_all(held, Ending::Done).await.unwrap();
+    one.release_all(held, ReleaseMode::Done).await.unwrap();
     assert_eq!(waiting.await.unwrap().unwrap().len(), 1);
     let three = scene.command(3, "u");
     let refusal = three.acquire_all(&set(&["a"]), &apply("T3")).await;
@@ -177,7 +177,7 @@ async fn a_renewed_lock_lives_on_and_a_former_holder_changes_nothing() {
         lost,
         "lock lost: a is now held by pravo apply 2 (pid 2 on here, v)"
     );
-    one.release_all(held, Ending::Done).await.unwrap();
+    one.release_all(held, ReleaseMode::Done).await.unwrap();
     assert_eq!(scene.memory.contents(), after);
 }
 
@@ -208,7 +208,7 @@ async fn a_lost_answer_is_no_lost_lock() {
     scene
         .memory
         .inject(scene.memory.operations(), Fault::AnswerLost);
-    one.release(held, Ending::Done).await.unwrap();
+    one.release(held, ReleaseMode::Done).await.unwrap();
     assert!(scene.lock_keys().is_empty());
 }
 
@@ -224,17 +224,17 @@ async fn what_a_stopped_apply_left_is_put_back_by_one_that_did_nothing() {
     let left = scene.lock_of("a").await;
     let two = scene.command(2, "u");
     let held = two.acquire_all(&set(&["a"]), &apply("T2")).await.unwrap();
-    two.release_all(held, Ending::Nothing).await.unwrap();
+    two.release_all(held, ReleaseMode::Nothing).await.unwrap();
     assert_eq!(scene.lock_of("a").await, left);
     assert_eq!(two.stopped_apply_of(&left.unwrap()), Some(&id("T1")));
     // A plan that is killed at the instant of its write leaves the trace as well.
     let plan = scene.command(3, "u");
     let held = plan
-        .acquire(&address("a"), &Purpose::default())
+        .acquire(&address("a"), &LockOptions::default())
         .await
         .unwrap();
     assert_eq!(scene.lock_of("a").await.unwrap().txn, Some(id("T1")));
-    plan.release(held, Ending::Written).await.unwrap();
+    plan.release(held, ReleaseMode::Written).await.unwrap();
     assert_eq!(scene.lock_of("a").await, None);
 }
 
@@ -245,8 +245,8 @@ async fn a_plan_that_does_not_know_of_a_stopped_apply_is_refused() {
     one.acquire(&address("a"), &apply("T1")).await.unwrap();
     scene.machine.kill(1);
     let two = scene.command(2, "u");
-    let knows = |txns: &[&str]| Purpose {
-        inherit: Inherit::Only(txns.iter().map(|txn| id(txn)).collect()),
+    let knows = |txns: &[&str]| LockOptions {
+        inherit: InheritLocks::Only(txns.iter().map(|txn| id(txn)).collect()),
         ..apply("T2")
     };
     let refusal = two
@@ -288,15 +288,15 @@ async fn by_hand_a_live_lock_needs_force_and_the_next_plan_still_reads() {
     let addr = address("a");
     assert_eq!(
         two.unlock(&address("x"), false).await.unwrap(),
-        Unlocked::Free
+        UnlockOutcome::Free
     );
     assert!(matches!(
         two.unlock(&addr, false).await.unwrap(),
-        Unlocked::Live(_)
+        UnlockOutcome::Live(_)
     ));
     assert!(matches!(
         two.unlock(&addr, true).await.unwrap(),
-        Unlocked::Released(_)
+        UnlockOutcome::Released(_)
     ));
     let read = scene.state.record(&addr).await.unwrap().unwrap();
     assert_eq!((read.refreshed_at, read.revision), (None, 1));
@@ -322,13 +322,13 @@ async fn a_lock_that_cannot_be_read_is_named_and_removed_by_hand() {
         "{refusal}"
     );
     assert!(refusal.ends_with("pravo state unlock 'a'"), "{refusal}");
-    let released = Released {
+    let released = UnlockedNode {
         is_create_in_doubt: false,
         addr: address("a"),
         lock: None,
     };
     let unlocked = one.unlock(&address("a"), false).await.unwrap();
-    assert_eq!(unlocked, Unlocked::Released(released.clone()));
+    assert_eq!(unlocked, UnlockOutcome::Released(released.clone()));
     assert!(one.acquire(&address("a"), &apply("T1")).await.is_ok());
     scene.memory.plant("locks/a.lock", "}");
     one.acquire(&address("b"), &apply("T1")).await.unwrap();
@@ -345,13 +345,13 @@ async fn a_lock_that_a_power_cut_emptied_is_the_trace_of_an_apply_that_stopped()
         let lock = scene.state.locks().await.unwrap().remove(0).value;
         assert!(lock.is_lost() && one.lease_status(&lock) == LeaseStatus::Stale);
         assert_eq!(one.stopped_apply_of(&lock), Some(&TransactionId::unknown()));
-        let held = one.acquire(&address("a"), &Purpose::default()).await;
+        let held = one.acquire(&address("a"), &LockOptions::default()).await;
         assert_eq!(held.unwrap().inherited(), Some(&TransactionId::unknown()));
         scene.memory.plant("locks/a.lock", text);
         let released = one.unlock(&address("a"), false).await.unwrap();
         assert!(matches!(
             released,
-            Unlocked::Released(Released { lock: Some(_), .. })
+            UnlockOutcome::Released(UnlockedNode { lock: Some(_), .. })
         ));
     }
 }
@@ -385,6 +385,6 @@ async fn a_lock_ahead_of_the_clock_needs_no_force() {
     assert!(two.acquire(&address("a"), &apply("T2")).await.is_err());
     assert!(matches!(
         two.unlock(&address("a"), false).await.unwrap(),
-        Unlocked::Released(_)
+        UnlockOutcome::Released(_)
     ));
 }

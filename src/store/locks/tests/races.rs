@@ -24,7 +24,7 @@ async fn of_those_who_find_a_lock_left_behind_one_reclaims_it() {
         assert!(won.is_empty());
         scene
             .command(1, "u")
-            .release(held, Ending::Done)
+            .release(held, ReleaseMode::Done)
             .await
             .unwrap();
     }
@@ -54,7 +54,7 @@ async fn of_runs_that_start_together_one_gets_through_and_no_lock_is_left() {
                 through.fetch_add(1, Ordering::Relaxed);
                 tokio::time::sleep(Duration::from_secs(20)).await;
                 open.finish(Status::Applied, "", scene.now()).await.unwrap();
-                locker.release_all(held, Ending::Done).await.unwrap();
+                locker.release_all(held, ReleaseMode::Done).await.unwrap();
             });
         }
         runs.join_all().await;
@@ -85,9 +85,9 @@ async fn a_held_node_has_one_writer_in_a_directory() {
         let (locker, inside) = (scene.command(pid, "u"), Arc::clone(&inside));
         writers.spawn(async move {
             for _ in 0..rounds {
-                let purpose = Purpose {
+                let purpose = LockOptions {
                     timeout: Duration::from_secs(120),
-                    ..Purpose::default()
+                    ..LockOptions::default()
                 };
                 let held = locker.acquire_all(&set(&["a"]), &purpose).await.unwrap();
                 assert_eq!(inside.fetch_add(1, Ordering::SeqCst), 0);
@@ -100,7 +100,7 @@ async fn a_held_node_has_one_writer_in_a_directory() {
                     .await
                     .unwrap();
                 inside.fetch_sub(1, Ordering::SeqCst);
-                locker.release_all(held, Ending::Done).await.unwrap();
+                locker.release_all(held, ReleaseMode::Done).await.unwrap();
             }
         });
     }
@@ -132,7 +132,7 @@ proptest! {
             scene.memory.inject(base + second, if lost { Fault::AnswerLost } else { Fault::NotDone });
             scene.memory.inject(base + at, Fault::Dead);
             if let Ok(held) = dying.acquire_all(&addrs, &apply("T1")).await {
-                let _ = dying.release_all(held, Ending::Nothing).await;
+                let _ = dying.release_all(held, ReleaseMode::Nothing).await;
             }
             scene.memory.revive();
             let locks = scene.state.locks().await.unwrap();
@@ -140,7 +140,7 @@ proptest! {
             prop_assert!(locks.iter().all(|lock| next.lease_status(lock) == LeaseStatus::Live));
             scene.machine.kill(1);
             let held = next.acquire_all(&addrs, &apply("T2")).await.unwrap();
-            next.release_all(held, Ending::Done).await.unwrap();
+            next.release_all(held, ReleaseMode::Done).await.unwrap();
             prop_assert!(scene.lock_keys().is_empty());
             Ok(())
         })?;

@@ -32,7 +32,7 @@ async fn a_reserved_node_is_kept_from_other_actors_only() {
         .acquire_all(&set(&["a", "b"]), &super::apply("T3"))
         .await
         .unwrap();
-    apply.release_all(held, Ending::Done).await.unwrap();
+    apply.release_all(held, ReleaseMode::Done).await.unwrap();
     assert!(scene.lock_keys().is_empty(), "his apply ends them");
 }
 
@@ -45,9 +45,9 @@ async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
         .await
         .unwrap();
     let reserved = scene.lock_of("a").await;
-    for ending in [Ending::Nothing, Ending::Written] {
+    for ending in [ReleaseMode::Nothing, ReleaseMode::Written] {
         let held = alice
-            .acquire(&address("a"), &Purpose::default())
+            .acquire(&address("a"), &LockOptions::default())
             .await
             .unwrap();
         assert_eq!(scene.lock_of("a").await.unwrap().kind, LockKind::Lock);
@@ -55,11 +55,11 @@ async fn an_own_reservation_outlives_a_rejected_apply_and_a_written_refresh() {
         assert_eq!(scene.lock_of("a").await, reserved);
     }
     let held = alice
-        .acquire(&address("a"), &Purpose::default())
+        .acquire(&address("a"), &LockOptions::default())
         .await
         .unwrap();
     scene.clock.pass(minutes(11));
-    alice.release(held, Ending::Nothing).await.unwrap();
+    alice.release(held, ReleaseMode::Nothing).await.unwrap();
     assert!(scene.lock_keys().is_empty(), "it expired in the meantime");
 }
 
@@ -141,6 +141,6 @@ async fn by_hand_a_reservation_needs_no_force() {
     let bob = scene.command(2, "bob");
     assert!(matches!(
         bob.unlock(&address("a"), false).await.unwrap(),
-        Unlocked::Released(_)
+        UnlockOutcome::Released(_)
     ));
 }
