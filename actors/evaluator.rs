@@ -21,7 +21,7 @@ use actix::{
 };
 use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Address, AttributePath, Data, Name};
-use pravo_plan::propagation::{DirtyReason, Outcome};
+use pravo_plan::propagation::{DirtyReason, NodeOutcome};
 use pravo_plan::{OutputValue, Triggers};
 use pravo_spec::terraform::Command;
 use pravo_spec::{Position, SpecErrors};
@@ -44,7 +44,7 @@ pub(crate) struct FindChanged(pub(crate) PlanInput, pub(crate) Vec<usize>);
 /// have changed. Returns the outcome of each that is as recorded, and `None` for those to be
 /// planned.
 #[derive(Message)]
-#[rtype(result = "Vec<Option<Outcome>>")]
+#[rtype(result = "Vec<Option<NodeOutcome>>")]
 pub(crate) struct Check(pub(crate) Vec<(usize, bool)>);
 
 /// Compares a node with its record, using the values published so far.
@@ -54,7 +54,7 @@ pub(crate) struct DiffNode(pub(crate) usize);
 
 /// Publishes the planned values of a node. Returns the outcome for its dependents.
 #[derive(Message)]
-#[rtype(result = "Outcome")]
+#[rtype(result = "NodeOutcome")]
 pub(crate) struct PublishPlanned {
     pub(crate) index: usize,
     pub(crate) published: PublishedValue,

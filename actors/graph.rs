@@ -28,7 +28,7 @@ use ephemerals::Ephemerals;
 use open::Open;
 use pravo_model::diagnostic::{few, with_version};
 use pravo_model::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
-use pravo_plan::decide::destroy::Objection;
+use pravo_plan::decide::destroy::DestroyRefusal;
 use pravo_plan::order::Graph;
 use pravo_plan::{Age, DecidingValue, known_types, reach};
 use pravo_spec::saved::UnreadProtection;
@@ -284,7 +284,7 @@ impl ResourceGraph {
     }
 
     /// Returns the text of an objection to destroying the object at an address.
-    pub(crate) fn objection_text(&self, address: &Address, objection: &Objection) -> String {
+    pub(crate) fn objection_text(&self, address: &Address, objection: &DestroyRefusal) -> String {
         objection.text(self.syntax_at(address), &self.spelling)
     }
 

@@ -10,7 +10,7 @@ use crate::trunk::Trunk;
 use crate::writes::Writes;
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, Revision, TransactionId};
-use pravo_plan::saved::{Saved, Selection};
+use pravo_plan::saved::{SavedPlanData, Selection};
 use pravo_plan::{Change, DecidingValue, Refresh};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -79,7 +79,7 @@ pub struct Options {
     /// The effects of the commits since the last finished job, if there may be any.
     pub skipped: Option<Arc<Skipped>>,
     /// The saved plan that this plan may not go beyond.
-    pub limit: Option<Arc<Saved>>,
+    pub limit: Option<Arc<SavedPlanData>>,
     /// The resources that an earlier part of this command has applied, with their revisions. They
     /// are not changed twice, as `-replace` or a time in their configuration would have it.
     pub done: Arc<BTreeMap<Address, Revision>>,

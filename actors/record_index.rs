@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use pravo_model::{Address, Record};
-use pravo_plan::uses::{Uses, users_of};
+use pravo_plan::uses::{UsageGraph, users_of};
 use pravo_store::{Records, Versioned};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -111,11 +111,11 @@ impl Known {
     }
 
     /// Returns the uses that the text declares or a record has.
-    pub(crate) fn uses(&self) -> Uses {
+    pub(crate) fn uses(&self) -> UsageGraph {
         let nodes = self.graph.nodes.iter();
         let declared = nodes.map(|it| (&it.decl.address, it.dependencies.iter().collect()));
         let recorded = self.indexed().map(|(_, it)| (&it.addr, self.used_by(it)));
-        Uses::new(declared.chain(recorded))
+        UsageGraph::new(declared.chain(recorded))
     }
 
     /// Returns each group that a record names, with the records that are used through it.

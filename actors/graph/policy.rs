@@ -7,7 +7,7 @@ use crate::secrets::Secrets;
 use pravo_model::policy::{Demand, GrantedApprovals, Rule};
 use pravo_model::text::one_line;
 use pravo_model::{Address, Data, Diagnostic, Mode, Spelling};
-use pravo_plan::{Change, LeftAlone, Plan, Shown, Summary, document};
+use pravo_plan::{Change, EntryFilter, LeftAlone, Plan, Summary, document};
 use pravo_spec::RuleResult;
 use pravo_store::Records;
 use serde_json::Value;
@@ -265,7 +265,7 @@ fn as_checked(nodes: Vec<LeftAlone>, plan: &Plan) -> Plan {
 /// Returns the document of a plan, with the `earlier` changes in its counts and before its entries.
 fn document_after(earlier: &[Change], mut plan: Plan) -> Value {
     earlier.iter().for_each(|change| plan.summary.count(change));
-    let mut whole = document(&plan, Shown::WithSkipped);
+    let mut whole = document(&plan, EntryFilter::WithSkipped);
     if earlier.is_empty() {
         return whole;
     }
@@ -276,7 +276,7 @@ fn document_after(earlier: &[Change], mut plan: Plan) -> Value {
         ephemerals: Vec::new(),
         ..plan
     };
-    let mut entries = document(&done, Shown::Planned)["changes"].take();
+    let mut entries = document(&done, EntryFilter::Planned)["changes"].take();
     if let Some((all, own)) = entries.as_array_mut().zip(whole["changes"].as_array_mut()) {
         all.append(own);
     }

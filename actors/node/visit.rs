@@ -15,7 +15,7 @@ use crate::node::context::NodeContext;
 use crate::run::RunError;
 use pravo_model::Data;
 use pravo_plan::Action;
-use pravo_plan::propagation::Outcome;
+use pravo_plan::propagation::NodeOutcome;
 use std::sync::Arc;
 
 /// Plans a declared node. `reached` is true if something that it reads has changed.
@@ -55,7 +55,7 @@ pub(super) async fn declared(
 pub(super) async fn record(context: &NodeContext, work: PlanWork) -> VisitReport {
     VisitReport {
         finding: Finding::Asked(Box::new(plan::run(context, work).await)),
-        outcome: Outcome::Same,
+        outcome: NodeOutcome::Same,
     }
 }
 
@@ -124,14 +124,14 @@ pub(crate) enum Finding {
 pub(crate) struct VisitReport {
     pub(crate) finding: Finding,
     /// The outcome for its dependents.
-    pub(crate) outcome: Outcome,
+    pub(crate) outcome: NodeOutcome,
 }
 
 impl VisitReport {
     pub(crate) fn failed(error: RunError) -> Self {
         Self {
             finding: Finding::Failed(error),
-            outcome: Outcome::Failed,
+            outcome: NodeOutcome::Failed,
         }
     }
 }

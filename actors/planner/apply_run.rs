@@ -47,7 +47,7 @@ use pravo_model::{
     Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
     TransactionKind,
 };
-use pravo_plan::order::Order;
+use pravo_plan::order::StepOrder;
 use pravo_plan::saved::PlanPart;
 use pravo_plan::stale::stale_with;
 use pravo_plan::{Plan, uses};
@@ -292,7 +292,7 @@ impl ApplyRun<'_> {
 
     /// Begins the transaction, and checks that the plan still holds. Returns the order of the
     /// steps.
-    async fn begin_and_check(&mut self) -> Result<Order, RunError> {
+    async fn begin_and_check(&mut self) -> Result<StepOrder, RunError> {
         // A job that gives way does not begin, so that the newer one need not wait for it.
         if let Err(error) = self.check_claim().await {
             self.log_rejection(&error).await?;

@@ -15,7 +15,9 @@ use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
-use pravo_plan::decide::destroy::{Cause, DestroyDecision, Objection, Request, decide};
+use pravo_plan::decide::destroy::{
+    DestroyCause, DestroyDecision, DestroyRefusal, DestroyRequest, decide,
+};
 use pravo_plan::decide::same;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -64,23 +66,23 @@ impl Gate {
     /// Decides about the object of a record that is removed.
     pub(super) fn removal(&self, record: &Record) -> DestroyDecision {
         if self.is_destroy {
-            self.ask(record, Cause::Destroy)
+            self.ask(record, DestroyCause::Destroy)
         } else {
-            self.ask(record, Cause::Removed)
+            self.ask(record, DestroyCause::Removed)
         }
     }
 
     /// Decides about the old object of a replacement.
     pub(super) fn replacement(&self, record: &Record) -> DestroyDecision {
-        self.ask(record, Cause::Replaced)
+        self.ask(record, DestroyCause::Replaced)
     }
 
     /// Decides about a deposed object.
     pub(super) fn deposed(&self, record: &Record, old: &Deposed) -> DestroyDecision {
-        self.ask(&record.of_deposed(old), Cause::Deposed)
+        self.ask(&record.of_deposed(old), DestroyCause::Deposed)
     }
 
-    fn ask(&self, record: &Record, cause: Cause) -> DestroyDecision {
+    fn ask(&self, record: &Record, cause: DestroyCause) -> DestroyDecision {
         let graph = &self.graph;
         let naming_nodes = self.nodes_naming(record);
 
@@ -100,7 +102,7 @@ impl Gate {
             .map(|index| graph.graph.address(*index))
             .find(|address| **address != record.addr);
 
-        decide(&Request {
+        decide(&DestroyRequest {
             record,
             cause,
             written,
@@ -116,15 +118,15 @@ impl Gate {
 
     /// Returns the position of a `prevent_destroy` that may mean the record and was not evaluated.
     /// Only a destroy goes ahead with such a specification.
-    fn unread_protection(&self, record: &Record, cause: Cause) -> Option<&str> {
+    fn unread_protection(&self, record: &Record, cause: DestroyCause) -> Option<&str> {
         let unread = self.graph.unread_protection.as_ref()?;
         let may_apply =
-            cause == Cause::Destroy && (unread.is_broken || self.graph.open.keeps(record));
+            cause == DestroyCause::Destroy && (unread.is_broken || self.graph.open.keeps(record));
         may_apply.then_some(unread.place.as_str())
     }
 
     /// Returns another record that holds the same object, and wants it to stay.
-    fn other_holder<'a>(&'a self, record: &'a Record, cause: Cause) -> Option<&'a Address> {
+    fn other_holder<'a>(&'a self, record: &'a Record, cause: DestroyCause) -> Option<&'a Address> {
         for twin in self.twins(record) {
             if !self.removed.contains(&twin.addr) || self.is_kept(twin, record) {
                 return Some(&twin.addr);
@@ -132,8 +134,8 @@ impl Gate {
         }
 
         match cause {
-            Cause::Removed => self.importer(record),
-            Cause::Destroy | Cause::Replaced | Cause::Deposed => None,
+            DestroyCause::Removed => self.importer(record),
+            DestroyCause::Destroy | DestroyCause::Replaced | DestroyCause::Deposed => None,
         }
     }
 
@@ -205,10 +207,10 @@ impl Gate {
     }
 
     /// Returns the error about a delete that is refused, with the way out.
-    pub(super) fn refusal(&self, record: &Record, objection: &Objection) -> RunError {
+    pub(super) fn refusal(&self, record: &Record, objection: &DestroyRefusal) -> RunError {
         let summary = match objection {
             // This message names no address, so it is the same for every record and is shown once.
-            Objection::UnreadProtection(position) => format!(
+            DestroyRefusal::UnreadProtection(position) => format!(
                 "nothing is destroyed, because it is not known what the $lifecycle at {position} \
                  protects"
             ),
@@ -219,7 +221,7 @@ impl Gate {
             ),
         };
         let help = match objection {
-            Objection::Protected => self.how_to_unprotect(record),
+            DestroyRefusal::Protected => self.how_to_unprotect(record),
             _ => advice(&self.graph, &record.addr, objection),
         };
 
@@ -295,31 +297,39 @@ fn index_new_imports(records: &Known) -> ByKey {
 }
 
 /// Returns advice on how to resolve an objection.
-pub(super) fn advice(graph: &ResourceGraph, address: &Address, objection: &Objection) -> String {
+pub(super) fn advice(
+    graph: &ResourceGraph,
+    address: &Address,
+    objection: &DestroyRefusal,
+) -> String {
     let syntax = graph.syntax_at(address);
     match objection {
-        Objection::Protected => syntax.advice(Problem::ProtectedDestroy, &graph.spelling.commands),
-        Objection::Named(other) => format!(
+        DestroyRefusal::Protected => {
+            syntax.advice(Problem::ProtectedDestroy, &graph.spelling.commands)
+        }
+        DestroyRefusal::Named(other) => format!(
             "move the record with {} if it belongs to {}; otherwise remove the {} that names {}",
             graph.command("state mv"),
             graph.spell(other),
             syntax.word(Term::Move),
             graph.spell(address)
         ),
-        Objection::AlsoHeld(other) => format!(
+        DestroyRefusal::AlsoHeld(other) => format!(
             "remove {} or {} from the {}; its record is forgotten, and the object stays",
             graph.spell(address),
             graph.spell(other),
             graph.conventions.syntax.noun()
         ),
-        Objection::ImportedByTest => {
+        DestroyRefusal::ImportedByTest => {
             "mock or override it, or let the test create an object of its own".into()
         }
-        Objection::UnreadProtection(_) => format!(
+        DestroyRefusal::UnreadProtection(_) => format!(
             "fix the errors in the {}, or apply it so that its conditions are decided",
             graph.conventions.syntax.noun()
         ),
-        Objection::Kept | Objection::UnconfirmedImport | Objection::NewDependent(_) => {
+        DestroyRefusal::Kept
+        | DestroyRefusal::UnconfirmedImport
+        | DestroyRefusal::NewDependent(_) => {
             format!("run {} again", graph.command("plan"))
         }
     }

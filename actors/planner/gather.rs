@@ -38,8 +38,8 @@ use pravo_model::{Address, Revision};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::saved::Selection;
 use pravo_plan::{
-    Action, Change, DecidingValue, Header, LeftAlone, OutputChanges, Plan, PlanMode, PlanProvider,
-    PlannedState, Postponed, Reason, Refresh, Seen, reach,
+    Action, Change, DecidingValue, DeferredWork, LeftAlone, ObservedJobs, OutputChanges, Plan,
+    PlanHeader, PlanMode, PlanProvider, PlannedState, Reason, Refresh, reach,
 };
 use pravo_store::LockError;
 use recorded::RecordedEdges;
@@ -51,7 +51,7 @@ pub(super) struct Work {
     pub(super) planned_states: BTreeMap<Address, Box<PlannedState>>,
     pub(super) expected: expected::Expected,
     pub(super) outputs: OutputChanges,
-    pub(super) postponed: Postponed,
+    pub(super) postponed: DeferredWork,
     drift: Vec<Change>,
     blast_radius: usize,
     scoped_reads: Option<usize>,
@@ -154,7 +154,7 @@ impl Work {
         findings: &Findings,
         options: &Options,
         deciding_values: BTreeMap<Address, DecidingValue>,
-        seen: Seen,
+        seen: ObservedJobs,
         in_flight: usize,
     ) -> Plan {
         let graph = &*context.graph;
@@ -284,11 +284,11 @@ fn take_entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usi
     (all, blast_radius)
 }
 
-fn header(context: &RunContext, findings: &Findings, options: &Options) -> Header {
+fn header(context: &RunContext, findings: &Findings, options: &Options) -> PlanHeader {
     let holder = context.locker.holder();
     let lineage = context.locker.state().lineage().unwrap_or_default();
 
-    Header {
+    PlanHeader {
         created: findings.now.to_string(),
         command: holder.command.clone(),
         user: Some(holder.user.clone()),

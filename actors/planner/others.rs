@@ -7,7 +7,7 @@ use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Event, Lock, LockKind, Mode, Outputs, Record, Revision, Spelling, hash,
 };
-use pravo_plan::{Change, Plan, PlannedState, Postponed, Reason};
+use pravo_plan::{Change, DeferredWork, Plan, PlannedState, Reason};
 use pravo_store::{LockError, RunningApply};
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -26,7 +26,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 pub(super) fn keep_selected(
     graph: &ResourceGraph,
     changed: &BTreeMap<Address, Revision>,
-    postponed: &Postponed,
+    postponed: &DeferredWork,
     applies: &mut Vec<RunningApply>,
 ) {
     let is_selected = |node: &Address| {

@@ -11,8 +11,8 @@ use crate::run::RunError;
 use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_model::{Lock, Mode, Record, Time, TransactionId};
-use pravo_plan::decide::destroy::{DestroyDecision, Objection};
-use pravo_plan::reach::{Look, read_cause};
+use pravo_plan::decide::destroy::{DestroyDecision, DestroyRefusal};
+use pravo_plan::reach::{RefreshInputs, read_cause};
 use pravo_plan::{Action, PlannedState, Reason, Refresh};
 use pravo_store::Versioned;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(super) enum RemovalDecision {
     /// No call is needed, and this is the entry.
     Entry(Box<Entry>),
     /// The record is removed and its object is kept, for this reason.
-    Left(Box<Entry>, Objection),
+    Left(Box<Entry>, DestroyRefusal),
     /// No instance of its provider can be used.
     Missing,
     /// Removing the record is forbidden or impossible.
@@ -132,7 +132,7 @@ fn work(
     let age = declared
         .map_or(&context.graph.default_age, |node| &node.age)
         .clone();
-    let look = Look {
+    let look = RefreshInputs {
         refresh,
         age: &age,
         own_age: declared.is_some_and(|node| node.own_age),

@@ -9,8 +9,8 @@ use crate::testing::World;
 use crate::testing::cloud::{DOCUMENT, Mishap, REGION};
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use crate::{Applied, ErrorKind, RunError};
-use pravo_plan::saved::{Inputs, Saved, Selection, Unselectable};
-use pravo_plan::{Action, Plan, Refresh, Shown, document};
+use pravo_plan::saved::{PlanInputs, SavedPlanData, Selection, SelectionError};
+use pravo_plan::{Action, EntryFilter, Plan, Refresh, document};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
@@ -127,18 +127,18 @@ fn outcome(plan: &Plan) -> Vec<String> {
         .collect()
 }
 
-fn through_a_file(saved: &Saved) -> Saved {
-    Saved::parse(&saved.to_bytes().unwrap()).unwrap()
+fn through_a_file(saved: &SavedPlanData) -> SavedPlanData {
+    SavedPlanData::parse(&saved.to_bytes().unwrap()).unwrap()
 }
 
 fn apply_part(
     world: &World,
     sketch: &Sketch,
-    saved: &Saved,
+    saved: &SavedPlanData,
     selection: &Selection,
 ) -> Result<Applied, RunError> {
     let part = match saved.select(selection) {
-        Err(Unselectable::NotClosed { closed, .. }) => saved.select(&Selection::Only(closed)),
+        Err(SelectionError::NotClosed { closed, .. }) => saved.select(&Selection::Only(closed)),
         other => other,
     };
     let part = part.unwrap();
@@ -226,7 +226,7 @@ proptest! {
             let world = lease_status(&nodes, order);
             drift(&world, nodes.len(), &drifts);
             let plan = world.plan(&sketch(&nodes, true)).unwrap();
-            let changes = document(&plan, Shown::WithSkipped)["changes"].to_string();
+            let changes = document(&plan, EntryFilter::WithSkipped)["changes"].to_string();
             (changes, plan.summary, plan.warnings)
         });
         prop_assert_eq!(one, other);
@@ -259,7 +259,7 @@ proptest! {
         nodes in nodes(), parts in drifts(), order: u16,
     ) {
         let (world, sketch) = (lease_status(&nodes, order), sketch(&nodes, true));
-        let mut saved = Saved::new(world.plan(&sketch).unwrap(), Inputs::default());
+        let mut saved = SavedPlanData::new(world.plan(&sketch).unwrap(), PlanInputs::default());
         let mut allowed = announced(&saved.plan);
         let names: Vec<_> = saved.plan.expects.keys().cloned().collect();
         let parts = parts.iter().filter(|_| !names.is_empty()).map(|(at, only)| {
@@ -287,7 +287,7 @@ proptest! {
         nodes in nodes(), other: Index, order: u16,
     ) {
         let (world, edited) = (lease_status(&nodes, order), sketch(&nodes, true));
-        let saved = through_a_file(&Saved::new(world.plan(&edited).unwrap(), Inputs::default()));
+        let saved = through_a_file(&SavedPlanData::new(world.plan(&edited).unwrap(), PlanInputs::default()));
         let mut theirs = sketch(&nodes, false);
         theirs.nodes.push(Sketched::thing("extra"));
         let value = other.get_mut(&mut theirs.nodes).attributes.values_mut().next().unwrap();

@@ -5,7 +5,7 @@ use super::actions;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, text};
-use pravo_plan::Order;
+use pravo_plan::ReplaceOrder;
 use pravo_spec::Lifecycle;
 
 fn protected(value: bool) -> Lifecycle {
@@ -106,7 +106,7 @@ fn a_replacement_leaves_an_object_that_is_not_to_be_destroyed() {
     world.apply(&thing("1", forgotten())).unwrap();
     let plan = world.plan(&thing("2", forgotten())).unwrap();
     assert_eq!(actions(&plan), ["replace a"]);
-    assert_eq!(plan.changes[0].order, Order::LeaveOld);
+    assert_eq!(plan.changes[0].order, ReplaceOrder::LeaveOld);
     let summary = &plan.summary;
     assert_eq!((summary.add, summary.destroy, summary.forget), (1, 0, 1));
     assert!(

@@ -5,7 +5,7 @@ use super::crash::at_every_step;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
-use pravo_plan::Order;
+use pravo_plan::ReplaceOrder;
 use pravo_spec::Lifecycle;
 
 fn renewed() -> Lifecycle {
@@ -40,9 +40,9 @@ fn the_old_object_goes_when_everything_uses_the_new_one() {
         actions(&plan),
         ["replace net", "replace host", "update name"]
     );
-    let orders: Vec<Order> = plan.changes.iter().map(|change| change.order).collect();
+    let orders: Vec<ReplaceOrder> = plan.changes.iter().map(|change| change.order).collect();
     // What it stands on follows it.
-    assert_eq!(orders[..2], [Order::CreateFirst; 2]);
+    assert_eq!(orders[..2], [ReplaceOrder::CreateFirst; 2]);
     let applied = world.apply(&hosting("2")).unwrap();
     assert_eq!(
         (applied.error, applied.added, applied.destroyed),
@@ -85,8 +85,8 @@ fn the_order_outlives_the_line_that_asked_for_it() {
             .find(|change| change.address == address("host"));
         host.unwrap().order
     };
-    assert_eq!(order(None, "2"), Order::CreateFirst);
-    assert_eq!(order(Some(false), "2"), Order::DeleteFirst);
+    assert_eq!(order(None, "2"), ReplaceOrder::CreateFirst);
+    assert_eq!(order(Some(false), "2"), ReplaceOrder::DeleteFirst);
 }
 
 #[test]

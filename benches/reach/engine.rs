@@ -10,7 +10,7 @@ use crate::common::together::succeeded;
 use estate::{Estate, SHAPES, SOURCE};
 use pravo_actors::{Installed, Job, Loaded, Options, Session};
 use pravo_model::{ClockAndRng, Event, Holder, HostId, Time};
-use pravo_plan::propagation::{DirtyReason, Outcome, Propagation};
+use pravo_plan::propagation::{DirtyReason, NodeOutcome, Propagation};
 use pravo_store::{Locker, MemoryStore, State, SystemProcesses, block_on};
 use std::process::Command;
 use std::sync::Arc;
@@ -92,7 +92,7 @@ fn measure(name: &str, estate: &Estate) {
 fn one_message(estate: &Estate) -> Duration {
     let tops = estate.sources(estate.graph.len());
     let sources: Vec<_> = tops.map(|place| (place, DirtyReason::Changed)).collect();
-    let changed = Outcome::Changed {
+    let changed = NodeOutcome::Changed {
         attributes: vec!["id".to_owned()],
         uncertain: Vec::new(),
     };

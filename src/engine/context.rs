@@ -31,7 +31,7 @@ use crate::project::Project;
 use crate::storage::Storage;
 use pravo_actors::plugin::EarlyPlugins;
 use pravo_model::Time;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Locker, State};
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -79,7 +79,7 @@ impl Context {
     }
 
     /// Returns this context with the tags and variables of a saved plan.
-    pub(crate) fn as_planned(&self, saved: &Saved) -> Self {
+    pub(crate) fn as_planned(&self, saved: &SavedPlanData) -> Self {
         let inputs = &saved.inputs;
         let mut storage = self.storage.clone();
         storage.invocation.tags.clone_from(&saved.plan.header.tags);
@@ -166,7 +166,7 @@ impl ContextGuard {
     }
 
     /// Gives the operation the tags and variables of a saved plan, if there is one.
-    pub(crate) fn with_inputs_of(mut self, saved: Option<&Saved>) -> Self {
+    pub(crate) fn with_inputs_of(mut self, saved: Option<&SavedPlanData>) -> Self {
         if let Some(saved) = saved {
             self.0 = self.0.as_planned(saved).with_current_outputs();
         }

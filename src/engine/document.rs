@@ -18,7 +18,7 @@ use pravo_model::transaction::Commit;
 use pravo_model::{Diagnostic, Spelling};
 use pravo_plan::document::{self, PlanSummary, PolicyChanges};
 use pravo_plan::reason::sentences;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Action, Plan, Reason, Summary};
 use serde::Serialize;
 use std::collections::HashSet;
@@ -27,7 +27,7 @@ use std::collections::HashSet;
 /// names end in `with_secrets`.
 #[derive(Clone)]
 pub struct PlanDocument {
-    pub(crate) saved: Saved,
+    pub(crate) saved: SavedPlanData,
     spelling: Spelling,
     /// The warnings about stored plans that change the same resources. They would soon be out of
     /// date, so they are not saved.
@@ -53,7 +53,7 @@ pub struct Verdict {
 }
 
 impl PlanDocument {
-    pub(crate) fn new(saved: Saved) -> Self {
+    pub(crate) fn new(saved: SavedPlanData) -> Self {
         Self {
             verdict: Verdict {
                 satisfied: saved.satisfied_policies,

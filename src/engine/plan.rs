@@ -31,7 +31,7 @@ use crate::{search, stored};
 use pravo_actors::{ApplyOptions, Writes};
 use pravo_model::Event;
 use pravo_model::policy::GrantedApprovals;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
 use rounds::{Next, Round};
@@ -141,7 +141,7 @@ impl Planned {
             .map(|it| options.rewritten(it))
             .collect();
 
-        let mut document = PlanDocument::new(Saved::new(plan, run.inputs.clone()));
+        let mut document = PlanDocument::new(SavedPlanData::new(plan, run.inputs.clone()));
         context.keep_outputs_read(&mut document.saved.inputs);
         document.saved.before_drift = run.objects_before_drift(document.plan())?;
         let misnamed = pravo_spec::misnamed(&context.root).unwrap_or_default();

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use pravo_model::ProcessStatus;
 use pravo_model::diagnostic::shell_word;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_store::{Processes, State, SystemProcesses};
 use std::fmt;
 use std::fs::{self, File};
@@ -68,7 +68,7 @@ impl PlanFile {
     ///
     /// # Errors
     /// Fails if the file is not a saved plan.
-    pub(crate) fn read(&self, context: &Context) -> Result<Saved, Error> {
+    pub(crate) fn read(&self, context: &Context) -> Result<SavedPlanData, Error> {
         let bytes = fs::read(&self.absolute).map_err(|error| match error.kind() {
             io::ErrorKind::NotFound if self.given.is_relative() => {
                 "does not exist in the root".to_owned()
@@ -76,7 +76,9 @@ impl PlanFile {
             _ => format!("cannot be read: {error}"),
         });
         let saved = match bytes.map(|bytes| context.storage.unsealed(bytes)) {
-            Ok(clear) => Saved::parse(&clear.map_err(|problem| format!("{self} {problem}"))?),
+            Ok(clear) => {
+                SavedPlanData::parse(&clear.map_err(|problem| format!("{self} {problem}"))?)
+            }
             Err(problem) => Err(problem),
         };
         Ok(saved.map_err(|problem| {
@@ -91,7 +93,7 @@ impl PlanFile {
     ///
     /// # Errors
     /// Fails if it can't be written. The old file is then unchanged.
-    pub(crate) fn write(&self, state: &State, saved: &Saved) -> Result<(), Error> {
+    pub(crate) fn write(&self, state: &State, saved: &SavedPlanData) -> Result<(), Error> {
         let write = || -> io::Result<()> {
             let mut file = NamedTempFile::new_in(self.directory())?;
             file.write_all(&state.objects().protect(saved.to_bytes()?)?)?;
@@ -111,9 +113,9 @@ impl PlanFile {
         &self,
         context: &Context,
         state: &State,
-        known: &Saved,
-        change: impl FnOnce(&mut Saved),
-    ) -> Result<Saved, Error> {
+        known: &SavedPlanData,
+        change: impl FnOnce(&mut SavedPlanData),
+    ) -> Result<SavedPlanData, Error> {
         self.with_latest(context, known, |mut saved| {
             change(&mut saved);
             self.write(state, &saved).map(|()| saved)
@@ -124,7 +126,11 @@ impl PlanFile {
     ///
     /// # Errors
     /// Fails if the file can't be read twice, or now holds another plan than `known`.
-    pub(crate) fn latest(&self, context: &Context, known: &Saved) -> Result<Saved, Error> {
+    pub(crate) fn latest(
+        &self,
+        context: &Context,
+        known: &SavedPlanData,
+    ) -> Result<SavedPlanData, Error> {
         self.with_latest(context, known, Ok)
     }
 
@@ -132,9 +138,9 @@ impl PlanFile {
     fn with_latest(
         &self,
         context: &Context,
-        known: &Saved,
-        work: impl FnOnce(Saved) -> Result<Saved, Error>,
-    ) -> Result<Saved, Error> {
+        known: &SavedPlanData,
+        work: impl FnOnce(SavedPlanData) -> Result<SavedPlanData, Error>,
+    ) -> Result<SavedPlanData, Error> {
         if !self.absolute.is_file() || self.absolute.is_symlink() {
             return Err(self.unwritten("it is not a regular file"));
         }

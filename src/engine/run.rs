@@ -37,7 +37,7 @@ use pravo_actors::{Applied, ApplyOptions, Job, LastCheck, Options, RunError, Ses
 use pravo_model::policy::Policies;
 use pravo_model::{Address, Data, Event, Mode, Spelling, StateLocation};
 use pravo_plan::Plan;
-use pravo_plan::saved::Inputs;
+use pravo_plan::saved::PlanInputs;
 use pravo_plan::stale::expected;
 use pravo_seal::Sealed;
 use pravo_spec::terraform::{Backend, SETTINGS_FILE};
@@ -87,7 +87,7 @@ pub(crate) struct Run {
     /// The recorded policies, once they are read.
     policies: RefCell<Option<Policies>>,
     /// The values that the specification read from this machine.
-    pub(crate) inputs: Inputs,
+    pub(crate) inputs: PlanInputs,
     /// The saved plan, if other plans have moved its records.
     plan_with_moved_records: Option<Plan>,
     pub(crate) spelling: Spelling,
@@ -174,7 +174,7 @@ impl Run {
 
         let locker = locker_for(context, &opened, &mut options.writes)?;
         let inputs = if context.storage.has_scratch_states {
-            Inputs::default()
+            PlanInputs::default()
         } else {
             context.inputs(&mut specification)?
         };

@@ -32,8 +32,8 @@ use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
 use pravo_model::policy::GrantedApprovals;
 use pravo_model::{CommandHints, Diagnostic, Event, Spelling};
-use pravo_plan::saved::{PlanPart, Saved, Unselectable};
-use pravo_plan::{Header, Plan};
+use pravo_plan::saved::{PlanPart, SavedPlanData, SelectionError};
+use pravo_plan::{Plan, PlanHeader};
 use pravo_store::{Locker, State};
 use std::cell::Cell;
 use std::time::Duration;
@@ -43,7 +43,7 @@ use std::time::Duration;
 fn apply(
     project: &Project,
     plan: &PlanRef,
-    expected: Option<&Header>,
+    expected: Option<&PlanHeader>,
     options: &ApplyOptions,
     show: &dyn Fn(&PlanDocument),
 ) -> Result<Applied, Error> {
@@ -91,7 +91,7 @@ fn apply(
 fn apply_selection(
     context: &Context,
     source: &mut dyn Source,
-    saved: &Saved,
+    saved: &SavedPlanData,
     request: &Request,
 ) -> Result<Applied, Error> {
     let selection = &request.options.selection;
@@ -164,7 +164,7 @@ trait Source {
     fn command(&self) -> String;
 
     /// Returns the changes and reads that must not be stale when a part is applied.
-    fn current(&self, context: &Context, saved: &Saved, part: &PlanPart) -> Plan;
+    fn current(&self, context: &Context, saved: &SavedPlanData, part: &PlanPart) -> Plan;
 
     /// Returns the approvals of the plan.
     fn approved(&self) -> GrantedApprovals {
@@ -175,14 +175,21 @@ trait Source {
     fn add_to(&self, _options: &mut pravo_actors::ApplyOptions) {}
 
     /// Tells other applies of the plan that this part is about to write its records.
-    fn begin(&mut self, _context: &Context, _locker: &Locker, _saved: &Saved, _part: &PlanPart) {}
+    fn begin(
+        &mut self,
+        _context: &Context,
+        _locker: &Locker,
+        _saved: &SavedPlanData,
+        _part: &PlanPart,
+    ) {
+    }
 
     /// Marks what was applied. Returns how many changes remain.
     fn mark(
         &mut self,
         context: &Context,
         state: &State,
-        saved: &Saved,
+        saved: &SavedPlanData,
         outcome: &Outcome,
     ) -> Result<usize, Error>;
 }
@@ -239,7 +246,7 @@ impl Request {
         }
     }
 
-    fn announce(&self, context: &Context, name: &str, saved: &Saved, part: &PlanPart) {
+    fn announce(&self, context: &Context, name: &str, saved: &SavedPlanData, part: &PlanPart) {
         let mut described = SavedPart::default();
         described.plan = name.to_owned();
         described.is_whole = part.plan.changes.len() == saved.plan.changes.len();
@@ -264,7 +271,7 @@ impl Request {
 /// Loads the specification with the inputs of the plan, and starts a run if `current` still fits.
 fn start_unless_stale(
     context: &Context,
-    saved: &Saved,
+    saved: &SavedPlanData,
     current: &dyn Fn() -> Plan,
     request: &Request,
 ) -> Result<Run, Error> {
@@ -300,7 +307,7 @@ fn start_unless_stale(
 
 /// Loads a specification that was edited to read an output which the plan has not kept. The plan is
 /// then reported as stale, and not the output as missing.
-fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::CachedConfig> {
+fn load_if_edited(context: &Context, saved: &SavedPlanData) -> Option<pravo_spec::CachedConfig> {
     if saved.inputs.remote.is_empty() {
         return None;
     }
@@ -309,7 +316,7 @@ fn load_if_edited(context: &Context, saved: &Saved) -> Option<pravo_spec::Cached
 }
 
 /// Like [`Applied::expected`]. Some facts about a plan hold only after its last part.
-fn expected_of(saved: &Saved, part: &PlanPart, commands: &CommandHints) -> Applied {
+fn expected_of(saved: &SavedPlanData, part: &PlanPart, commands: &CommandHints) -> Applied {
     let is_last = part.later.is_empty();
     Applied {
         is_destroy: is_last && saved.plan.is_destroy(),
@@ -324,7 +331,7 @@ fn mark_progress(
     context: &Context,
     source: &mut dyn Source,
     state: &State,
-    saved: &Saved,
+    saved: &SavedPlanData,
     outcome: &Outcome,
 ) -> Option<usize> {
     // After a provider changed its mind or a policy refused, the rest needs a new plan and review.
@@ -347,19 +354,19 @@ fn mark_progress(
 }
 
 /// Returns true if an apply made all remaining changes. Only then has it written all outputs.
-fn is_whole(saved: &Saved, outcome: &Outcome) -> bool {
+fn is_whole(saved: &SavedPlanData, outcome: &Outcome) -> bool {
     saved
         .pending()
         .all(|change| outcome.done.contains_key(&change.address))
 }
 
-fn selection_error(name: &str, why: &Unselectable, spelling: &Spelling) -> Error {
+fn selection_error(name: &str, why: &SelectionError, spelling: &Spelling) -> Error {
     match why {
-        Unselectable::NoChange(address) => Error::failed(format!(
+        SelectionError::NoChange(address) => Error::failed(format!(
             "{} is not a change in {name}",
             spelling.of(address)
         )),
-        Unselectable::NotClosed { missing, closed } => {
+        SelectionError::NotClosed { missing, closed } => {
             let missing = spelling.all(missing).join(", ");
             let closed = shell_word(&spelling.all(closed).join(","));
             Error::detailed(

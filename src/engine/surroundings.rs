@@ -9,13 +9,13 @@ use crate::schemas::Schemas;
 use pravo_actors::marked_paths;
 use pravo_model::{Address, AttributePath, Record, json, sensitive};
 use pravo_plan::Plan;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_render::terraform_json::{Surroundings, Unchanged};
 use pravo_store::State;
 use std::collections::HashSet;
 
 /// Reads the surroundings of a plan. It warns of each part that can't be read, and leaves it empty.
-pub(crate) fn surroundings(project: &Project, saved: &Saved, redact: bool) -> Surroundings {
+pub(crate) fn surroundings(project: &Project, saved: &SavedPlanData, redact: bool) -> Surroundings {
     let plan = &saved.plan;
     let guard = Context::begin(project);
     let context = &guard.as_planned(saved);

@@ -54,7 +54,7 @@ impl Action {
 /// The order of the two halves of a replacement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Order {
+pub enum ReplaceOrder {
     /// The old object is destroyed before the new one is created.
     #[default]
     DeleteFirst,
@@ -115,7 +115,7 @@ pub struct Change {
     /// The nodes that depend on it directly, sorted.
     pub dependents: Vec<Address>,
     /// The order of a replacement.
-    pub order: Order,
+    pub order: ReplaceOrder,
     /// The fields that most changes leave empty.
     #[serde(flatten)]
     pub extras: SparseBox<ChangeExtras>,
@@ -209,7 +209,7 @@ impl Change {
     /// Returns true if it destroys an object: its own, or a deposed one.
     pub fn destroys(&self) -> bool {
         self.action == Action::Delete
-            || self.action == Action::Replace && self.order != Order::LeaveOld
+            || self.action == Action::Replace && self.order != ReplaceOrder::LeaveOld
             || !self.extras.deposed.is_empty()
     }
 
@@ -258,7 +258,7 @@ impl Change {
             Action::NoOp if converted.is_some() => format!("will be {}", converted.take()?),
             _ => self.what_happens(destroy, syntax)?,
         };
-        let first = (self.order == Order::CreateFirst).then(|| {
+        let first = (self.order == ReplaceOrder::CreateFirst).then(|| {
             if self.extras.keeps_deposed {
                 "created first; the old object stays until the next apply".to_owned()
             } else {
@@ -312,10 +312,10 @@ impl Change {
             Action::Replace if self.reasons.contains(&Reason::ReplacementRequested) => {
                 "will be replaced, as requested"
             }
-            Action::Replace if self.is_tainted() && self.order != Order::LeaveOld => {
+            Action::Replace if self.is_tainted() && self.order != ReplaceOrder::LeaveOld => {
                 "is tainted, so it must be replaced"
             }
-            Action::Replace if self.order == Order::LeaveOld => {
+            Action::Replace if self.order == ReplaceOrder::LeaveOld => {
                 "must be replaced; the old object stays"
             }
             Action::Replace if self.is_triggered() && self.extras.requires_replace.is_empty() => {
@@ -420,7 +420,7 @@ impl Change {
     pub fn destroys_object(&self) -> bool {
         match self.action {
             Action::Delete => !self.gone,
-            Action::Replace => self.order != Order::LeaveOld,
+            Action::Replace => self.order != ReplaceOrder::LeaveOld,
             _ => false,
         }
     }

@@ -1,6 +1,6 @@
 //! The counts of a plan, and the summary lines at its end.
 
-use crate::{Action, Change, Order};
+use crate::{Action, Change, ReplaceOrder};
 use pravo_model::Syntax;
 use pravo_model::time::brief_span;
 use serde::{Deserialize, Serialize};
@@ -99,9 +99,9 @@ impl Summary {
             Action::Replace => {
                 self.add += 1;
                 match change.order {
-                    Order::LeaveOld => self.forget += 1,
-                    Order::CreateFirst if change.extras.keeps_deposed => {}
-                    Order::DeleteFirst | Order::CreateFirst => self.destroy += 1,
+                    ReplaceOrder::LeaveOld => self.forget += 1,
+                    ReplaceOrder::CreateFirst if change.extras.keeps_deposed => {}
+                    ReplaceOrder::DeleteFirst | ReplaceOrder::CreateFirst => self.destroy += 1,
                 }
                 self.replace += 1;
             }

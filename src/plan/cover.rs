@@ -14,7 +14,7 @@ use std::collections::HashMap;
 
 /// The part of a plan that its preview has not shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unshown {
+pub enum UnpreviewedChange {
     /// The preview covers the plan.
     Nothing,
     /// The plan adds or updates more.
@@ -24,7 +24,7 @@ pub enum Unshown {
 }
 
 /// Returns what a plan does beyond its preview.
-pub fn compare(preview: &Plan, plan: &Plan) -> Unshown {
+pub fn compare(preview: &Plan, plan: &Plan) -> UnpreviewedChange {
     let shown: HashMap<&Address, &Change> = entries(preview).map(|it| (&it.address, it)).collect();
 
     let mut losses = Vec::new();
@@ -44,11 +44,11 @@ pub fn compare(preview: &Plan, plan: &Plan) -> Unshown {
     });
 
     if !losses.is_empty() {
-        Unshown::Losses(losses)
+        UnpreviewedChange::Losses(losses)
     } else if is_covered {
-        Unshown::Nothing
+        UnpreviewedChange::Nothing
     } else {
-        Unshown::Changes
+        UnpreviewedChange::Changes
     }
 }
 

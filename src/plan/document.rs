@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// Selects the entries of a document.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum EntryFilter {
     /// The changes, and the nodes that their provider planned as unchanged.
     Planned,
     /// All declared nodes, including skipped ones.
@@ -24,7 +24,7 @@ pub enum Shown {
 
 /// Says what becomes of sensitive values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Secrets {
+pub enum SecretHandling {
     /// They stay as they are.
     Kept,
     /// Each becomes `{"$sensitive": true}`.
@@ -134,13 +134,13 @@ pub struct PlanSummary {
 }
 
 /// Returns the document as JSON, with its sensitive values.
-pub fn document(plan: &Plan, shown: Shown) -> Value {
-    json!(Document::new(plan, shown, Secrets::Kept))
+pub fn document(plan: &Plan, shown: EntryFilter) -> Value {
+    json!(Document::new(plan, shown, SecretHandling::Kept))
 }
 
 impl<'a> Document<'a> {
     /// Describes a plan.
-    pub fn new(plan: &'a Plan, shown: Shown, secrets: Secrets) -> Self {
+    pub fn new(plan: &'a Plan, shown: EntryFilter, secrets: SecretHandling) -> Self {
         let header = &plan.header;
         let outputs = plan
             .outputs
@@ -174,7 +174,7 @@ impl<'a> Document<'a> {
 }
 
 /// Lists the declared nodes in their order, then the removed ones, then the ephemeral ones.
-fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
+fn entries(plan: &Plan, shown: EntryFilter, secrets: SecretHandling) -> Vec<Entry<'_>> {
     let changes: HashMap<&Address, &Change> =
         plan.changes.iter().map(|it| (&it.address, it)).collect();
     let spelling = &plan.spelling();
@@ -186,7 +186,7 @@ fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
         if let Some(change) = changes.get(address) {
             entries.extend(Entry::with_deposed(change, spelling, secrets));
         } else if let Some(node) = left_alone.get(address)
-            && (shown == Shown::WithSkipped || !node.skipped)
+            && (shown == EntryFilter::WithSkipped || !node.skipped)
         {
             entries.push(Entry::left_alone(node, spelling));
         }
@@ -206,9 +206,9 @@ fn entries(plan: &Plan, shown: Shown, secrets: Secrets) -> Vec<Entry<'_>> {
 }
 
 impl Output {
-    fn new(change: &OutputChange, secrets: Secrets) -> Self {
+    fn new(change: &OutputChange, secrets: SecretHandling) -> Self {
         let side = |mut data: Data| {
-            if change.sensitive && secrets == Secrets::Redacted {
+            if change.sensitive && secrets == SecretHandling::Redacted {
                 hide(&mut data, &[]);
             }
             value(&data)
@@ -258,8 +258,8 @@ pub fn summary(summary: &Summary) -> PlanSummary {
 }
 
 /// Converts the object before or after a change to JSON.
-pub fn object(change: &Change, object: &Data, secrets: Secrets) -> Value {
-    if secrets == Secrets::Kept {
+pub fn object(change: &Change, object: &Data, secrets: SecretHandling) -> Value {
+    if secrets == SecretHandling::Kept {
         return value(object);
     }
 

@@ -9,34 +9,42 @@ use pravo_model::terraform::public_name;
 
 /// The facts on which the answer of a data source depends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum ReadSharing {
     /// Its arguments, and the configuration of its plugin process. A plan asks each process once.
-    OfProcess,
+    PerProcess,
     /// Its arguments and the version of its plugin alone. A scoped plan also trusts its record.
-    OfArguments,
+    PerArguments,
 }
 
-const DATA_SOURCES: [(&str, &str, Answer); 6] = [
+const DATA_SOURCES: [(&str, &str, ReadSharing); 6] = [
     // It copies the partition that the plugin has derived from its region.
-    ("hashicorp/aws", "aws_partition", Answer::OfProcess),
+    ("hashicorp/aws", "aws_partition", ReadSharing::PerProcess),
     // It looks up its argument, or else the plugin's region, in a table inside the plugin.
-    ("hashicorp/aws", "aws_region", Answer::OfProcess),
+    ("hashicorp/aws", "aws_region", ReadSharing::PerProcess),
     // It asks STS who the credentials of the process belong to.
-    ("hashicorp/aws", "aws_caller_identity", Answer::OfProcess),
+    (
+        "hashicorp/aws",
+        "aws_caller_identity",
+        ReadSharing::PerProcess,
+    ),
     // It copies the IDs that the plugin has found when it logged in.
     (
         "hashicorp/azurerm",
         "azurerm_client_config",
-        Answer::OfProcess,
+        ReadSharing::PerProcess,
     ),
     // It merges its arguments into JSON, and never uses the plugin's client.
     (
         "hashicorp/aws",
         "aws_iam_policy_document",
-        Answer::OfArguments,
+        ReadSharing::PerArguments,
     ),
     // It sorts its arguments into JSON, and never uses the plugin's client.
-    ("hashicorp/google", "google_iam_policy", Answer::OfArguments),
+    (
+        "hashicorp/google",
+        "google_iam_policy",
+        ReadSharing::PerArguments,
+    ),
 ];
 
 /// The types whose objects change although nobody touches the cloud.
@@ -87,7 +95,7 @@ pub fn refresh_ignores_files(source: &str, type_name: &str) -> bool {
 }
 
 /// Returns what the answer of a type depends on, if it is a data source of the table.
-pub fn answer(mode: Mode, source: &str, type_name: &str) -> Option<Answer> {
+pub fn answer(mode: Mode, source: &str, type_name: &str) -> Option<ReadSharing> {
     let provider = public_name(source).filter(|_| mode == Mode::Data)?;
     let mut rows = DATA_SOURCES.iter();
     let (.., answer) = rows.find(|(of, name, _)| *name == type_name && *of == provider)?;
@@ -101,14 +109,14 @@ pub fn expires_only_when_read(type_name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Answer, Mode, answer};
+    use super::{Mode, ReadSharing, answer};
 
     #[test]
     fn a_row_holds_only_for_a_data_source_of_its_own_provider() {
         let own = "registry.terraform.io/hashicorp/aws";
         assert_eq!(
             answer(Mode::Data, own, "aws_region"),
-            Some(Answer::OfProcess)
+            Some(ReadSharing::PerProcess)
         );
 
         assert_eq!(answer(Mode::Managed, own, "aws_region"), None);

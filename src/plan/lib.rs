@@ -29,13 +29,13 @@ pub mod triggers;
 pub mod uses;
 pub mod written;
 
-pub use change::{Action, Change, ChangeExtras, Order, ReadKind};
+pub use change::{Action, Change, ChangeExtras, ReadKind, ReplaceOrder};
 pub use closing::{Summary, some_of};
-pub use document::{Shown, document};
+pub use document::{EntryFilter, document};
 pub use outputs::{OutputAction, OutputChange, OutputChanges, OutputFacts, OutputValue};
 pub use plan::{
-    DecidingValue, Header, LeftAlone, Plan, PlanMode, PlanProvider, PlannedState, Postponed, Seen,
-    UsedEphemeral,
+    DecidingValue, DeferredWork, LeftAlone, ObservedJobs, Plan, PlanHeader, PlanMode, PlanProvider,
+    PlannedState, UsedEphemeral,
 };
 pub use pravo_model::Mode;
 pub use pravo_model::{AttributePath as Path, PathStep};

@@ -14,8 +14,8 @@ mod steps;
 mod successors;
 mod through;
 
-pub use steps::{Order, Step, StepKind, Task, apply_order};
-pub use successors::{Making, ObjectChange, Successor, successors};
+pub use steps::{Step, StepKind, StepOrder, Task, apply_order};
+pub use successors::{ObjectChange, ObjectSpec, Successor, successors};
 
 use edges::Edges;
 use hashbrown::HashTable;

@@ -3,7 +3,7 @@
 mod authors;
 mod seen;
 
-pub use seen::Seen;
+pub use seen::ObservedJobs;
 
 use crate::outputs::OutputChanges;
 use crate::reason::Wording;
@@ -37,7 +37,7 @@ impl PlanMode {
 
 /// The author, the time and the inputs of a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Header {
+pub struct PlanHeader {
     /// The time, RFC 3339 in UTC.
     pub created: String,
     /// The command line, as it is recorded.
@@ -160,7 +160,7 @@ pub struct DecidingValue {
 
 /// The work that a plan leaves to a later plan.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Postponed {
+pub struct DeferredWork {
     /// One sentence for each part of the specification whose resources are known only after an
     /// apply. The next plan covers them.
     pub open: Vec<String>,
@@ -183,7 +183,7 @@ pub struct Postponed {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Plan {
     /// The author, the time and the inputs.
-    pub header: Header,
+    pub header: PlanHeader,
     /// The provider instances that the plan used, sorted by key.
     pub providers: Vec<PlanProvider>,
     /// The changes: declared nodes in the order of the specification, then removed ones by address.
@@ -206,7 +206,7 @@ pub struct Plan {
     pub outputs: OutputChanges,
     /// The work that is left to a later plan.
     #[serde(flatten)]
-    pub postponed: Postponed,
+    pub postponed: DeferredWork,
     /// The policies that change. Only a plan for the root's own state has any. The engine reads
     /// them after the resources are planned, so that a policy recorded meanwhile counts.
     #[serde(default)]
@@ -239,7 +239,7 @@ pub struct Plan {
     pub stopped: BTreeSet<TransactionId>,
     /// The other jobs as they were during planning. Plans of earlier releases leave it empty.
     #[serde(default)]
-    pub seen: Seen,
+    pub seen: ObservedJobs,
     /// The number of resources that a scoped plan would have read, if this one has read all that
     /// were due.
     #[serde(skip)]

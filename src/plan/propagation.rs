@@ -11,7 +11,7 @@
 //! Read next: `actors/planner/plan_run/propagate.rs` has that loop for a plan.
 
 use crate::order::edges::Edges;
-use crate::order::{Graph, Order};
+use crate::order::{Graph, StepOrder};
 use std::collections::VecDeque;
 
 /// The progress of a plan or an apply along its edges. Nodes are identified by their index.
@@ -36,7 +36,7 @@ impl<'a> Propagation<'a> {
     }
 
     /// Begins an apply, which visits all its steps.
-    pub fn of_steps(order: &'a Order) -> Self {
+    pub fn of_steps(order: &'a StepOrder) -> Self {
         let mut propagation = Self::new(&order.before, &order.after);
         let all = (0..order.steps.len()).map(|step| (step, DirtyReason::Changed));
         propagation.begin(&Vec::from_iter(all), &[]);
@@ -108,7 +108,7 @@ impl<'a> Propagation<'a> {
     }
 
     /// Returns the next node to visit, or `None` while all wait for visits that are not finished.
-    pub fn next_visit(&mut self) -> Option<(usize, Visit)> {
+    pub fn next_visit(&mut self) -> Option<(usize, VisitReason)> {
         loop {
             let node = self.ready.pop_front()?;
             let NodeProgress {
@@ -117,12 +117,12 @@ impl<'a> Propagation<'a> {
 
             match (received, dirty) {
                 _ if node >= self.first_group => self.pass_group(node, received),
-                (Status::Failed, _) => return Some((node, Visit::Blocked)),
+                (Status::Failed, _) => return Some((node, VisitReason::Blocked)),
                 (Status::Changed, _) | (_, Some(DirtyReason::Changed)) => {
-                    return Some((node, Visit::Work));
+                    return Some((node, VisitReason::Work));
                 }
                 (Status::Uncertain, _) | (_, Some(DirtyReason::Unchecked)) => {
-                    return Some((node, Visit::Check));
+                    return Some((node, VisitReason::Check));
                 }
                 (Status::Same, None) => self.finish_unchanged(node),
             }
@@ -157,12 +157,12 @@ impl<'a> Propagation<'a> {
 
     /// Ends the visit of a node that has nothing new for its dependents.
     pub fn finish_unchanged(&mut self, node: usize) {
-        self.finish(node, &Outcome::Same, |_, _| false);
+        self.finish(node, &NodeOutcome::Same, |_, _| false);
     }
 
     /// Ends the visit of a node that failed or was blocked, which blocks its dependents.
     pub fn finish_failed(&mut self, node: usize) {
-        self.finish(node, &Outcome::Failed, |_, _| false);
+        self.finish(node, &NodeOutcome::Failed, |_, _| false);
     }
 
     /// Ends the visit of a node. Returns a message for each dependent that the outcome concerns.
@@ -171,13 +171,13 @@ impl<'a> Propagation<'a> {
     pub fn finish(
         &mut self,
         from: usize,
-        outcome: &Outcome,
+        outcome: &NodeOutcome,
         reads: impl Fn(usize, &[String]) -> bool,
     ) -> Vec<Message> {
         let status = match outcome {
-            Outcome::Same => Status::Same,
-            Outcome::Changed { .. } | Outcome::New => Status::Changed,
-            Outcome::Failed => Status::Failed,
+            NodeOutcome::Same => Status::Same,
+            NodeOutcome::Changed { .. } | NodeOutcome::New => Status::Changed,
+            NodeOutcome::Failed => Status::Failed,
         };
         self.nodes[from].sent = status;
 
@@ -210,7 +210,7 @@ impl<'a> Propagation<'a> {
 
 /// The result of the work on a node, as its dependents see it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum NodeOutcome {
     /// Nothing has changed for its dependents.
     Same,
     /// Some of its attributes have changed, or may have.
@@ -236,8 +236,8 @@ pub struct Message {
     pub to: usize,
     /// The changed attributes that the dependent reads; `None` stands for all.
     pub attributes: Option<Vec<String>>,
-    /// True if the attributes only may have changed. A [`Visit::Check`] of the dependent decides
-    /// if the message has to be delivered.
+    /// True if the attributes only may have changed. A [`VisitReason::Check`] of the dependent
+    /// decides if the message has to be delivered.
     pub is_uncertain: bool,
 }
 
@@ -246,14 +246,14 @@ impl Message {
     fn of_outcome(
         from: usize,
         to: usize,
-        outcome: &Outcome,
+        outcome: &NodeOutcome,
         reads_any: impl Fn(&[String]) -> bool,
     ) -> Option<Self> {
         let (names, is_uncertain) = match outcome {
-            Outcome::New => return Some(Self::about_all(from, to)),
-            Outcome::Changed { attributes, .. } if reads_any(attributes) => (attributes, false),
-            Outcome::Changed { uncertain, .. } if reads_any(uncertain) => (uncertain, true),
-            Outcome::Changed { .. } | Outcome::Same | Outcome::Failed => return None,
+            NodeOutcome::New => return Some(Self::about_all(from, to)),
+            NodeOutcome::Changed { attributes, .. } if reads_any(attributes) => (attributes, false),
+            NodeOutcome::Changed { uncertain, .. } if reads_any(uncertain) => (uncertain, true),
+            NodeOutcome::Changed { .. } | NodeOutcome::Same | NodeOutcome::Failed => return None,
         };
 
         let read = names
@@ -290,7 +290,7 @@ pub enum DirtyReason {
 /// The work for a node whose dependencies are done. The caller ends it with
 /// [`Propagation::finish`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Visit {
+pub enum VisitReason {
     /// Work on it: it has changed, or it got a message.
     Work,
     /// Check if it has changed.

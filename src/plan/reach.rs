@@ -14,7 +14,7 @@ mod refresh;
 pub use age::Age;
 pub use refresh::{Refresh, UnknownRefresh};
 
-use crate::known_types::{self, Answer};
+use crate::known_types::{self, ReadSharing};
 use crate::{Path, Reason, Triggers};
 use pravo_model::record::Mode;
 use pravo_model::time::brief_span;
@@ -26,7 +26,7 @@ use std::time::Duration;
 ///
 /// Changed dependencies or lifecycle settings only need a new record, not the provider
 /// ([`Reason::is_about_record`]). Dependencies are given as a reason only if there is no other.
-pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Reason> {
+pub fn causes(record: Option<&Record>, now: &DeclaredNode<'_>, drift: bool) -> Vec<Reason> {
     let Some(record) = record else {
         return vec![Reason::New];
     };
@@ -55,7 +55,7 @@ pub fn causes(record: Option<&Record>, now: &Present<'_>, drift: bool) -> Vec<Re
 
 /// The current facts about a node, from the specification and the installed provider.
 #[derive(Clone, Copy, Debug)]
-pub struct Present<'a> {
+pub struct DeclaredNode<'a> {
     /// Resource or data source.
     pub mode: Mode,
     /// The resource type, such as `aws_vpc`.
@@ -85,7 +85,7 @@ pub struct Present<'a> {
 }
 
 /// Compares the configuration with the one that was last applied.
-fn configuration_cause(record: &Record, now: &Present<'_>) -> Option<Reason> {
+fn configuration_cause(record: &Record, now: &DeclaredNode<'_>) -> Option<Reason> {
     let Some(hash) = now.config_hash else {
         return Some(Reason::InputsUnknown(now.waits_for.to_vec()));
     };
@@ -112,7 +112,7 @@ pub fn only_lacks_hash(record: &Record, causes: &[Reason]) -> bool {
 }
 
 /// Compares the type, the provider and the schema with those that wrote the record.
-fn provider_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
+fn provider_causes(record: &Record, now: &DeclaredNode<'_>) -> Vec<Reason> {
     let type_name = record.origin.type_name.as_str();
     let source = record.origin.provider.as_str();
     let version = record.origin.provider_version.as_str();
@@ -156,7 +156,7 @@ fn drift_cause(record: &Record, is_found_now: bool) -> Option<Reason> {
 }
 
 /// Returns the causes that come from `$lifecycle` and `$from`.
-fn lifecycle_causes(record: &Record, now: &Present<'_>) -> Vec<Reason> {
+fn lifecycle_causes(record: &Record, now: &DeclaredNode<'_>) -> Vec<Reason> {
     let mut causes = Vec::new();
     if let Some(former) = record.extras.moved_from.first() {
         causes.push(Reason::Moved(former.clone()));
@@ -206,7 +206,7 @@ pub fn drift_in(record: &Record) -> Option<Reason> {
 
 /// The facts that decide if one record is refreshed.
 #[derive(Clone, Copy, Debug)]
-pub struct Look<'a> {
+pub struct RefreshInputs<'a> {
     /// The value of `-refresh`.
     pub refresh: Refresh,
     /// The refresh age of the node.
@@ -269,7 +269,7 @@ pub fn has_other_provider_config(record: &Record, now: &ProviderConfig) -> bool 
 }
 
 /// Returns the reason why a plan refreshes a record, or `None` if it does not.
-pub fn read_cause(record: &Record, look: &Look<'_>, now: Time) -> Option<ReadCause> {
+pub fn read_cause(record: &Record, look: &RefreshInputs<'_>, now: Time) -> Option<ReadCause> {
     if look.refresh == Refresh::Nothing {
         return None;
     }
@@ -305,7 +305,7 @@ pub fn has_lasting_answer(record: &Record, version: &str) -> bool {
     let answer = known_types::answer(record.mode, &origin.provider, &origin.type_name);
 
     // A plugin without a version is a local build, which may have changed.
-    answer == Some(Answer::OfArguments)
+    answer == Some(ReadSharing::PerArguments)
         && !version.is_empty()
         && origin.provider_version == version
         && doubt(record, None).is_none()

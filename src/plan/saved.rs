@@ -6,7 +6,7 @@ mod overview;
 mod part;
 mod running;
 
-pub use part::{PlanPart, Selection, Unselectable, closure, reversed};
+pub use part::{PlanPart, Selection, SelectionError, closure, reversed};
 pub use running::RunningPart;
 
 use crate::{Change, Plan};
@@ -28,7 +28,7 @@ const GROUPS_FORMAT: u64 = 3;
 
 /// The values that the specification read from the planning machine. The apply reuses them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Inputs {
+pub struct PlanInputs {
     /// The system variables of `-T`.
     pub system: Option<Vec<(String, String)>>,
     /// The variables that `#Env` read; `None` for one that was not set.
@@ -61,7 +61,7 @@ pub struct TerraformInputs {
     pub dialect: Dialect,
 }
 
-impl Inputs {
+impl PlanInputs {
     /// Returns one line for each variable that has a value here, and another in a plan. The values
     /// are left out, because they may be secrets.
     pub fn other_values(&self, planned: &Self) -> Vec<String> {
@@ -104,11 +104,11 @@ impl Inputs {
 
 /// A saved plan.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Saved {
+pub struct SavedPlanData {
     /// The plan. For an applied change, it expects the revision that the apply wrote.
     pub plan: Plan,
     /// Its inputs other than files and tags.
-    pub inputs: Inputs,
+    pub inputs: PlanInputs,
     /// True if everything is applied, including the outputs.
     pub finished: bool,
     /// The warnings that providers, policies and the engine gave while the plan was made.
@@ -139,7 +139,7 @@ struct File<'a> {
     pravo: &'a str,
     #[serde(flatten)]
     overview: Overview<'a>,
-    saved: &'a Saved,
+    saved: &'a SavedPlanData,
     /// The schema of each changed type, so that the plan can be shown without its providers.
     schemas: BTreeMap<String, &'a Block>,
 }
@@ -147,7 +147,7 @@ struct File<'a> {
 /// The fields of the file that pravo reads.
 #[derive(Deserialize)]
 struct Content {
-    saved: Saved,
+    saved: SavedPlanData,
     schemas: BTreeMap<String, Block>,
 }
 
@@ -155,9 +155,9 @@ fn schema_key(change: &Change) -> String {
     format!("{} {} {}", change.provider, change.mode, change.type_name)
 }
 
-impl Saved {
+impl SavedPlanData {
     /// Creates a saved plan with nothing applied yet.
-    pub fn new(plan: Plan, inputs: Inputs) -> Self {
+    pub fn new(plan: Plan, inputs: PlanInputs) -> Self {
         Self {
             plan,
             inputs,
@@ -242,7 +242,7 @@ impl Saved {
     }
 }
 
-impl Root<'_> {
+impl TargetRoot<'_> {
     /// Returns one line for each reason why the plan is stale in this root.
     pub fn stale<'a>(
         &self,
@@ -283,7 +283,7 @@ impl Root<'_> {
 
 /// The root in which a saved plan is about to be applied.
 #[derive(Debug)]
-pub struct Root<'a> {
+pub struct TargetRoot<'a> {
     /// The fingerprint of its files.
     pub fingerprint: &'a str,
     /// The lineage of its state, if it has one.

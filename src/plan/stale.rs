@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A record that is not as the plan expects.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stale {
+pub struct StaleRecord {
     /// The node.
     pub address: Address,
     /// The current revision.
@@ -18,7 +18,7 @@ pub struct Stale {
     pub read_only: bool,
 }
 
-impl Stale {
+impl StaleRecord {
     /// Returns the reason why the plan is stale, in the spelling of a root.
     pub fn text(&self, spelling: &Spelling) -> String {
         let address = spelling.of(&self.address);
@@ -46,7 +46,10 @@ pub fn expected(plan: &Plan) -> BTreeMap<&Address, &Revision> {
 
 /// Returns the records that have changed since the plan was made, in the order of the
 /// specification, then removed ones by address. `current` looks up a record in the state.
-pub fn stale<'a>(plan: &Plan, current: impl Fn(&Address) -> Option<&'a Record>) -> Vec<Stale> {
+pub fn stale<'a>(
+    plan: &Plan,
+    current: impl Fn(&Address) -> Option<&'a Record>,
+) -> Vec<StaleRecord> {
     stale_with(plan, plan.changes.iter(), current)
 }
 
@@ -55,7 +58,7 @@ pub fn stale_with<'a, 'c>(
     plan: &Plan,
     changes: impl Iterator<Item = &'c Change>,
     current: impl Fn(&Address) -> Option<&'a Record>,
-) -> Vec<Stale> {
+) -> Vec<StaleRecord> {
     let mut found = Vec::new();
     let moved = changes.filter_map(|change| Some((&change.address, change.moved_from()?)));
     let homes: HashMap<&Address, &Address> = moved.collect();
@@ -65,7 +68,7 @@ pub fn stale_with<'a, 'c>(
             Some(record) => is_expected(record, expected, homes.get(address).copied()),
             None => expected.count == 0,
         };
-        (!fits).then(|| Stale {
+        (!fits).then(|| StaleRecord {
             address: address.clone(),
             found: record.map_or_else(Revision::none, Record::at),
             expected: expected.clone(),
@@ -81,7 +84,7 @@ pub fn stale_with<'a, 'c>(
         .map(|(at, a)| (a, at))
         .collect();
     found.sort_by(|a, b| {
-        let index = |s: &Stale| indexes.get(&s.address).copied().unwrap_or(usize::MAX);
+        let index = |s: &StaleRecord| indexes.get(&s.address).copied().unwrap_or(usize::MAX);
         (index(a), &a.address).cmp(&(index(b), &b.address))
     });
     found

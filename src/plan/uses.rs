@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The uses among some nodes and records, through all that lie in between and through groups.
 /// Whatever guards a delete against the work of others asks this.
-pub struct Uses(Graph);
+pub struct UsageGraph(Graph);
 
-impl Uses {
+impl UsageGraph {
     /// Joins lists of dependencies. An address may have several, such as a declared and a recorded
     /// one, and these may form cycles.
     pub fn new<'a, D>(lists: impl IntoIterator<Item = (&'a Address, D)>) -> Self

@@ -2,7 +2,7 @@
 
 mod draft;
 
-pub use draft::{Draft, distance};
+pub use draft::{ConfigDraft, distance};
 
 use crate::normal::{change, many};
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock};

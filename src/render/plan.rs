@@ -23,12 +23,12 @@ use pravo_model::command::{PlannedCommand, ProvisionerPhase};
 use pravo_model::policy::PolicyChange;
 use pravo_plan::document::{PolicyChanges, policy_changes};
 use pravo_plan::reason::Wording;
-use pravo_plan::saved::Saved;
-use pravo_plan::{Action, Change, Order, Plan, ReadKind};
+use pravo_plan::saved::SavedPlanData;
+use pravo_plan::{Action, Change, Plan, ReadKind, ReplaceOrder};
 use terraform::Terraform;
 
 /// Returns the text of a plan.
-pub fn plan(saved: &Saved, style: Style) -> String {
+pub fn plan(saved: &SavedPlanData, style: Style) -> String {
     let plan = &saved.plan;
     let mut out = drift_with(saved, style, Signs::Indented);
     if plan.shows_anything() {
@@ -124,11 +124,11 @@ pub fn other_changes(plan: &Plan, style: Style) -> String {
 }
 
 /// Renders the drift that a plan with `-refresh-only` accepts.
-pub fn drift(saved: &Saved, style: Style) -> String {
+pub fn drift(saved: &SavedPlanData, style: Style) -> String {
     drift_with(saved, style, Signs::AtMargin)
 }
 
-fn drift_with(saved: &Saved, style: Style, signs: Signs) -> String {
+fn drift_with(saved: &SavedPlanData, style: Style, signs: Signs) -> String {
     let syntax = saved.plan.header.syntax;
     let notation = notation(syntax, style, signs);
 
@@ -148,7 +148,7 @@ fn drift_with(saved: &Saved, style: Style, signs: Signs) -> String {
 }
 
 /// Returns the object of a resource as it was recorded, and as it was read.
-pub(crate) fn drifted_objects<'a>(saved: &'a Saved, change: &'a Change) -> Pair<'a> {
+pub(crate) fn drifted_objects<'a>(saved: &'a SavedPlanData, change: &'a Change) -> Pair<'a> {
     let present = change.before.as_deref();
     Pair {
         before: saved.before_drift.get(&change.address).or(present),
@@ -235,9 +235,9 @@ pub(crate) fn glyph(change: &Change) -> &'static str {
     match (change.action, change.order) {
         (Action::Create, _) => "  +",
         (Action::Update, _) => "  ~",
-        (Action::Replace, Order::DeleteFirst) => "-/+",
-        (Action::Replace, Order::CreateFirst) => "+/-",
-        (Action::Replace, Order::LeaveOld) => "+/.",
+        (Action::Replace, ReplaceOrder::DeleteFirst) => "-/+",
+        (Action::Replace, ReplaceOrder::CreateFirst) => "+/-",
+        (Action::Replace, ReplaceOrder::LeaveOld) => "+/.",
         (Action::Delete, _) => "  -",
         (Action::Read, _) => " <=",
         (Action::Forget, _) => "  .",

@@ -23,7 +23,7 @@ use pravo_model::terraform::Names;
 use pravo_model::terraform::checks::Check;
 use pravo_model::terraform::configuration::Configuration;
 use pravo_model::{AttributePath, Data, Outputs, Record, Type};
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use resource::Resource;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -102,7 +102,7 @@ struct Values<'a> {
 }
 
 /// Returns the document. With `redact`, sensitive values are null.
-pub fn document(saved: &Saved, surroundings: &Surroundings, redact: bool) -> Value {
+pub fn document(saved: &SavedPlanData, surroundings: &Surroundings, redact: bool) -> Value {
     let plan = &saved.plan;
     let changed = plan
         .changes

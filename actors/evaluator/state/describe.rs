@@ -4,7 +4,7 @@ use super::EvalState;
 use super::diff::present;
 use pravo_model::{Data, Mode, hash};
 use pravo_plan::Reason;
-use pravo_plan::reach::{self, Present};
+use pravo_plan::reach::{self, DeclaredNode};
 use std::sync::Arc;
 
 /// The result of comparing a text with a record.
@@ -47,7 +47,7 @@ impl EvalState {
         let statements = (is_acceptable, import, conditions, &node.decl.extras);
 
         let record = self.record(index);
-        let now = Present {
+        let now = DeclaredNode {
             triggers: Some(&triggers),
             ..present(&graph, index, record, hash.as_deref(), &[])
         };

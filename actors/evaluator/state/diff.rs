@@ -7,7 +7,7 @@ use crate::graph::is_foreign;
 use crate::named_files;
 use pravo_model::{Address, Data, Groups, Mode, Name, ProviderConfig, Record, hash};
 use pravo_plan::normal::without_write_only;
-use pravo_plan::reach::{self, Look, Present, ReadCause};
+use pravo_plan::reach::{self, DeclaredNode, ReadCause, RefreshInputs};
 use pravo_plan::{Reason, Refresh, known_types, propose};
 use pravo_spec::{NodeView, SpecErrors};
 use std::borrow::Cow;
@@ -80,7 +80,7 @@ impl EvalState {
         let provider = self.provider(&node.decl.resource_type.provider_key)?;
         let waits_for = self.pending_upstream(index);
         let record = self.record(index);
-        let present = Present {
+        let present = DeclaredNode {
             triggers: Some(&triggers),
             ..present(&graph, index, record, hash.as_deref(), &waits_for)
         };
@@ -227,7 +227,7 @@ impl EvalState {
         if self.input.read.contains(address) && !is_other_config(record, provider_config) {
             return None;
         }
-        let look = Look {
+        let look = RefreshInputs {
             refresh: self.input.refresh,
             age: &node.age,
             own_age: node.own_age,
@@ -438,9 +438,9 @@ pub(super) fn present<'a>(
     record: Option<&Record>,
     config_hash: Option<&'a str>,
     waits_for: &'a [Address],
-) -> Present<'a> {
+) -> DeclaredNode<'a> {
     let node = &graph.nodes[index];
-    Present {
+    DeclaredNode {
         mode: node.decl.mode,
         type_name: &node.decl.resource_type.type_name,
         source: &node.decl.resource_type.source,

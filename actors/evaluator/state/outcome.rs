@@ -3,7 +3,7 @@
 use super::{EvalState, PublishedValue};
 use pravo_model::{Attribute, AttributeKind, Type};
 use pravo_plan::decide::differing;
-use pravo_plan::propagation::Outcome;
+use pravo_plan::propagation::NodeOutcome;
 use pravo_spec::NodeView;
 
 impl EvalState {
@@ -14,22 +14,22 @@ impl EvalState {
         index: usize,
         published: PublishedValue,
         reached: bool,
-    ) -> Outcome {
+    ) -> NodeOutcome {
         let outcome = self.outcome(index, &published, reached);
         self.enter(index, published);
         outcome
     }
 
-    fn outcome(&self, index: usize, published: &PublishedValue, reached: bool) -> Outcome {
+    fn outcome(&self, index: usize, published: &PublishedValue, reached: bool) -> NodeOutcome {
         let reached = reached && self.graph.dependents_see(index) == NodeView::Text;
         let attributes = match published {
-            PublishedValue::Failed => return Outcome::Failed,
-            PublishedValue::Held => return Outcome::New,
-            PublishedValue::Same if !reached => return Outcome::Same,
+            PublishedValue::Failed => return NodeOutcome::Failed,
+            PublishedValue::Held => return NodeOutcome::New,
+            PublishedValue::Same if !reached => return NodeOutcome::Same,
             PublishedValue::Same => Vec::new(),
             PublishedValue::Planned { object, .. } => match self.recorded(index) {
                 Ok(Some(recorded)) => differing(&recorded, object),
-                Ok(None) | Err(_) => return Outcome::New,
+                Ok(None) | Err(_) => return NodeOutcome::New,
             },
         };
         let uncertain = if reached {
@@ -38,7 +38,7 @@ impl EvalState {
         } else {
             Vec::new()
         };
-        Outcome::Changed {
+        NodeOutcome::Changed {
             attributes,
             uncertain,
         }

@@ -19,7 +19,7 @@ use crate::node::stored::{Stored, shown_pair};
 use crate::transaction::Write;
 use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Action as LoggedAction, Data, Diagnostic, Operation, Record};
-use pravo_plan::{Action, Order};
+use pravo_plan::{Action, ReplaceOrder};
 use pravo_provider::ApplyRequest;
 use pravo_provider::contract::check_result;
 use pravo_store::Versioned;
@@ -394,7 +394,7 @@ impl Run<'_> {
 
         self.report.added = is_create;
         self.report.changed = !is_create;
-        self.report.forgotten = self.work.subject.change.order == Order::LeaveOld;
+        self.report.forgotten = self.work.subject.change.order == ReplaceOrder::LeaveOld;
         self.publish(&result.object.data).await
     }
 
@@ -426,7 +426,7 @@ impl Run<'_> {
 
         if self.work.subject.ends_first() {
             record.extras.deposed.clear();
-        } else if self.work.subject.change.order == Order::CreateFirst
+        } else if self.work.subject.change.order == ReplaceOrder::CreateFirst
             && let Some(old) = old
         {
             record.extras.deposed.push(old.deposed_by(&self.work.txn));

@@ -107,7 +107,7 @@ impl Run<'_> {
             .object(present)
             .map_err(|error| self.unrecordable(&error))?;
         let identity = kept_identity(found.identity.as_ref()).map(|(identity, _)| identity);
-        let pair = same::Succession {
+        let pair = same::DeposedPair {
             old: &stored.data,
             found: &found.data,
             new: &new,

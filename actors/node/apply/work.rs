@@ -4,7 +4,7 @@ use crate::lock::Lock;
 use crate::transaction::Transaction;
 use actix::Addr;
 use pravo_model::{Record, TransactionId};
-use pravo_plan::{Action, Change, Order, PlannedState};
+use pravo_plan::{Action, Change, PlannedState, ReplaceOrder};
 use pravo_store::Versioned;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl Subject {
     /// Returns true if the old object is destroyed before the new one is created. In between, the
     /// node has no record.
     pub(crate) fn ends_first(&self) -> bool {
-        self.is_replaced() && self.change.order == Order::DeleteFirst
+        self.is_replaced() && self.change.order == ReplaceOrder::DeleteFirst
     }
 
     /// Returns the first part of a change that has two.
@@ -46,7 +46,7 @@ impl Subject {
     pub(crate) fn creates_first(&self) -> bool {
         let change = &self.change;
         let has_deposed = !(change.extras.deposed.is_empty() && change.extras.spared.is_empty());
-        let leaves = change.order == Order::CreateFirst || has_deposed;
+        let leaves = change.order == ReplaceOrder::CreateFirst || has_deposed;
         leaves && !change.removed && !self.ends_first() && !change.extras.keeps_deposed
     }
 }

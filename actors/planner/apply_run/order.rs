@@ -5,7 +5,7 @@ use crate::node::apply::Subject;
 use crate::run::RunError;
 use pravo_model::Address;
 use pravo_plan::Action;
-use pravo_plan::order::{Graph, Order, StepKind, Task, apply_order};
+use pravo_plan::order::{Graph, StepKind, StepOrder, Task, apply_order};
 use pravo_store::Records;
 
 /// The lists of a [`Task`] that neither its change nor its record has ready.
@@ -18,7 +18,7 @@ struct Edges {
 impl ApplyRun<'_> {
     /// Returns the steps with their order. `records` are all of the state if an object is
     /// destroyed.
-    pub(super) fn order(&self, records: &Records) -> Result<Order, RunError> {
+    pub(super) fn order(&self, records: &Records) -> Result<StepOrder, RunError> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
         let edges = Vec::from_iter(subjects.clone().map(|subject| self.edges_of(subject)));
         let tasks = Vec::from_iter(

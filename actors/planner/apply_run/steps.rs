@@ -13,13 +13,13 @@ use crate::supervision::{Who, post};
 use crate::transaction::{Advance, Note};
 use actix::Addr;
 use pravo_model::{Action, Event, TouchedNode};
-use pravo_plan::order::{Order, Step};
-use pravo_plan::propagation::{Propagation, Visit};
+use pravo_plan::order::{Step, StepOrder};
+use pravo_plan::propagation::{Propagation, VisitReason};
 use std::collections::HashMap;
 
 impl ApplyRun<'_> {
     /// Runs each step as soon as the steps before it are done.
-    pub(super) async fn run_steps(&mut self, order: &Order) {
+    pub(super) async fn run_steps(&mut self, order: &StepOrder) {
         // Updates and deletes release their permit before their record is written.
         let most_running = self.context.parallelism.saturating_mul(2);
         let mut propagation = Propagation::of_steps(order);
@@ -29,7 +29,8 @@ impl ApplyRun<'_> {
             while step_of_job.len() < most_running
                 && let Some((step, visit)) = propagation.next_visit()
             {
-                let is_blocked = visit == Visit::Blocked || self.context.cancellation.is_set();
+                let is_blocked =
+                    visit == VisitReason::Blocked || self.context.cancellation.is_set();
                 match self.start_step(order.steps[step], is_blocked).await {
                     Some(index) => {
                         step_of_job.insert(index, step);

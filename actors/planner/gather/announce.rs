@@ -6,7 +6,7 @@ use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use pravo_model::{Address, Lock, Term};
 use pravo_plan::drift::ReadResult;
-use pravo_plan::{Action, Change, Order, reach};
+use pravo_plan::{Action, Change, ReplaceOrder, reach};
 use std::collections::{HashMap, HashSet};
 
 /// Warns of creates that stopped halfway, of which the lock is the only trace. Returns the other
@@ -157,8 +157,9 @@ pub(super) fn nothing_declared(
 /// Names the replaced resources whose old objects stay without a record.
 pub(super) fn left_behind(graph: &ResourceGraph, changes: &[Change]) -> Option<String> {
     let syntax = graph.conventions.syntax;
-    let leaves =
-        |change: &&Change| change.action == Action::Replace && change.order == Order::LeaveOld;
+    let leaves = |change: &&Change| {
+        change.action == Action::Replace && change.order == ReplaceOrder::LeaveOld
+    };
     let left = changes.iter().filter(leaves);
     let names = Vec::from_iter(left.map(|change| &change.address));
     (!names.is_empty()).then(|| {

@@ -6,7 +6,7 @@ use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
 use crate::planner::findings::Findings;
 use pravo_model::{Address, Record};
-use pravo_plan::{Action, Change, ChangeExtras, Order, PlannedState, Reason};
+use pravo_plan::{Action, Change, ChangeExtras, PlannedState, Reason, ReplaceOrder};
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,8 +33,8 @@ pub(crate) fn declared_change(
     // An old object stays for as long as a record that waits for the next apply may use it.
     let order = order(graph, findings, index, entry.action);
     let has_old_objects = match (entry.action, order) {
-        (Action::Replace, Order::DeleteFirst) => false,
-        (Action::Replace, Order::CreateFirst) => true,
+        (Action::Replace, ReplaceOrder::DeleteFirst) => false,
+        (Action::Replace, ReplaceOrder::CreateFirst) => true,
         _ => record.is_some_and(|record| !record.extras.deposed.is_empty()),
     };
     let keeps_deposed = has_old_objects && findings.used_by_held.contains(&address);
@@ -123,7 +123,7 @@ pub(super) fn removed_change(
             .map(|record| Arc::from(&*record.dependencies))
             .unwrap_or_default(),
         dependents,
-        order: Order::DeleteFirst,
+        order: ReplaceOrder::DeleteFirst,
         extras: ChangeExtras {
             sensitive_before: sensitive::recorded(record),
             deposed: match entry.action {
@@ -192,11 +192,11 @@ fn deposed(
 }
 
 /// Chooses what happens to the old object of a replaced node.
-fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> Order {
+fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> ReplaceOrder {
     match findings.spared.get(graph.graph.address(index)) {
-        _ if action != Action::Replace => Order::DeleteFirst,
-        Some(spared) if spared.object => Order::LeaveOld,
-        _ if graph.renewed[index] => Order::CreateFirst,
-        _ => Order::DeleteFirst,
+        _ if action != Action::Replace => ReplaceOrder::DeleteFirst,
+        Some(spared) if spared.object => ReplaceOrder::LeaveOld,
+        _ if graph.renewed[index] => ReplaceOrder::CreateFirst,
+        _ => ReplaceOrder::DeleteFirst,
     }
 }

@@ -8,7 +8,7 @@ use crate::record_index::Known;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::command::{ActionTrigger, ProvisionerPhase};
 use pravo_model::{Diagnostic, Spelling};
-use pravo_plan::{Action, Change, Order};
+use pravo_plan::{Action, Change, ReplaceOrder};
 use std::sync::Arc;
 
 const HOW_TO_ALLOW: &str = "-allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1";
@@ -43,7 +43,7 @@ pub(super) async fn add(
         // As in Terraform, no command runs for an object that is tainted or deposed.
         let is_tainted = record.is_some_and(|it| it.tainted);
         let destroys =
-            change.destroys_object() && change.order == Order::DeleteFirst && !is_tainted;
+            change.destroys_object() && change.order == ReplaceOrder::DeleteFirst && !is_tainted;
         let creates = matches!(change.action, Action::Create | Action::Replace);
         let old = change
             .before

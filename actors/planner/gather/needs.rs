@@ -5,7 +5,7 @@ use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
 use crate::planner::findings::Findings;
 use pravo_model::Address;
-use pravo_plan::Order;
+use pravo_plan::ReplaceOrder;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Returns, for each node that is changed or read, the nodes whose changes must not come in a later
@@ -51,10 +51,9 @@ pub(super) fn find(
         add(forgotten, successor);
     }
     // These destroy an object that its users have to leave first.
-    let ending = work
-        .changes
-        .iter()
-        .filter(|c| c.removed || c.order == Order::CreateFirst || !c.extras.deposed.is_empty());
+    let ending = work.changes.iter().filter(|c| {
+        c.removed || c.order == ReplaceOrder::CreateFirst || !c.extras.deposed.is_empty()
+    });
     let ending: HashSet<&Address> = ending.map(|change| &change.address).collect();
     let changes: HashMap<_, _> = work.changes.iter().map(|c| (&c.address, c)).collect();
     let records = &findings.records;

@@ -8,7 +8,7 @@ use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
-use pravo_plan::Postponed;
+use pravo_plan::DeferredWork;
 use pravo_spec::OpenContainer;
 use std::collections::BTreeSet;
 
@@ -17,13 +17,13 @@ pub(super) async fn find(
     findings: &Findings,
     options: &Options,
     held_outputs: Vec<Address>,
-) -> Result<Postponed, RunError> {
+) -> Result<DeferredWork, RunError> {
     let graph = &context.graph;
     let held_nodes = findings.held.difference(&findings.left_out).cloned();
     let held: Vec<Address> = held_nodes.chain(held_outputs).collect();
     let containers = open_containers(graph, findings, options, &held);
 
-    Ok(Postponed {
+    Ok(DeferredWork {
         open: containers
             .iter()
             .map(|container| open::describe(container, &graph.spelling))

@@ -7,7 +7,7 @@ use crate::graph::{Declared, ResourceGraph};
 use crate::planner::findings::Findings;
 use pravo_model::{Address, Spelling};
 use pravo_plan::decide::same::is_named;
-use pravo_plan::order::{Making, ObjectChange, Successor, successors};
+use pravo_plan::order::{ObjectChange, ObjectSpec, Successor, successors};
 use pravo_plan::{Action, Change, PlannedState};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,11 +91,15 @@ fn makes(change: &Change) -> bool {
 }
 
 /// Describes the object that a change destroys: its provider, type and configuration.
-fn old<'a>(findings: &'a Findings, index: Option<usize>, change: &Change) -> Option<Making<'a>> {
+fn old<'a>(
+    findings: &'a Findings,
+    index: Option<usize>,
+    change: &Change,
+) -> Option<ObjectSpec<'a>> {
     let record = findings.records.of(index, &change.address);
     let record = record.filter(|_| change.destroys_object())?;
     // A record without a hash comes from an apply that did not finish.
-    (!record.config_hash.is_empty()).then_some(Making {
+    (!record.config_hash.is_empty()).then_some(ObjectSpec {
         provider: &record.origin.provider,
         type_name: &record.origin.type_name,
         config_hash: &record.config_hash,
@@ -107,10 +111,10 @@ fn new<'a>(
     node: &'a Declared,
     planned_states: &'a PlannedState,
     change: &Change,
-) -> Option<Making<'a>> {
+) -> Option<ObjectSpec<'a>> {
     let config_hash = planned_states.config_hash.as_deref()?;
     // The hash of a node with ignored attributes omits what may distinguish it from others.
-    (makes(change) && node.ignored.is_empty()).then_some(Making {
+    (makes(change) && node.ignored.is_empty()).then_some(ObjectSpec {
         provider: &node.decl.resource_type.source,
         type_name: &node.decl.resource_type.type_name,
         config_hash,

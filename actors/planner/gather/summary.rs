@@ -8,7 +8,7 @@ use crate::planner::context::RunContext;
 use crate::planner::findings::Findings;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
-use pravo_plan::{Change, Postponed, Refresh, Summary};
+use pravo_plan::{Change, DeferredWork, Refresh, Summary};
 use std::time::Duration;
 
 use pravo_model::{Address, Mode};
@@ -154,7 +154,7 @@ fn left(
     graph: &ResourceGraph,
     findings: &Findings,
     options: &Options,
-    work: &Postponed,
+    work: &DeferredWork,
 ) -> Vec<String> {
     let spelling = &graph.spelling;
     let containers = postponed::open_containers(graph, findings, options, &work.held);

@@ -9,7 +9,7 @@ use crate::run::RunError;
 use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Spelling};
-use pravo_plan::{Plan, Seen, cover};
+use pravo_plan::{ObservedJobs, Plan, cover};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The resources that a plan changes, and the commits that last changed them.
@@ -60,16 +60,16 @@ impl PlanRun<'_> {
     }
 
     /// Returns what a plan has seen if it does not look at other jobs.
-    pub(super) fn seen_alone(&self) -> Seen {
+    pub(super) fn seen_alone(&self) -> ObservedJobs {
         let link = self
             .context
             .locker
             .state()
             .meta()
             .and_then(|meta| meta.terraform.as_ref());
-        Seen {
+        ObservedJobs {
             imported_tfstate: link.map(|link| link.tfstate.clone().unwrap_or_default().sha256),
-            ..Seen::default()
+            ..ObservedJobs::default()
         }
     }
 
@@ -79,8 +79,8 @@ impl PlanRun<'_> {
         work: &Work,
         running: &Running,
         is_whole: bool,
-    ) -> (Seen, Vec<String>) {
-        let alone = Seen {
+    ) -> (ObservedJobs, Vec<String>) {
+        let alone = ObservedJobs {
             is_whole,
             is_selected: !is_whole && self.options.branch.is_none(),
             ..self.seen_alone()
@@ -106,7 +106,7 @@ impl PlanRun<'_> {
         });
 
         let (undone, warnings) = self.undone_work(rank, work);
-        let seen = Seen {
+        let seen = ObservedJobs {
             newest: self.newest.clone(),
             digest,
             is_settled,

@@ -8,7 +8,7 @@ use crate::planner::gate::{Gate, advice};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Record};
-use pravo_plan::decide::destroy::{DestroyDecision, Objection};
+use pravo_plan::decide::destroy::{DestroyDecision, DestroyRefusal};
 use pravo_plan::{Action, Path, Reason};
 use std::collections::BTreeSet;
 
@@ -108,11 +108,11 @@ impl PlanRun<'_> {
         &mut self,
         gate: &Gate,
         record: &Record,
-        why: &Objection,
+        why: &DestroyRefusal,
     ) -> Result<(), RunError> {
         let (graph, records) = (&self.context.graph, self.findings.records.clone());
         let recorded_lifecycle = graph.recorded_lifecycle(graph.index(&record.addr), record);
-        let Objection::AlsoHeld(successor) = why else {
+        let DestroyRefusal::AlsoHeld(successor) = why else {
             return Ok(());
         };
         let Some(stored) = records
@@ -130,7 +130,7 @@ impl PlanRun<'_> {
             .filter(is_planned)
             .filter(|_| !self.options.destroys())
         else {
-            return Err(gate.refusal(record, &Objection::Protected));
+            return Err(gate.refusal(record, &DestroyRefusal::Protected));
         };
         let mut protected = stored.value.clone();
         protected.prevent_destroy = true;
@@ -162,9 +162,9 @@ impl PlanRun<'_> {
     }
 
     /// Warns of what the heading of a forgotten record does not say.
-    pub(super) fn warn_of_forgotten(&mut self, record: &Record, why: &Objection) {
+    pub(super) fn warn_of_forgotten(&mut self, record: &Record, why: &DestroyRefusal) {
         let address = &record.addr;
-        if let Objection::AlsoHeld(_) = why {
+        if let DestroyRefusal::AlsoHeld(_) = why {
             let why = self.context.graph.objection_text(address, why);
             let text = format!(
                 "{} is forgotten and not destroyed, because {why}",
@@ -212,7 +212,7 @@ impl PlanRun<'_> {
         &self,
         address: &Address,
         entry: &Entry,
-        why: &Objection,
+        why: &DestroyRefusal,
     ) -> RunError {
         let forcing = &entry.extras.requires_replace;
         let paths: Vec<String> = forcing.iter().map(Path::to_string).collect();
@@ -239,7 +239,7 @@ impl PlanRun<'_> {
         lines.dedup();
         let graph = &self.context.graph;
         let help = match why {
-            Objection::Protected => graph
+            DestroyRefusal::Protected => graph
                 .syntax_at(address)
                 .advice(Problem::ProtectedReplacement, &graph.spelling.commands),
             _ => advice(graph, address, why),

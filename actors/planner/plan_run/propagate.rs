@@ -19,8 +19,8 @@ use crate::node::visit::Finding;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
 use pravo_plan::Refresh;
-use pravo_plan::propagation::{DirtyReason, Message, Outcome, Propagation, Visit};
-use pravo_plan::reach::{Look, read_cause};
+use pravo_plan::propagation::{DirtyReason, Message, NodeOutcome, Propagation, VisitReason};
+use pravo_plan::reach::{RefreshInputs, read_cause};
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
@@ -155,7 +155,7 @@ impl PlanRun<'_> {
         &mut self,
         propagation: &mut Propagation<'_>,
         index: usize,
-        outcome: &Outcome,
+        outcome: &NodeOutcome,
         scope: &[bool],
     ) {
         let graph = &self.context.graph;
@@ -183,13 +183,13 @@ impl PlanRun<'_> {
             let mut unchecked = Vec::new();
             while let Some((index, visit)) = propagation.next_visit() {
                 match visit {
-                    Visit::Blocked => propagation.finish_failed(index),
+                    VisitReason::Blocked => propagation.finish_failed(index),
                     _ if !scope[index] => {}
                     _ if self.is_left_out(index) => propagation.finish_unchanged(index),
-                    Visit::Check => {
+                    VisitReason::Check => {
                         unchecked.push((index, self.active.has_uncertain_messages(index)))
                     }
-                    Visit::Work => queue.add_visit(index),
+                    VisitReason::Work => queue.add_visit(index),
                 }
             }
             if unchecked.is_empty() {
@@ -234,7 +234,7 @@ impl PlanRun<'_> {
         }
 
         // Without a cause, the record is recent enough.
-        let look = Look {
+        let look = RefreshInputs {
             refresh: self.options.refresh,
             age: &node.age,
             own_age: node.own_age,

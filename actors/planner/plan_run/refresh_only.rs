@@ -6,7 +6,7 @@ use crate::planner::gather;
 use crate::run::RunError;
 use crate::secrets::recorded_paths;
 use pravo_model::Mode;
-use pravo_plan::{Action, Change, ChangeExtras, Order, Plan};
+use pravo_plan::{Action, Change, ChangeExtras, Plan, ReplaceOrder};
 use std::sync::Arc;
 
 impl PlanRun<'_> {
@@ -92,7 +92,7 @@ impl PlanRun<'_> {
                 removed: index.is_none(),
                 dependencies: Arc::from(&*record.dependencies),
                 dependents: Vec::new(),
-                order: Order::default(),
+                order: ReplaceOrder::default(),
                 extras: ChangeExtras {
                     sensitive_before: recorded_paths(record),
                     ..ChangeExtras::default()

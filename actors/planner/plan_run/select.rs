@@ -8,7 +8,7 @@ use crate::run::RunError;
 use pravo_model::Address;
 use pravo_plan::decide::naming::NameAttributes;
 use pravo_plan::saved::{Selection, closure, reversed};
-use pravo_plan::{Action, Order, Plan};
+use pravo_plan::{Action, Plan, ReplaceOrder};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl PlanRun<'_> {
@@ -211,7 +211,7 @@ impl PlanRun<'_> {
     /// although `create_before_destroy` requires its dependents to be updated first.
     pub(super) fn refuse_stranded_users(&self, plan: &Plan) -> Result<(), RunError> {
         let ending = plan.changes.iter().filter(|change| {
-            change.order == Order::CreateFirst || !change.extras.deposed.is_empty()
+            change.order == ReplaceOrder::CreateFirst || !change.extras.deposed.is_empty()
         });
         let ending: BTreeSet<&Address> = ending.map(|change| &change.address).collect();
         if ending.is_empty() {

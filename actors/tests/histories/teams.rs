@@ -11,7 +11,7 @@ use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
 use pravo_model::{Data, Record};
 use pravo_plan::Refresh;
-use pravo_plan::saved::{Inputs, Saved, Selection};
+use pravo_plan::saved::{PlanInputs, SavedPlanData, Selection};
 use pravo_spec::Lifecycle;
 use pravo_store::Records;
 use proptest::prelude::*;
@@ -145,7 +145,7 @@ fn holds(record: &Record, id: &str) -> bool {
 struct History {
     world: World,
     checkouts: [Checkout; 2],
-    saved: Option<(Checkout, Saved)>,
+    saved: Option<(Checkout, SavedPlanData)>,
     /// By `id`: the address at which an apply last recorded each object.
     applied_at: BTreeMap<String, String>,
     /// Makes addresses and values that were never used.
@@ -197,7 +197,7 @@ impl History {
             Step::Save { destroy } => {
                 let running = self.world.start_with(&checkout.sketch(), None, destroy);
                 if let Ok(plan) = running.unwrap().session.plan() {
-                    self.saved = Some((checkout, Saved::new(plan, Inputs::default())));
+                    self.saved = Some((checkout, SavedPlanData::new(plan, PlanInputs::default())));
                 }
             }
             Step::ApplySaved(part) => self.apply_saved(part),

@@ -7,7 +7,7 @@ use super::Context;
 use crate::error::Error;
 use crate::platform;
 use pravo_model::Diagnostic;
-use pravo_plan::saved::Inputs;
+use pravo_plan::saved::PlanInputs;
 use pravo_spec::modules::Loader;
 use pravo_spec::settings::LoadScope;
 use pravo_spec::terraform::Variables;
@@ -143,15 +143,15 @@ impl Context {
 
     /// Returns the values that the specification read from this machine, for a saved plan. The
     /// outputs of other roots are added once the plan is made.
-    pub(crate) fn inputs(&self, specification: &mut CachedConfig) -> Result<Inputs, Error> {
+    pub(crate) fn inputs(&self, specification: &mut CachedConfig) -> Result<PlanInputs, Error> {
         let names = specification.variables().into_iter();
         let values = names.map(|name| (name.clone(), self.variable(&name).ok()));
-        Ok(Inputs {
+        Ok(PlanInputs {
             system: self.system.clone(),
             environment: values.collect(),
             files: specification.files().clone(),
             terraform: self.kind.saved_inputs(self, specification)?,
-            ..Inputs::default()
+            ..PlanInputs::default()
         })
     }
 }

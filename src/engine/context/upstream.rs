@@ -8,7 +8,7 @@ use crate::other_roots::StateId;
 use crate::storage::Unreadable;
 use pravo_actors::RunError;
 use pravo_model::{Address, Output, OutputNames, PublishedOutputs, StateLocation, json};
-use pravo_plan::saved::Inputs;
+use pravo_plan::saved::PlanInputs;
 use pravo_spec::RemoteSource;
 use pravo_spec::terraform::{Place, Tfstate};
 use serde_json::Value;
@@ -41,7 +41,7 @@ pub(super) struct Reads {
 }
 
 impl Reads {
-    pub(super) fn of_plan(saved: &Inputs) -> Self {
+    pub(super) fn of_plan(saved: &PlanInputs) -> Self {
         Self {
             outputs: saved.remote.clone(),
             names: saved.remote_names.clone(),
@@ -252,7 +252,7 @@ impl Context {
 
     /// Saves in a plan only the remote outputs that it has used. Unused outputs are left out,
     /// because they may be secrets.
-    pub(crate) fn keep_outputs_read(&self, inputs: &mut Inputs) {
+    pub(crate) fn keep_outputs_read(&self, inputs: &mut PlanInputs) {
         let reads = self.reads();
         inputs.remote = reads.outputs.clone();
         inputs.remote_names = reads.names.clone();

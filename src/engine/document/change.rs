@@ -3,7 +3,7 @@
 use super::{TextOptions, texts};
 use pravo_model::{Address, Mode, Spelling, TransactionId};
 use pravo_plan::Action;
-use pravo_plan::document::{Secrets, object};
+use pravo_plan::document::{SecretHandling, object};
 use pravo_plan::reason::sentences;
 use pravo_render::plan::PlanKind;
 use serde_json::Value;
@@ -66,7 +66,7 @@ impl<'a> Change<'a> {
         Some(object(
             self.change,
             self.change.before.as_ref()?,
-            Secrets::Redacted,
+            SecretHandling::Redacted,
         ))
     }
 
@@ -75,7 +75,7 @@ impl<'a> Change<'a> {
         Some(object(
             self.change,
             self.change.after.as_ref()?,
-            Secrets::Redacted,
+            SecretHandling::Redacted,
         ))
     }
 

@@ -3,7 +3,7 @@
 use super::{PlanDocument, Verdict};
 use crate::project::Project;
 use crate::surroundings::surroundings;
-use pravo_plan::document::{Document, Secrets, Shown};
+use pravo_plan::document::{Document, EntryFilter, SecretHandling};
 use pravo_render::markdown::{Markdown, PlanFacts, markdown};
 use pravo_render::paint::Paint;
 use pravo_render::plan::{self, Style};
@@ -113,12 +113,12 @@ impl PlanDocument {
 
     /// Returns the document of `pravo plan --json --redact`.
     pub fn to_json(&self) -> Value {
-        self.json(Secrets::Redacted)
+        self.json(SecretHandling::Redacted)
     }
 
     /// Returns the same document with its sensitive values.
     pub fn to_json_with_secrets(&self) -> Value {
-        self.json(Secrets::Kept)
+        self.json(SecretHandling::Kept)
     }
 
     /// Returns the plan in the format of `terraform show -json`, with null for sensitive values.
@@ -126,19 +126,19 @@ impl PlanDocument {
     /// Terraform's JSON includes unchanged resources and the configuration, which are read from
     /// `project`. A part that can't be read is left out, with a warning to the listener.
     pub fn to_terraform_json(&self, project: &Project) -> Value {
-        self.terraform_json(project, Secrets::Redacted)
+        self.terraform_json(project, SecretHandling::Redacted)
     }
 
     /// Returns the same document with its sensitive values, as Terraform does.
     pub fn to_terraform_json_with_secrets(&self, project: &Project) -> Value {
-        self.terraform_json(project, Secrets::Kept)
+        self.terraform_json(project, SecretHandling::Kept)
     }
 
-    fn json(&self, secrets: Secrets) -> Value {
+    fn json(&self, secrets: SecretHandling) -> Value {
         let shown = if self.lists_skipped {
-            Shown::WithSkipped
+            EntryFilter::WithSkipped
         } else {
-            Shown::Planned
+            EntryFilter::Planned
         };
         let warnings = self.warnings();
 
@@ -154,8 +154,8 @@ impl PlanDocument {
         })
     }
 
-    fn terraform_json(&self, project: &Project, secrets: Secrets) -> Value {
-        let redact = secrets == Secrets::Redacted;
+    fn terraform_json(&self, project: &Project, secrets: SecretHandling) -> Value {
+        let redact = secrets == SecretHandling::Redacted;
         let surroundings = surroundings(project, &self.saved, redact);
         let mut document = terraform_json::document(&self.saved, &surroundings, redact);
 

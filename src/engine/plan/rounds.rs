@@ -11,7 +11,7 @@ use crate::retry::{self, Attempt};
 use crate::run::policies::NamedRules;
 use pravo_model::{Address, CommandHints, Diagnostic, Event, Revision, Time};
 use pravo_plan::Change;
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
@@ -31,12 +31,12 @@ pub(crate) struct Earlier {
     /// The recorded rules that have judged them. The command can't lift those for its own rest.
     pub(super) rules: NamedRules,
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
-    pub(super) limit: Option<Arc<Saved>>,
+    pub(super) limit: Option<Arc<SavedPlanData>>,
     pub(super) snapshots: Arc<Snapshots>,
 }
 
 impl Earlier {
-    pub(crate) fn within(limit: Arc<Saved>) -> Self {
+    pub(crate) fn within(limit: Arc<SavedPlanData>) -> Self {
         Self {
             limit: Some(limit),
             ..Self::default()

@@ -19,7 +19,7 @@ use crate::parallel::{self, Ending};
 use crate::plan::{Earlier, MAX_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
 use pravo_model::PublishedOutputs;
-use pravo_plan::cover::{self, Unshown};
+use pravo_plan::cover::{self, UnpreviewedChange};
 use pravo_plan::some_of;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -346,19 +346,19 @@ impl Applier<'_> {
         planned.check_apply()?;
         self.progress(index).note(planned.as_document());
         match cover::compare(preview.plan(), planned.as_document().plan()) {
-            Unshown::Nothing => return Ok(Verdict::Apply),
-            Unshown::Changes => {}
-            Unshown::Losses(_) if is_unattended && self.may_have_further_round() => {
+            UnpreviewedChange::Nothing => return Ok(Verdict::Apply),
+            UnpreviewedChange::Changes => {}
+            UnpreviewedChange::Losses(_) if is_unattended && self.may_have_further_round() => {
                 return Ok(Verdict::NewPreview);
             }
-            Unshown::Losses(lost) if is_unattended => {
+            UnpreviewedChange::Losses(lost) if is_unattended => {
                 return Ok(Verdict::Refuse(format!(
                     "the new plan destroys or forgets what the preview did not show: {}; the same \
                      command shows that when it is run again",
                     some_of(&Vec::from_iter(lost.iter().map(String::as_str)))
                 )));
             }
-            Unshown::Losses(_) => self
+            UnpreviewedChange::Losses(_) => self
                 .previews
                 .check_destroyed(index, &Objects::of(planned)?)?,
         }

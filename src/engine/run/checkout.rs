@@ -9,7 +9,7 @@ use crate::kind::folder::take_over::sync_of;
 use crate::providers::{installer, sources};
 use pravo_actors::{Installed, RunError};
 use pravo_plan::Plan;
-use pravo_plan::saved::{Inputs, Root};
+use pravo_plan::saved::{PlanInputs, TargetRoot};
 use pravo_plan::stale::{expected, new_dependents};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{Records, State, moves};
@@ -20,7 +20,7 @@ pub(crate) struct Checkout {
     specification: CachedConfig,
     installed: BTreeMap<String, Installed>,
     /// The values that this command gives its variables.
-    given: Inputs,
+    given: PlanInputs,
 }
 
 impl Checkout {
@@ -41,7 +41,7 @@ impl Checkout {
     }
 
     /// Names each variable that is given another value than a saved plan was made with.
-    pub(crate) fn other_values(&self, planned: &Inputs) -> Vec<String> {
+    pub(crate) fn other_values(&self, planned: &PlanInputs) -> Vec<String> {
         self.given.other_values(planned)
     }
 
@@ -118,7 +118,7 @@ fn why_stale(
     let versions = installed
         .iter()
         .map(|(source, plugin)| (source.as_str(), plugin.version.as_str()));
-    let root = Root {
+    let root = TargetRoot {
         fingerprint: specification.declarations().fingerprint(),
         lineage: state.lineage(),
         versions: versions.collect(),

@@ -7,8 +7,8 @@ use crate::document::commands::tag_flags;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::stored::listed_tags;
-use pravo_plan::saved::{PlanPart, RunningPart, Saved};
-use pravo_plan::{Header, Plan};
+use pravo_plan::saved::{PlanPart, RunningPart, SavedPlanData};
+use pravo_plan::{Plan, PlanHeader};
 use pravo_store::{Locker, State};
 
 /// A plan file that this command applies.
@@ -22,8 +22,8 @@ struct FileSource {
 pub(super) fn read(
     context: &Context,
     file: &PlanFile,
-    expected: Option<&Header>,
-) -> Result<Saved, Error> {
+    expected: Option<&PlanHeader>,
+) -> Result<SavedPlanData, Error> {
     let saved = file.read(context)?;
     if expected.is_some_and(|header| *header != saved.plan.header) {
         return Err(Error::stale(format!("{file} holds another plan by now")));
@@ -35,7 +35,7 @@ pub(super) fn read(
 pub(super) fn run(
     context: &Context,
     file: PlanFile,
-    saved: &Saved,
+    saved: &SavedPlanData,
     request: &Request,
 ) -> Result<Applied, Error> {
     // A plan brings its own tags; others would mean another specification, or another state.
@@ -59,7 +59,7 @@ pub(super) fn run(
 
 impl FileSource {
     /// Takes a part off the list of running ones if it has ended without marks.
-    fn end_unmarked(self, context: &Context, saved: &Saved) {
+    fn end_unmarked(self, context: &Context, saved: &SavedPlanData) {
         if let Some((part, state)) = &self.running
             && let Err(error) = self
                 .file
@@ -82,7 +82,7 @@ impl Source for FileSource {
         self.file.command()
     }
 
-    fn current(&self, context: &Context, saved: &Saved, part: &PlanPart) -> Plan {
+    fn current(&self, context: &Context, saved: &SavedPlanData, part: &PlanPart) -> Plan {
         if part.later.is_empty() {
             return part.plan.clone();
         }
@@ -94,7 +94,13 @@ impl Source for FileSource {
         }
     }
 
-    fn begin(&mut self, context: &Context, locker: &Locker, saved: &Saved, part: &PlanPart) {
+    fn begin(
+        &mut self,
+        context: &Context,
+        locker: &Locker,
+        saved: &SavedPlanData,
+        part: &PlanPart,
+    ) {
         if part.later.is_empty() {
             return;
         }
@@ -114,7 +120,7 @@ impl Source for FileSource {
         &mut self,
         context: &Context,
         state: &State,
-        saved: &Saved,
+        saved: &SavedPlanData,
         outcome: &Outcome,
     ) -> Result<usize, Error> {
         let Some(txn) = &outcome.txn else {

@@ -16,13 +16,13 @@ use crate::project::Project;
 use crate::run::Run;
 use pravo_actors::{PreviewedTurn, beyond_saved_plan, codes};
 use pravo_model::Event;
-use pravo_plan::saved::{Saved, Selection};
+use pravo_plan::saved::{SavedPlanData, Selection};
 use pravo_plan::{Plan, Reason};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Returns true if a job applies all of a plan that answers for the whole root.
-pub(super) fn applies_to(saved: &Saved, options: &ApplyOptions) -> bool {
+pub(super) fn applies_to(saved: &SavedPlanData, options: &ApplyOptions) -> bool {
     let is_whole = saved.plan.seen.is_whole && matches!(options.selection, Selection::All);
     options.sequence.is_some() && is_whole && !saved.plan.is_destroy()
 }
@@ -31,7 +31,7 @@ pub(super) fn run(
     project: &Project,
     context: &Context,
     file: &PlanFile,
-    saved: Saved,
+    saved: SavedPlanData,
     request: &Request,
     show: &dyn Fn(&PlanDocument),
 ) -> Result<Applied, Error> {
@@ -74,7 +74,7 @@ pub(super) fn run(
 }
 
 /// Says why a new plan can't stand in for the file. The actors have compared their changes.
-fn objection(planned: &Planned, saved: &Saved) -> Result<Option<String>, Error> {
+fn objection(planned: &Planned, saved: &SavedPlanData) -> Result<Option<String>, Error> {
     let mut policies = planned.as_document().plan().policies.iter();
     if let Some(change) = policies.find(|it| !saved.plan.policies.contains(it)) {
         return Ok(Some(format!("it changes the policy {}", change.addr)));
@@ -105,7 +105,7 @@ pub(super) fn refuse_if_overtaken(
     Ok(())
 }
 
-fn plan_options(saved: &Saved, given: &ApplyOptions) -> PlanOptions {
+fn plan_options(saved: &SavedPlanData, given: &ApplyOptions) -> PlanOptions {
     let requested = saved
         .pending()
         .filter(|it| it.reasons.contains(&Reason::ReplacementRequested));
@@ -124,7 +124,7 @@ fn plan_options(saved: &Saved, given: &ApplyOptions) -> PlanOptions {
     }
 }
 
-fn mark_as_applied(context: &Context, file: &PlanFile, saved: &Saved) {
+fn mark_as_applied(context: &Context, file: &PlanFile, saved: &SavedPlanData) {
     let mark = |state| file.update(context, &state, saved, |it| it.finished = true);
     if let Err(error) = context.read_state().and_then(mark) {
         let text = format!("the plan is applied, but {file} does not say so");

@@ -11,7 +11,7 @@ use pravo_actors::ApplyOptions;
 use pravo_model::Diagnostic;
 use pravo_model::policy::{Approval, GrantedApprovals, Role};
 use pravo_plan::Plan;
-use pravo_plan::saved::{PlanPart, Saved, Selection};
+use pravo_plan::saved::{PlanPart, SavedPlanData, Selection};
 use pravo_store::plans::{Claim, ClaimError, PlanStatus, Summary};
 use pravo_store::{RENEW_EVERY, State};
 use std::collections::{BTreeMap, BTreeSet};
@@ -159,7 +159,7 @@ impl Source for Claimed<'_> {
         apply_command(self.summary)
     }
 
-    fn current(&self, _: &Context, saved: &Saved, part: &PlanPart) -> Plan {
+    fn current(&self, _: &Context, saved: &SavedPlanData, part: &PlanPart) -> Plan {
         let mut plan = part.plan.clone();
         plan.reads.extend(saved.plan.reads.clone());
         plan
@@ -180,7 +180,7 @@ impl Source for Claimed<'_> {
         &mut self,
         context: &Context,
         _: &State,
-        saved: &Saved,
+        saved: &SavedPlanData,
         outcome: &Outcome,
     ) -> Result<usize, Error> {
         // If this fails the claim has to stay: it names the transaction that made the changes.

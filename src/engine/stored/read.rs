@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use pravo_model::policy::{Approval, Role};
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_seal::Sealed;
 use pravo_store::plans::{PlanProgress, Summary};
 use pravo_store::{Locker, State};
@@ -127,10 +127,10 @@ impl PlanStore {
         context: &Context,
         summary: &Summary,
         progress: &PlanProgress,
-    ) -> Result<Saved, Error> {
+    ) -> Result<SavedPlanData, Error> {
         let bytes = context.wait(self.state().plan_bytes(summary))?;
         let mut saved =
-            Saved::parse(&bytes).map_err(|problem| format!("{} {problem}", summary.id))?;
+            SavedPlanData::parse(&bytes).map_err(|problem| format!("{} {problem}", summary.id))?;
         // The signature covers the actor only through the plan.
         if self.seal.is_some() && saved.plan.header.actor != summary.actor {
             return Err(Error::failed(format!(

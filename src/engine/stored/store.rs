@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::plan::SaveOptions;
 use pravo_model::text::one_line;
 use pravo_model::{Address, Diagnostic, Holder, Time, hash};
-use pravo_plan::saved::Saved;
+use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Action, Plan};
 use pravo_store::Locker;
 use pravo_store::plans::{self, Baseline, Counts, Entry, PlanGc, Summary, Tags};
@@ -31,7 +31,7 @@ impl PlanStore {
     pub(crate) fn draft(
         &self,
         context: &Context,
-        saved: &Saved,
+        saved: &SavedPlanData,
         keep: &SaveOptions,
     ) -> Result<Draft, Error> {
         let bytes = saved

@@ -11,8 +11,8 @@ use pravo_actors::{ApplyOptions, Goal, Options, Session};
 use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_model::{Diagnostic, Mode};
 use pravo_plan::decide::same;
-use pravo_plan::saved::{Inputs, Saved};
-use pravo_plan::{Action, Change, Order, Plan};
+use pravo_plan::saved::{PlanInputs, SavedPlanData};
+use pravo_plan::{Action, Change, Plan, ReplaceOrder};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::{ObjectStore, State};
 use pravo_terraform::evaluation::Verdict;
@@ -149,7 +149,8 @@ impl Attempt<'_> {
         let plan = run.call(Session::plan)?;
         self.is_planned = true;
         if self.runner.options.shows_plans {
-            let document = PlanDocument::new(Saved::new(plan.clone(), Inputs::default()));
+            let document =
+                PlanDocument::new(SavedPlanData::new(plan.clone(), PlanInputs::default()));
             self.result
                 .plan
                 .get_or_insert_default()
@@ -186,7 +187,7 @@ impl Attempt<'_> {
 
 /// Fails if a plan forgets a real object that the test has created. No cleanup would find it.
 fn refuse_lost_objects(context: &Context, run: &Run, plan: &Plan) -> Result<(), Error> {
-    let forgets = |it: &&Change| it.action == Action::Forget || it.order == Order::LeaveOld;
+    let forgets = |it: &&Change| it.action == Action::Forget || it.order == ReplaceOrder::LeaveOld;
     for change in plan.changes.iter().filter(forgets) {
         let record = context.wait(run.locker.state().record(&change.address))?;
         let is_own = record.is_some_and(|it| {

@@ -5,13 +5,13 @@
 //! shown.
 
 use super::{covers_loss, is_work, keeps_all_known, loses_object};
-use crate::saved::Saved;
+use crate::saved::SavedPlanData;
 use crate::{Action, Change, Plan, Reason};
 use pravo_model::{Data, Mode};
 use std::collections::HashMap;
 
 /// Returns a sentence for each thing that a plan does beyond a saved plan. Policies are left out.
-pub fn excess(saved: &Saved, plan: &Plan) -> Vec<String> {
+pub fn excess(saved: &SavedPlanData, plan: &Plan) -> Vec<String> {
     if let Some(reason) = other_root(&saved.plan, plan) {
         return vec![reason.to_owned()];
     }

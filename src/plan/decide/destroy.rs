@@ -1,8 +1,8 @@
 //! Decides if an object may be destroyed.
 //!
-//! The planner's gate collects the facts into a [`Request`], and calls [`decide`]. Every delete
-//! passes here twice: when it is planned, and when its apply holds the locks. That covers destroys,
-//! replacements, deposed objects, and saved and stored plans.
+//! The planner's gate collects the facts into a [`DestroyRequest`], and calls [`decide`]. Every
+//! delete passes here twice: when it is planned, and when its apply holds the locks. That covers
+//! destroys, replacements, deposed objects, and saved and stored plans.
 //!
 //! This is the only function that answers [`DestroyDecision::Destroy`], and it does so last, when
 //! nothing objects. A new protection belongs here, and nowhere else.
@@ -12,7 +12,7 @@
 use pravo_model::{Address, Record, RecordedLifecycle, Spelling, Syntax, Term};
 
 /// Decides what happens to an object that would be destroyed. The first rule that fits wins.
-pub fn decide(request: &Request<'_>) -> DestroyDecision {
+pub fn decide(request: &DestroyRequest<'_>) -> DestroyDecision {
     use DestroyDecision::{Destroy, Leave, Refuse};
 
     // Removing a resource from the text does not remove its protection, which the record remembers.
@@ -22,31 +22,31 @@ pub fn decide(request: &Request<'_>) -> DestroyDecision {
         written => written,
     };
     let is_protected = lifecycles.iter().any(|it| it.prevent_destroy);
-    let is_replaced = request.cause == Cause::Replaced;
+    let is_replaced = request.cause == DestroyCause::Replaced;
 
     // A protected resource is not replaced, even if its old object would stay.
     if is_protected && is_replaced {
-        return Refuse(Objection::Protected);
+        return Refuse(DestroyRefusal::Protected);
     }
 
     // A test destroys only what it has created.
     if request.is_imported_by_test {
         return if is_replaced {
-            Refuse(Objection::ImportedByTest)
+            Refuse(DestroyRefusal::ImportedByTest)
         } else {
-            Leave(Objection::ImportedByTest)
+            Leave(DestroyRefusal::ImportedByTest)
         };
     }
 
     // In these cases the object stays, so a protection has nothing to refuse.
     if lifecycles.iter().any(|it| it.forget) {
-        return Leave(Objection::Kept);
+        return Leave(DestroyRefusal::Kept);
     }
     if is_unconfirmed_import(request) {
-        return Leave(Objection::UnconfirmedImport);
+        return Leave(DestroyRefusal::UnconfirmedImport);
     }
     if let Some(other) = request.also_held_by {
-        let objection = Objection::AlsoHeld(other.clone());
+        let objection = DestroyRefusal::AlsoHeld(other.clone());
         return if is_replaced {
             Refuse(objection)
         } else {
@@ -56,18 +56,21 @@ pub fn decide(request: &Request<'_>) -> DestroyDecision {
 
     // In these a person has to decide.
     if is_protected {
-        return Refuse(Objection::Protected);
+        return Refuse(DestroyRefusal::Protected);
     }
     if let Some(other) = request.named_by
-        && matches!(request.cause, Cause::Removed | Cause::Replaced)
+        && matches!(
+            request.cause,
+            DestroyCause::Removed | DestroyCause::Replaced
+        )
     {
-        return Refuse(Objection::Named(other.clone()));
+        return Refuse(DestroyRefusal::Named(other.clone()));
     }
     if let Some(position) = request.unread_protection {
-        return Refuse(Objection::UnreadProtection(position.to_owned()));
+        return Refuse(DestroyRefusal::UnreadProtection(position.to_owned()));
     }
     if let Some(other) = request.new_dependent {
-        return Refuse(Objection::NewDependent(other.clone()));
+        return Refuse(DestroyRefusal::NewDependent(other.clone()));
     }
 
     Destroy
@@ -75,22 +78,22 @@ pub fn decide(request: &Request<'_>) -> DestroyDecision {
 
 /// Returns true if the object was imported and nobody has confirmed that pravo should manage it.
 /// Applying a replacement counts as confirmation, and so does importing a state file.
-fn is_unconfirmed_import(request: &Request<'_>) -> bool {
+fn is_unconfirmed_import(request: &DestroyRequest<'_>) -> bool {
     let record = request.record;
     if record.is_taken_over() {
         return false;
     }
 
     match request.cause {
-        Cause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
-        Cause::Destroy | Cause::Removed => record.extras.imported.is_some(),
-        Cause::Replaced | Cause::Deposed => false,
+        DestroyCause::Destroy if record.is_from_tfstate() => request.written.is_empty(),
+        DestroyCause::Destroy | DestroyCause::Removed => record.extras.imported.is_some(),
+        DestroyCause::Replaced | DestroyCause::Deposed => false,
     }
 }
 
 /// The reason why an object would be destroyed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
+pub enum DestroyCause {
     /// The specification does not declare its address.
     Removed,
     /// Everything is destroyed.
@@ -103,11 +106,11 @@ pub enum Cause {
 
 /// An object that would be destroyed, and the facts that may prevent that.
 #[derive(Clone, Debug)]
-pub struct Request<'a> {
+pub struct DestroyRequest<'a> {
     /// Its record.
     pub record: &'a Record,
     /// The reason for the destroy.
-    pub cause: Cause,
+    pub cause: DestroyCause,
     /// The `$lifecycle` of each resource that names the record, by its address or with `$from`. The
     /// strictest one applies. If there is none, the recorded settings apply.
     pub written: Vec<RecordedLifecycle>,
@@ -129,14 +132,14 @@ pub enum DestroyDecision {
     /// It is destroyed.
     Destroy,
     /// It is kept, and removed from its record.
-    Leave(Objection),
+    Leave(DestroyRefusal),
     /// Nothing is changed until somebody deals with the objection.
-    Refuse(Objection),
+    Refuse(DestroyRefusal),
 }
 
 /// The reason why an object is not destroyed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Objection {
+pub enum DestroyRefusal {
     /// The resource has `prevent_destroy: true`.
     Protected,
     /// The resource has `destroy: false`.
@@ -157,7 +160,7 @@ pub enum Objection {
 
 impl DestroyDecision {
     /// Returns why the object is not destroyed, if it is not.
-    pub fn objection(&self) -> Option<&Objection> {
+    pub fn objection(&self) -> Option<&DestroyRefusal> {
         match self {
             Self::Destroy => None,
             Self::Leave(objection) | Self::Refuse(objection) => Some(objection),
@@ -165,7 +168,7 @@ impl DestroyDecision {
     }
 }
 
-impl Objection {
+impl DestroyRefusal {
     /// Returns its text. `syntax` is the language of the resource, which in a module may differ
     /// from that of the root.
     pub fn text(&self, syntax: Syntax, spelling: &Spelling) -> String {

@@ -64,7 +64,7 @@ pub fn is_copy(one: &Record, other: &Record) -> bool {
 
 /// A deposed object, and its replacement.
 #[derive(Clone, Copy, Debug)]
-pub struct Succession<'a> {
+pub struct DeposedPair<'a> {
     /// The old object, as it was recorded.
     pub old: &'a Data,
     /// The current result of reading the old object.
@@ -77,7 +77,7 @@ pub struct Succession<'a> {
     pub is_same_instance: bool,
 }
 
-impl Succession<'_> {
+impl DeposedPair<'_> {
     /// Returns true if the read of the old object found the new one. A read need not report every
     /// attribute, so only those that the type requires can tell two objects with one `id` apart.
     pub fn is_one_object(&self, block: &Block) -> bool {

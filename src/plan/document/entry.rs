@@ -1,8 +1,8 @@
 //! One entry in the `changes` of a plan's document.
 
-use super::{Secrets, object};
+use super::{SecretHandling, object};
 use crate::reason::sentences;
-use crate::{Action, Change, LeftAlone, Order, Reason, UsedEphemeral};
+use crate::{Action, Change, LeftAlone, Reason, ReplaceOrder, UsedEphemeral};
 use pravo_model::command::PlannedCommand;
 use pravo_model::transaction::Authorship;
 use pravo_model::{Address, Spelling, TransactionId};
@@ -47,7 +47,7 @@ pub(super) struct Entry<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     imported_id: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    order: Option<Order>,
+    order: Option<ReplaceOrder>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     deposed: &'a [Option<String>],
     #[serde(skip_serializing_if = "Map::is_empty")]
@@ -76,7 +76,7 @@ impl<'a> Entry<'a> {
     pub(super) fn with_deposed(
         change: &'a Change,
         spelling: &Spelling,
-        secrets: Secrets,
+        secrets: SecretHandling,
     ) -> impl Iterator<Item = Self> {
         let deletes = change.extras.deposed.iter().map(|id| Self {
             provider: Some(&change.provider),
@@ -92,7 +92,7 @@ impl<'a> Entry<'a> {
         deletes.chain([Self::change(change, spelling, secrets)])
     }
 
-    fn change(change: &'a Change, spelling: &Spelling, secrets: Secrets) -> Self {
+    fn change(change: &'a Change, spelling: &Spelling, secrets: SecretHandling) -> Self {
         let extras = &change.extras;
         let side = |data| object(change, data, secrets);
 
@@ -110,7 +110,7 @@ impl<'a> Entry<'a> {
             dependents: &change.dependents,
             moved_from: change.moved_from(),
             imported_id: extras.imported.as_deref(),
-            order: Some(change.order).filter(|it| *it != Order::DeleteFirst),
+            order: Some(change.order).filter(|it| *it != ReplaceOrder::DeleteFirst),
             deposed: &extras.deposed,
             lifecycle: lifecycle(change),
             created: extras.created.as_ref(),

@@ -1,6 +1,6 @@
 //! Tests for the fields of the document.
 
-use super::{Shown, document};
+use super::{EntryFilter, document};
 use crate::*;
 use pravo_model::schema::Block;
 use pravo_model::{Address, Data};
@@ -44,7 +44,7 @@ fn created() -> Change {
         removed: false,
         dependencies: [address("ports.a")].into(),
         dependents: vec![],
-        order: Order::DeleteFirst,
+        order: ReplaceOrder::DeleteFirst,
         extras: Default::default(),
     }
 }
@@ -54,7 +54,7 @@ fn plan() -> Plan {
         scoped_reads: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
-        header: Header {
+        header: PlanHeader {
             syntax: pravo_model::Syntax::Cue,
             user: None,
             host: None,
@@ -98,7 +98,7 @@ fn plan() -> Plan {
 
 #[test]
 fn a_created_node_has_the_fields_that_apply_in_their_order() {
-    let document = document(&plan(), Shown::Planned);
+    let document = document(&plan(), EntryFilter::Planned);
     let entry = format!("{:#}\n", document["changes"][0]);
     let expected = r#"{
   "addr": "deploy.a",
@@ -131,7 +131,7 @@ fn a_created_node_has_the_fields_that_apply_in_their_order() {
 
 #[test]
 fn nodes_left_alone_are_shown_on_demand_in_the_order_of_the_specification() {
-    let all = document(&plan(), Shown::WithSkipped);
+    let all = document(&plan(), EntryFilter::WithSkipped);
     let addresses: Vec<&str> = all["changes"]
         .as_array()
         .unwrap()
@@ -141,7 +141,7 @@ fn nodes_left_alone_are_shown_on_demand_in_the_order_of_the_specification() {
     assert_eq!(addresses, ["ports.a", "deploy.a"]);
     let keys: Vec<&String> = all["changes"][0].as_object().unwrap().keys().collect();
     assert_eq!(keys, ["addr", "mode", "type", "name", "action", "skipped"]);
-    let some = document(&plan(), Shown::Planned);
+    let some = document(&plan(), EntryFilter::Planned);
     assert_eq!(some["changes"].as_array().unwrap().len(), 1);
 }
 

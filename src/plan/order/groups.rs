@@ -4,7 +4,7 @@
 //! come before and the members after, so that no edge is needed for each pair.
 
 use super::Graph;
-use super::steps::{Edge, StepKind, Task, Tie, end_of, make_of};
+use super::steps::{Edge, OrderingReason, StepKind, Task, end_of, make_of};
 use std::collections::HashMap;
 
 /// Steps that all come before some others.
@@ -13,7 +13,7 @@ pub(super) struct Barrier {
     pass: usize,
     first: Vec<usize>,
     then: Vec<usize>,
-    pub(super) tie: Tie,
+    pub(super) tie: OrderingReason,
 }
 
 /// Returns the barriers for the groups of `recorded`. Their steps are numbered from `first_step`.
@@ -42,18 +42,26 @@ pub(super) fn barriers(
         leaving.retain(|task| tasks[*task].leaves(recorded.address(group)));
 
         let rules = [
-            (ends(users(ending)), ends(members(ending)), Tie::Group),
+            (
+                ends(users(ending)),
+                ends(members(ending)),
+                OrderingReason::Group,
+            ),
             (
                 ends(users(&[Replaced, Gone])),
                 makes(members(&[Changed])),
-                Tie::Reach,
+                OrderingReason::Reach,
             ),
             (
                 makes(users(&[Changed])),
                 ends(members(&[Renewed, Gone])),
-                Tie::Leave,
+                OrderingReason::Leave,
             ),
-            (makes(leaving), ends(members(&[Replaced])), Tie::Leave),
+            (
+                makes(leaving),
+                ends(members(&[Replaced])),
+                OrderingReason::Leave,
+            ),
         ];
         for (first, then, tie) in rules {
             if !first.is_empty() && !then.is_empty() {

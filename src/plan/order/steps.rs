@@ -71,7 +71,7 @@ pub enum Step {
 
 /// The steps of an apply, which are identified by their index.
 #[derive(Clone, Debug)]
-pub struct Order {
+pub struct StepOrder {
     /// The steps, those of the first task first.
     pub steps: Vec<Step>,
     /// For each step, those that it waits for.
@@ -83,7 +83,7 @@ pub struct Order {
 /// The reason why one step waits for another. To break a cycle, the reasons listed first are
 /// dropped first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tie {
+pub(super) enum OrderingReason {
     /// The replacement of a destroyed object reads the other one. If that fails, the old object
     /// still exists.
     Care,
@@ -108,7 +108,7 @@ pub(super) enum Tie {
 pub(super) struct Edge {
     pub(super) first: usize,
     pub(super) then: usize,
-    pub(super) tie: Tie,
+    pub(super) tie: OrderingReason,
 }
 
 /// Orders the steps of an apply:
@@ -132,7 +132,7 @@ pub fn apply_order(
     tasks: &[Task<'_>],
     estate: &Graph,
     recorded: &Graph,
-) -> Result<Order, Vec<Address>> {
+) -> Result<StepOrder, Vec<Address>> {
     let kept = between(tasks, estate);
     let mut edges = edges(tasks, estate, &kept);
     let mut count = 2 * tasks.len() + kept.len();
@@ -149,13 +149,13 @@ pub fn apply_order(
     count += barriers.len();
 
     for tie in [
-        Tie::Care,
-        Tie::Distant,
-        Tie::Same,
-        Tie::Reach,
-        Tie::Leave,
-        Tie::Older,
-        Tie::Group,
+        OrderingReason::Care,
+        OrderingReason::Distant,
+        OrderingReason::Same,
+        OrderingReason::Reach,
+        OrderingReason::Leave,
+        OrderingReason::Older,
+        OrderingReason::Group,
     ] {
         let (before, after) = neighbours(count, &edges);
         if sorted(&before, &after).is_some() {
@@ -188,7 +188,7 @@ pub fn apply_order(
         steps.extend([end.unwrap_or(Step::Pass), make.unwrap_or(Step::Pass)]);
     }
     steps.resize(count, Step::Pass);
-    Ok(Order {
+    Ok(StepOrder {
         steps,
         before,
         after,
@@ -241,36 +241,42 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
     for (at, index) in kept.iter().enumerate() {
         let upstream = estate.upstream[*index].iter();
         for first in upstream.filter_map(|up| made(estate.address(*up))) {
-            tie(first, 2 * tasks.len() + at, Tie::Must);
+            tie(first, 2 * tasks.len() + at, OrderingReason::Must);
         }
     }
     for (at, task) in tasks.iter().enumerate() {
         let (end, make) = (end_of(at), make_of(at));
         let replaced = task.step_kind == StepKind::Replaced;
         match task.step_kind {
-            StepKind::Replaced => tie(end, make, Tie::Must),
-            StepKind::Renewed => tie(make, end, Tie::Must),
+            StepKind::Replaced => tie(end, make, OrderingReason::Must),
+            StepKind::Renewed => tie(make, end, OrderingReason::Must),
             StepKind::Made | StepKind::Changed | StepKind::Gone => {}
         }
         if let Some(successor) = task.successor.and_then(|successor| indexes.get(successor)) {
-            tie(end, make_of(*successor), Tie::Same);
+            tie(end, make_of(*successor), OrderingReason::Same);
         }
         for first in task.declared.iter().filter_map(made) {
-            tie(first, make, Tie::Must);
+            tie(first, make, OrderingReason::Must);
             if replaced {
-                tie(first, end, Tie::Care);
+                tie(first, end, OrderingReason::Care);
             }
         }
         let awaited = task.awaited.iter().filter_map(|node| indexes.get(node));
         for gone in awaited.filter(|at| tasks[**at].step_kind == StepKind::Gone) {
-            tie(end_of(*gone), make, Tie::Same);
+            tie(end_of(*gone), make, OrderingReason::Same);
         }
         let used = task.deposed.iter().filter_map(|used| indexes.get(used));
         for used in used.filter(|used| **used != at && tasks[**used].step_kind.ends()) {
-            tie(end, end_of(*used), Tie::Older);
+            tie(end, end_of(*used), OrderingReason::Older);
         }
-        let direct = task.recorded.iter().map(|used| (used, Tie::Must));
-        let indirect = task.indirect.iter().map(|used| (used, Tie::Older));
+        let direct = task
+            .recorded
+            .iter()
+            .map(|used| (used, OrderingReason::Must));
+        let indirect = task
+            .indirect
+            .iter()
+            .map(|used| (used, OrderingReason::Older));
         for (used, strength) in direct.chain(indirect) {
             let Some(used) = indexes.get(used) else {
                 continue;
@@ -279,13 +285,13 @@ fn edges(tasks: &[Task<'_>], estate: &Graph, kept: &[usize]) -> Vec<Edge> {
             match (task.step_kind, other.step_kind) {
                 (by, of) if by.ends() && of.ends() => tie(end, end_of(*used), strength),
                 (StepKind::Replaced | StepKind::Gone, StepKind::Changed) => {
-                    tie(end, make_of(*used), Tie::Reach);
+                    tie(end, make_of(*used), OrderingReason::Reach);
                 }
                 (StepKind::Changed, StepKind::Renewed | StepKind::Gone) => {
-                    tie(make, end_of(*used), Tie::Leave)
+                    tie(make, end_of(*used), OrderingReason::Leave)
                 }
                 (StepKind::Changed, StepKind::Replaced) if task.leaves(other.address) => {
-                    tie(make, end_of(*used), Tie::Leave);
+                    tie(make, end_of(*used), OrderingReason::Leave);
                 }
                 _ => {}
             }

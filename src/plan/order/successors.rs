@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 /// The type and configuration of an object. Two objects that agree in them may be the same file,
 /// bucket or database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Making<'a> {
+pub struct ObjectSpec<'a> {
     /// The source of the provider.
     pub provider: &'a str,
     /// The resource type.
@@ -21,9 +21,9 @@ pub struct ObjectChange<'a> {
     /// The node.
     pub address: &'a Address,
     /// The object that is destroyed.
-    pub old: Option<Making<'a>>,
+    pub old: Option<ObjectSpec<'a>>,
     /// The object that is created. `None` if its configuration is not fully known.
-    pub new: Option<Making<'a>>,
+    pub new: Option<ObjectSpec<'a>>,
 }
 
 /// Two nodes, of which one destroys an object and the other creates one with the same
@@ -44,7 +44,7 @@ pub struct Successor {
 pub fn successors<'a>(
     changes: impl IntoIterator<Item = (usize, ObjectChange<'a>)>,
 ) -> Vec<Successor> {
-    let mut alike: HashMap<Making<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
+    let mut alike: HashMap<ObjectSpec<'_>, (Vec<usize>, Vec<usize>)> = HashMap::new();
     // An object that is replaced at its own address is ordered already.
     let moving = changes
         .into_iter()

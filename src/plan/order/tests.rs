@@ -1,6 +1,8 @@
 //! Tests for the order of an apply.
 
-use super::{Graph, Making, ObjectChange, Order, Step, StepKind, Task, apply_order, successors};
+use super::{
+    Graph, ObjectChange, ObjectSpec, Step, StepKind, StepOrder, Task, apply_order, successors,
+};
 use pravo_model::Address;
 use proptest::prelude::*;
 
@@ -142,7 +144,7 @@ fn objects_end_in_order_through_those_that_stay() {
 }
 
 /// Returns the steps in the order in which they become ready.
-fn walk(order: &Order) -> Vec<Step> {
+fn walk(order: &StepOrder) -> Vec<Step> {
     let mut waits = Vec::from_iter((0..order.steps.len()).map(|step| order.before[step].len()));
     let mut ready: Vec<usize> = (0..waits.len()).filter(|step| waits[*step] == 0).collect();
     let mut next = 0;
@@ -288,7 +290,7 @@ type Line = (&'static str, &'static str, &'static str);
 fn successors_of(lines: &[Line]) -> String {
     let addresses: Vec<Address> = lines.iter().map(|(name, _, _)| address(name)).collect();
     let making = |config_hash: &'static str| {
-        (!config_hash.is_empty()).then_some(Making {
+        (!config_hash.is_empty()).then_some(ObjectSpec {
             provider: "hashicorp/local",
             type_name: "local_file",
             config_hash,

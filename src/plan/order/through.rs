@@ -4,12 +4,12 @@
 //! happens to `wait`. Each record in between gets two steps that do nothing, so the number of edges
 //! grows with the recorded ones and not with their closure.
 
-use super::steps::{Edge, StepKind, Task, Tie, end_of, make_of};
+use super::steps::{Edge, OrderingReason, StepKind, Task, end_of, make_of};
 use super::{Graph, closure};
 use std::collections::HashMap;
 
 /// The steps and edges that pass the order on.
-pub(super) struct Through {
+pub(super) struct TransitiveOrder {
     /// The number of further steps.
     pub(super) steps: usize,
     pub(super) edges: Vec<Edge>,
@@ -31,7 +31,7 @@ pub(super) fn through(
     task_of: &HashMap<usize, usize>,
     recorded: &Graph,
     first_step: usize,
-) -> Through {
+) -> TransitiveOrder {
     let kind_of = |node: usize| task_of.get(&node).map(|task| tasks[*task].step_kind);
 
     let between = between(recorded, task_of.keys().copied(), kind_of);
@@ -51,33 +51,37 @@ pub(super) fn through(
 
         for user in recorded.downstream(node) {
             match (kind_of(*user), task_of.get(user)) {
-                (Some(StepKind::Changed), Some(task)) => tie(make_of(*task), updated, Tie::Distant),
-                (Some(kind), Some(task)) if kind.ends() => tie(end_of(*task), ended, Tie::Older),
+                (Some(StepKind::Changed), Some(task)) => {
+                    tie(make_of(*task), updated, OrderingReason::Distant)
+                }
+                (Some(kind), Some(task)) if kind.ends() => {
+                    tie(end_of(*task), ended, OrderingReason::Older)
+                }
                 _ => {}
             }
         }
 
         for used in &recorded.upstream[node] {
             if let Some(next) = passes.get(used) {
-                tie(ended, next.ended, Tie::Older);
-                tie(updated, next.updated, Tie::Distant);
+                tie(ended, next.ended, OrderingReason::Older);
+                tie(updated, next.updated, OrderingReason::Distant);
             }
             let Some(task) = task_of.get(used).filter(|it| tasks[**it].step_kind.ends()) else {
                 continue;
             };
-            tie(ended, end_of(*task), Tie::Older);
+            tie(ended, end_of(*task), OrderingReason::Older);
             if tasks[*task].step_kind != StepKind::Replaced {
-                tie(updated, end_of(*task), Tie::Distant);
+                tie(updated, end_of(*task), OrderingReason::Distant);
             }
         }
 
         // If a destroy fails, the next apply needs the edge that this record is about to lose.
         if let Some(task) = task_of.get(&node).filter(|it| tasks[**it].drops_an_edge()) {
-            tie(ended, make_of(*task), Tie::Distant);
+            tie(ended, make_of(*task), OrderingReason::Distant);
         }
     }
 
-    Through {
+    TransitiveOrder {
         steps: 2 * between.len(),
         edges,
     }

@@ -1,6 +1,6 @@
 //! Tests for the reasons to plan and to refresh.
 
-use super::{Age, Look, Present, ReadCause, causes, not_read, read_cause};
+use super::{Age, DeclaredNode, ReadCause, RefreshInputs, causes, not_read, read_cause};
 use crate::{Reason, Refresh};
 use pravo_model::{
     Address, HostId, Lock, LockKind, Mode, Record, RecordedLifecycle, Time, TransactionId,
@@ -28,8 +28,8 @@ fn record() -> Record {
 
 const SOURCE: &str = "example.com/acme/demo";
 
-fn present(dependencies: &[Address]) -> Present<'_> {
-    Present {
+fn present(dependencies: &[Address]) -> DeclaredNode<'_> {
+    DeclaredNode {
         mode: Mode::Managed,
         type_name: "thing",
         source: SOURCE,
@@ -57,7 +57,7 @@ fn each_difference_is_a_cause() {
     let deps = [address("b")];
     let now = present(&deps);
     assert_eq!(causes(None, &now, false), [Reason::New]);
-    let changed = Present {
+    let changed = DeclaredNode {
         config_hash: Some("h2"),
         ..now
     };
@@ -67,7 +67,7 @@ fn each_difference_is_a_cause() {
         "the specification changed since the last apply (hash h1 -> h2)"
     );
     let waits = [address("b")];
-    let unknown = Present {
+    let unknown = DeclaredNode {
         config_hash: None,
         waits_for: &waits,
         ..now
@@ -78,35 +78,35 @@ fn each_difference_is_a_cause() {
     );
     for (other, expected) in [
         (
-            Present {
+            DeclaredNode {
                 provider_version: "1.1.0",
                 ..now
             },
             "the provider is 1.1.0, the record was written by 1.0.0",
         ),
         (
-            Present {
+            DeclaredNode {
                 provider_key: "west",
                 ..now
             },
             "the provider instance changed (demo -> west)",
         ),
         (
-            Present {
+            DeclaredNode {
                 schema_version: 1,
                 ..now
             },
             "the schema version changed (0 -> 1)",
         ),
         (
-            Present {
+            DeclaredNode {
                 type_name: "other",
                 ..now
             },
             "the type changed (thing -> other)",
         ),
         (
-            Present {
+            DeclaredNode {
                 dependencies: &[],
                 ..now
             },
@@ -159,7 +159,7 @@ fn an_age_that_equals_the_limit_is_within() {
 #[test]
 fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_against_it() {
     let always = Age::Always;
-    let look = Look {
+    let look = RefreshInputs {
         refresh: Refresh::Age,
         age: &always,
         own_age: false,
@@ -168,7 +168,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         provider_config: None,
     };
     assert_eq!(read_cause(&record(), &look, at(0)), None);
-    let looked = Look {
+    let looked = RefreshInputs {
         looked_at: true,
         ..look
     };
@@ -176,14 +176,14 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
         read_cause(&record(), &looked, at(0)),
         Some(ReadCause::Older)
     );
-    let own = Look {
+    let own = RefreshInputs {
         own_age: true,
         ..look
     };
     assert_eq!(read_cause(&record(), &own, at(0)), Some(ReadCause::Older));
 
     let never = Age::Never;
-    let look = Look {
+    let look = RefreshInputs {
         age: &never,
         ..look
     };
@@ -205,7 +205,7 @@ fn a_record_is_read_when_it_is_looked_at_and_old_or_when_something_speaks_agains
             secrets: None,
             plain_parts: None,
         });
-        let look = Look {
+        let look = RefreshInputs {
             provider_config: config.as_ref(),
             ..look
         };
@@ -230,7 +230,7 @@ fn what_was_asked_for_decides_before_the_age() {
         (Refresh::All, false, all.clone(), all, &doubt),
         (Refresh::Nothing, true, None, None, &None),
     ] {
-        let look = Look {
+        let look = RefreshInputs {
             refresh,
             age: &day,
             own_age: false,
@@ -271,7 +271,7 @@ fn a_lock_left_by_an_apply_names_it() {
         rest: Default::default(),
     };
     let never = Age::Never;
-    let look = Look {
+    let look = RefreshInputs {
         refresh: Refresh::Age,
         age: &never,
         own_age: false,
@@ -291,7 +291,7 @@ fn a_lock_left_by_an_apply_names_it() {
         txn: None,
         ..lock.clone()
     };
-    let look = Look {
+    let look = RefreshInputs {
         lock: Some(&of_plan),
         ..look
     };

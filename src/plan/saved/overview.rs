@@ -1,7 +1,7 @@
 //! The fields of a plan file that other programs may read. pravo regenerates them on every write.
 
-use super::Saved;
-use crate::{PlanProvider, Shown, document};
+use super::SavedPlanData;
+use crate::{EntryFilter, PlanProvider, document};
 use pravo_model::{Address, Revision, TransactionId};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -29,9 +29,9 @@ pub(super) struct Overview<'a> {
 }
 
 impl<'a> Overview<'a> {
-    pub(super) fn of(Saved { plan, inputs, .. }: &'a Saved) -> Self {
+    pub(super) fn of(SavedPlanData { plan, inputs, .. }: &'a SavedPlanData) -> Self {
         let (header, changes) = (&plan.header, plan.changes.iter());
-        let document = document(plan, Shown::Planned);
+        let document = document(plan, EntryFilter::Planned);
         Self {
             created: &header.created,
             command: &header.command,

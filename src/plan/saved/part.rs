@@ -1,7 +1,7 @@
 //! Chooses the changes of a plan that one apply makes.
 
-use super::Saved;
-use crate::uses::Uses;
+use super::SavedPlanData;
+use crate::uses::UsageGraph;
 use crate::{Action, Change, Plan};
 use pravo_model::{Address, Mode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ pub enum Selection {
 
 /// The reason why a selection can't be applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Unselectable {
+pub enum SelectionError {
     /// The plan has no change of this node.
     NoChange(Address),
     /// The selection lacks changes that it depends on.
@@ -91,7 +91,7 @@ impl PlanPart {
     }
 }
 
-impl Saved {
+impl SavedPlanData {
     /// Returns the changes that are not applied yet.
     pub fn pending(&self) -> impl Iterator<Item = &Change> {
         self.plan.pending()
@@ -106,7 +106,7 @@ impl Saved {
     ///
     /// # Errors
     /// Fails if a name is not a change, or a selected change depends on one that is not selected.
-    pub fn select(&self, selection: &Selection) -> Result<PlanPart, Unselectable> {
+    pub fn select(&self, selection: &Selection) -> Result<PlanPart, SelectionError> {
         match selection {
             Selection::All => Ok(self.rest()),
             Selection::Only(names) => self.only(self.named(names)?),
@@ -120,18 +120,18 @@ impl Saved {
     }
 
     /// Returns the pending changes among these names.
-    fn named<'a>(&self, names: &'a [Address]) -> Result<Nodes<'a>, Unselectable> {
+    fn named<'a>(&self, names: &'a [Address]) -> Result<Nodes<'a>, SelectionError> {
         if let Some(name) = names
             .iter()
             .find(|name| !self.plan.expects.contains_key(*name))
         {
-            return Err(Unselectable::NoChange(name.clone()));
+            return Err(SelectionError::NoChange(name.clone()));
         }
         let pending: Nodes<'_> = self.pending().map(|change| &change.address).collect();
         Ok(names.iter().filter(|name| pending.contains(name)).collect())
     }
 
-    fn only(&self, named: Nodes<'_>) -> Result<PlanPart, Unselectable> {
+    fn only(&self, named: Nodes<'_>) -> Result<PlanPart, SelectionError> {
         let needed = closure(named.clone(), &self.plan.needs);
         let counted = self.pending().filter(|change| counts(change));
         let counted: Nodes<'_> = counted.map(|change| &change.address).collect();
@@ -139,7 +139,7 @@ impl Saved {
         let own: Nodes<'_> = own.map(|change| &change.address).collect();
         let missing = &(&own & &needed) - &named;
         if !missing.is_empty() {
-            return Err(Unselectable::NotClosed {
+            return Err(SelectionError::NotClosed {
                 closed: (&missing | &named).into_iter().cloned().collect(),
                 missing: missing.into_iter().cloned().collect(),
             });
@@ -158,7 +158,7 @@ impl Plan {
     pub fn free_part<'a>(
         &'a self,
         blocked: Nodes<'a>,
-        uses: &'a Uses,
+        uses: &'a UsageGraph,
         awaits_destroy: bool,
     ) -> PlanPart {
         let needed_by = reversed(&self.needs);

@@ -3,7 +3,7 @@
 //! A part writes its records one by one, and marks its changes only at its end. In between, the
 //! file lists it as running, so that other parts can start.
 
-use super::{PlanPart, Saved};
+use super::{PlanPart, SavedPlanData};
 use crate::Plan;
 use pravo_model::{Address, Holder, HostId};
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,7 @@ impl RunningPart {
     }
 }
 
-impl Saved {
+impl SavedPlanData {
     /// Takes a part off the list. A process that has begun it twice keeps its other entry.
     pub fn end_part(&mut self, part: &RunningPart) {
         if let Some(index) = self.running.iter().position(|other| other == part) {
@@ -41,9 +41,9 @@ impl Saved {
         }
     }
 
-    /// Like [`Saved::rest`], but expects nothing of the records that other parts are writing or
-    /// have written, according to the `latest` content of the file. Every record that `part` itself
-    /// changes or reads is still expected.
+    /// Like [`SavedPlanData::rest`], but expects nothing of the records that other parts are
+    /// writing or have written, according to the `latest` content of the file. Every record that
+    /// `part` itself changes or reads is still expected.
     pub fn rest_beside_others(&self, part: &PlanPart, latest: &Self) -> Plan {
         let running = latest.running.iter().flat_map(|other| &other.addresses);
         let applied = latest

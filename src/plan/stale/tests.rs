@@ -1,7 +1,7 @@
 //! The reasons of a stale plan, in the order of the specification.
 
 use super::stale;
-use crate::{Header, Plan, PlanMode, Summary};
+use crate::{Plan, PlanHeader, PlanMode, Summary};
 use pravo_model::{Address, Mode, Record, Revision, TransactionId};
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ fn plan() -> Plan {
         scoped_reads: None,
         policies: Vec::new(),
         ephemerals: Vec::new(),
-        header: Header {
+        header: PlanHeader {
             syntax: pravo_model::Syntax::Cue,
             user: None,
             host: None,

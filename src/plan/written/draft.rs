@@ -11,13 +11,13 @@ use std::collections::{BTreeSet, HashMap};
 /// attributes that were added. Attributes are named by their paths without indexes, such as
 /// `spec.replicas`.
 #[derive(Clone, Debug)]
-pub struct Draft<'a> {
+pub struct ConfigDraft<'a> {
     block: &'a Block,
     object: Data,
     added: BTreeSet<String>,
 }
 
-impl<'a> Draft<'a> {
+impl<'a> ConfigDraft<'a> {
     /// Starts the configuration of an object.
     pub fn new(block: &'a Block, object: &Data) -> Self {
         let mut object = object.clone();

@@ -79,7 +79,7 @@ fn a_draft_offers_what_the_provider_would_pick_but_no_identifiers() {
         .map(|name| (name, name.replace("prefix", "").into()))
         .to_vec();
     values.push(("spec", list(&[spec])));
-    let draft = Draft::new(&schema, &object(&values));
+    let draft = ConfigDraft::new(&schema, &object(&values));
     assert_eq!(draft.computed(), ["name", "spec.replicas", "tags"]);
     assert_eq!(draft.blank(), ["spec.paused"]);
     let (shown, _) = written(&schema, &draft.with(&["spec.replicas".into()]).config());
@@ -99,7 +99,7 @@ fn a_document_that_only_a_computed_attribute_holds_becomes_the_required_one() {
     let document = object(&[("kind", "Job".into()), ("metadata", unset)]);
     let imported = object(&[("manifest", Data::Null), ("object", document)]);
     assert_eq!(missing(&schema, &imported), ["manifest"]);
-    let draft = Draft::new(&schema, &imported);
+    let draft = ConfigDraft::new(&schema, &imported);
     assert!(draft.computed().is_empty() && missing(&schema, &draft.config()).is_empty());
     let manifest = pravo_model::json::to_plain(draft.config().get("manifest").unwrap()).unwrap();
     assert_eq!(manifest.to_string(), r#"{"kind":"Job"}"#);

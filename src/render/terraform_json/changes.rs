@@ -5,8 +5,8 @@ use super::values::{self, Side};
 use pravo_model::terraform::configuration::Module;
 use pravo_model::terraform::{InstanceName, Names};
 use pravo_model::{AttributePath, PathStep, Step};
-use pravo_plan::saved::Saved;
-use pravo_plan::{Action, Change, Order, Plan, Reason};
+use pravo_plan::saved::SavedPlanData;
+use pravo_plan::{Action, Change, Plan, Reason, ReplaceOrder};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -96,7 +96,7 @@ pub(super) fn planned<'a>(
 pub(super) fn drift<'a>(
     resources: &[Resource<'a>],
     names: &Names,
-    saved: &Saved,
+    saved: &SavedPlanData,
     redact: bool,
 ) -> Vec<ResourceChange<'a>> {
     let mut entries = Vec::new();
@@ -149,9 +149,9 @@ fn actions(change: &Change) -> &'static [&'static str] {
     match (change.action, change.order) {
         (Action::Create, _) => &["create"],
         (Action::Update, _) => &["update"],
-        (Action::Replace, Order::DeleteFirst) => &["delete", "create"],
-        (Action::Replace, Order::CreateFirst) => &["create", "delete"],
-        (Action::Replace, Order::LeaveOld) => &["forget", "create"],
+        (Action::Replace, ReplaceOrder::DeleteFirst) => &["delete", "create"],
+        (Action::Replace, ReplaceOrder::CreateFirst) => &["create", "delete"],
+        (Action::Replace, ReplaceOrder::LeaveOld) => &["forget", "create"],
         (Action::Delete, _) => &["delete"],
         (Action::Read, _) => &["read"],
         (Action::Forget, _) => &["forget"],

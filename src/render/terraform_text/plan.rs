@@ -12,8 +12,8 @@ use crate::text;
 use pravo_model::Address;
 use pravo_model::command::ProvisionerPhase;
 use pravo_plan::document::policy_changes;
-use pravo_plan::saved::Saved;
-use pravo_plan::{Action, Change, Order, Plan, Reason, Summary};
+use pravo_plan::saved::SavedPlanData;
+use pravo_plan::{Action, Change, Plan, Reason, ReplaceOrder, Summary};
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
@@ -58,7 +58,7 @@ const LEGEND: [(&str, &str); 8] = [
 ];
 
 /// Returns the text of a plan.
-pub fn plan(saved: &Saved, style: Style) -> String {
+pub fn plan(saved: &SavedPlanData, style: Style) -> String {
     let plan = &saved.plan;
     let mut out = String::new();
     push_drift(&mut out, saved, style);
@@ -162,7 +162,7 @@ fn push_legend(out: &mut String, plan: &Plan, style: Style) {
 }
 
 /// Writes the drift that a plan accepts, or that causes changes of other resources.
-fn push_drift(out: &mut String, saved: &Saved, style: Style) {
+fn push_drift(out: &mut String, saved: &SavedPlanData, style: Style) {
     let plan = &saved.plan;
     let changed = plan.changes.iter().filter(|it| it.is_change());
     let changed = HashSet::<&Address>::from_iter(changed.map(|it| &it.address));
@@ -280,7 +280,7 @@ fn remarks(change: &Change, plan: &Plan) -> Vec<String> {
         Action::Read => {
             remarks.push("it waits for the changes of its dependencies".to_owned());
         }
-        Action::Replace if change.order == Order::LeaveOld => {
+        Action::Replace if change.order == ReplaceOrder::LeaveOld => {
             remarks.push("the old object stays".to_owned());
         }
         Action::Create | Action::Forget if change.gone => {

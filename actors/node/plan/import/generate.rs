@@ -3,7 +3,7 @@
 use crate::graph::Wanted;
 use crate::node::ask::{Object, ResourceClient};
 use pravo_model::{Data, Severity};
-use pravo_plan::written::{Draft, configurations, distance};
+use pravo_plan::written::{ConfigDraft, configurations, distance};
 
 /// The provider's reaction to a configuration. Smaller is better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,7 +20,7 @@ const NO_CHANGES: Outcome = Outcome::Changes(0);
 /// the object as it is or else changes it least.
 pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -> Data {
     let block = &asked.typed.schema.block;
-    let mut draft = Draft::new(block, &object.data);
+    let mut draft = ConfigDraft::new(block, &object.data);
     let mut best = outcome(asked, object, &draft.config()).await;
 
     // Schemas do not say which attributes conflict, so a group that is refused is halved.

@@ -4,7 +4,7 @@
 use super::makes;
 use pravo_plan::Change;
 use pravo_plan::decide::naming::NameAttributes;
-use pravo_plan::order::{Making, ObjectChange, Successor, successors};
+use pravo_plan::order::{ObjectChange, ObjectSpec, Successor, successors};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Finds a successor for each object that is destroyed while another of the same name is created.
@@ -42,8 +42,8 @@ pub(super) fn find(changes: &[Change], known: &[Successor]) -> Vec<Successor> {
     }))
 }
 
-fn making<'a>(change: &'a Change, name: &'a str) -> Making<'a> {
-    Making {
+fn making<'a>(change: &'a Change, name: &'a str) -> ObjectSpec<'a> {
+    ObjectSpec {
         provider: &change.provider,
         type_name: &change.type_name,
         config_hash: name,

@@ -6,7 +6,7 @@ use pravo_model::{
     Action, Address, Mode, Status, Time, Transaction, TransactionId, TransactionKind,
 };
 use pravo_plan::Plan;
-use pravo_plan::stale::{Stale, stale};
+use pravo_plan::stale::{StaleRecord, stale};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,7 +21,7 @@ const PAGE: usize = 8;
 struct Search<'a> {
     number: Option<u64>,
     records: &'a Records,
-    left: BTreeMap<Address, Stale>,
+    left: BTreeMap<Address, StaleRecord>,
 }
 
 /// Returns a resource that somebody has written since a plan was saved who is neither an older job
@@ -112,7 +112,7 @@ impl Search<'_> {
 
 /// Returns true if a write has begun with the record that the plan expects. The revisions of a
 /// record that was made anew start again, so they count only up to its creation.
-fn is_first_write(stale: &Stale, before: u64, by: &TransactionId) -> bool {
+fn is_first_write(stale: &StaleRecord, before: u64, by: &TransactionId) -> bool {
     let created = stale.found.generation.as_ref();
     let is_of_new_record =
         created != stale.expected.generation.as_ref() && created.is_some_and(|it| it < by);
