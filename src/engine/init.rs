@@ -6,7 +6,7 @@ use crate::invocation::plugins;
 use crate::storage::Storage;
 use buckets::ModuleBuckets;
 use pravo_actors::FoundProvider;
-use pravo_install::{Options, Taken};
+use pravo_install::{Options, PluginOrigin};
 use pravo_model::Event;
 use pravo_model::meta::Dialect;
 use std::path::PathBuf;
@@ -139,9 +139,9 @@ pub(crate) fn options(storage: &Storage, arguments: &InitOptions) -> Options {
 }
 
 /// Returns the word for the place that a plugin was taken from.
-pub(crate) fn origin(taken: Taken, found: &FoundProvider) -> String {
+pub(crate) fn origin(taken: PluginOrigin, found: &FoundProvider) -> String {
     match taken {
-        Taken::Found => found.located.origin.to_string(),
+        PluginOrigin::Found => found.located.origin.to_string(),
         taken => taken.to_string(),
     }
 }

@@ -20,7 +20,7 @@ pub(crate) fn checksum(file: &mut File) -> io::Result<String> {
 
 /// The checksums over the files of a package, each with its scheme `h1:`. They differ where an
 /// archive names directories, or writes `./` before its names.
-pub(crate) struct Sums {
+pub(crate) struct PackageChecksums {
     /// As the files lie in a directory.
     pub(crate) unpacked: String,
     /// As other programs compute it over an archive.
@@ -31,7 +31,11 @@ pub(crate) struct Sums {
 ///
 /// # Errors
 /// Fails if the archive is invalid, escapes the directory, is too large, or has no executable.
-pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Sums, InstallError> {
+pub(crate) fn unpack(
+    file: &mut File,
+    directory: &Path,
+    kind: &str,
+) -> Result<PackageChecksums, InstallError> {
     let sums = unzip(file, directory)?;
     let program = executable(directory, kind).ok_or_else(|| {
         InstallError::BadPackage(format!("it holds no executable terraform-provider-{kind}"))
@@ -42,7 +46,7 @@ pub(crate) fn unpack(file: &mut File, directory: &Path, kind: &str) -> Result<Su
 }
 
 /// Unpacks a zip archive into an empty directory.
-pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallError> {
+pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<PackageChecksums, InstallError> {
     let broken = |error: zip::result::ZipError| {
         InstallError::BadPackage(format!("it is not a usable archive: {error}"))
     };
@@ -77,7 +81,7 @@ pub(crate) fn unzip(file: &mut File, directory: &Path) -> Result<Sums, InstallEr
     }
     let sum =
         |files| checksum_of(files).map_err(|error| InstallError::BadPackage(error.to_string()));
-    Ok(Sums {
+    Ok(PackageChecksums {
         unpacked: sum(files)?,
         packed: sum(entries)?,
     })

@@ -1,9 +1,9 @@
 //! Finds the versions that the configured sources have, and the source of a package.
 
-use crate::Offer;
+use crate::RemoteArchive;
 use crate::directory::{self, Package};
 use crate::error::SourceError;
-use crate::installer::{Installer, Taken};
+use crate::installer::{Installer, PluginOrigin};
 use crate::mirror::Mirror;
 use crate::registry::{self, Registry};
 use pravo_provider::find::config::{Method, PluginSource};
@@ -11,24 +11,24 @@ use pravo_provider::{Constraint, Source, Version};
 use std::path::PathBuf;
 
 /// The location of a package.
-pub(crate) enum Found {
+pub(crate) enum PackageLocation {
     /// Unpacked in a directory that is searched by every command.
     Ready(PathBuf),
     /// As an archive on this machine.
     Archive(PathBuf),
     /// On a server.
-    Server(Offer),
+    Server(RemoteArchive),
 }
 
 /// The results of all sources, for the message if nothing is found.
 #[derive(Default)]
-pub(crate) struct Answers {
+pub(crate) struct SearchResults {
     pub(crate) looked: Vec<String>,
     /// The sources that could not be queried.
     pub(crate) missed: Vec<String>,
 }
 
-impl Answers {
+impl SearchResults {
     fn add<T>(&mut self, location: &str, answer: Result<Option<T>, SourceError>) -> Option<T> {
         match answer {
             Ok(Some(found)) => return Some(found),
@@ -51,7 +51,7 @@ impl Installer<'_> {
         &self,
         source: &Source,
         wanted: &Constraint,
-        answers: &mut Answers,
+        answers: &mut SearchResults,
     ) -> Option<Version> {
         let mut best: Option<Version> = None;
         let mut local = false;
@@ -98,14 +98,14 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        answers: &mut Answers,
-    ) -> Option<(String, Taken, Found)> {
+        answers: &mut SearchResults,
+    ) -> Option<(String, PluginOrigin, PackageLocation)> {
         self.methods(source).find_map(|method| {
             let location = name(method, source);
             let found = answers.add(&location, self.package_at(method, source, version))?;
             let taken = match method.location {
-                PluginSource::Registry => Taken::Registry,
-                _ => Taken::Mirror,
+                PluginSource::Registry => PluginOrigin::Registry,
+                _ => PluginOrigin::Mirror,
             };
             Some((location, taken, found))
         })
@@ -146,25 +146,27 @@ impl Installer<'_> {
         method: &Method,
         source: &Source,
         version: &Version,
-    ) -> Result<Option<Found>, SourceError> {
+    ) -> Result<Option<PackageLocation>, SourceError> {
         Ok(match &method.location {
             PluginSource::Directory(path) => {
                 let mut packages = directory::packages(path, source, &self.platform).into_iter();
                 let found = packages.find(|(other, _)| other == version);
                 found.map(|(_, package)| match package {
-                    Package::Unpacked(directory) => Found::Ready(directory),
-                    Package::Packed(archive) => Found::Archive(archive),
+                    Package::Unpacked(directory) => PackageLocation::Ready(directory),
+                    Package::Packed(archive) => PackageLocation::Archive(archive),
                 })
             }
             PluginSource::Mirror(address) => {
                 let mirror = Mirror::new(self.web()?, address)?;
                 mirror
                     .package(source, version, &self.platform)?
-                    .map(Found::Server)
+                    .map(PackageLocation::Server)
             }
             PluginSource::Registry => {
                 let registry = self.registry(source)?;
-                registry.package(source, version)?.map(Found::Server)
+                registry
+                    .package(source, version)?
+                    .map(PackageLocation::Server)
             }
             PluginSource::Unsupported(_) => {
                 return Err(SourceError::Unasked("is not supported".into()));

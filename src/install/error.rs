@@ -1,6 +1,6 @@
 //! The errors of an installation.
 
-use crate::web::Fault;
+use crate::web::RequestError;
 use pravo_provider::{FindError, Source, Version};
 use std::fmt;
 use std::path::Path;
@@ -13,7 +13,7 @@ pub enum InstallError {
     Provider(#[from] FindError),
     /// A request to a server failed.
     #[error(transparent)]
-    Server(#[from] Fault),
+    Server(#[from] RequestError),
     /// The file system failed. The caller adds what was being installed.
     #[error(transparent)]
     Io(#[from] std::io::Error),
@@ -124,7 +124,7 @@ impl InstallError {
 pub(crate) enum SourceError {
     /// A request to a server failed.
     #[error(transparent)]
-    Server(#[from] Fault),
+    Server(#[from] RequestError),
     /// The source was not queried, for this reason.
     #[error("{0}")]
     Unasked(String),

@@ -1,10 +1,10 @@
 //! From a package that was found to one that is installed.
 
-use crate::choose::Found;
+use crate::choose::PackageLocation;
 use crate::error::InstallError;
 use crate::installer::Installer;
 use crate::web::shown;
-use crate::{Event, Offer, archive};
+use crate::{Event, RemoteArchive, archive};
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -34,7 +34,7 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: Found,
+        found: PackageLocation,
         locked: &BTreeSet<String>,
     ) -> Result<BTreeSet<String>, InstallError> {
         self.unpack(source, version, found, Some(locked))
@@ -45,7 +45,7 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: Found,
+        found: PackageLocation,
     ) -> Result<BTreeSet<String>, InstallError> {
         self.unpack(source, version, found, None)
     }
@@ -55,22 +55,24 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        found: Found,
+        found: PackageLocation,
         locked: Option<&BTreeSet<String>>,
     ) -> Result<BTreeSet<String>, InstallError> {
         let (mut archive, offer) = match found {
-            Found::Ready(directory) => {
+            PackageLocation::Ready(directory) => {
                 let sums = BTreeSet::from([self.checksum(&directory)?]);
                 if let Some(locked) = locked {
                     self.check_locked(locked, &sums)?;
                 }
                 return Ok(sums);
             }
-            Found::Archive(path) => {
+            PackageLocation::Archive(path) => {
                 let file = File::open(path)?;
                 (Archive::new(file, None)?, None)
             }
-            Found::Server(offer) => (self.download(source, version, &offer)?, Some(offer)),
+            PackageLocation::Server(offer) => {
+                (self.download(source, version, &offer)?, Some(offer))
+            }
         };
         let size = archive.file.metadata()?.len();
         if let Some(stated) = offer.as_ref().and_then(|offer| offer.size)
@@ -126,7 +128,7 @@ impl Installer<'_> {
         &self,
         source: &Source,
         version: &Version,
-        offer: &Offer,
+        offer: &RemoteArchive,
     ) -> Result<Archive, InstallError> {
         let plugin_dir = self.plugin_dir()?;
         let web = self.web().map_err(InstallError::unavailable)?;
@@ -167,7 +169,7 @@ impl Installer<'_> {
 }
 
 /// Returns the message for an archive with a wrong checksum.
-fn altered(offer: &Offer) -> String {
+fn altered(offer: &RemoteArchive) -> String {
     format!(
         "{} has the wrong checksum: it was changed or damaged on its way; \
          nothing was installed. Try again, or report this to the server's operator",

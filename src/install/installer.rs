@@ -1,12 +1,12 @@
 //! Chooses a version of a provider and installs its package, or leaves what is there as it is.
 
-use crate::choose::Answers;
+use crate::choose::SearchResults;
 use crate::error::SourceError;
 use crate::modules::Buckets;
 use crate::plugin_dir::PluginDir;
-use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, Enforced};
+use crate::registry::{ENFORCE_EXPIRATION, ENFORCE_SIGNATURES, SignaturePolicy};
 use crate::tokens::Tokens;
-use crate::web::Web;
+use crate::web::HttpClient;
 use crate::{Event, InstallError};
 use pravo_provider::find::config::{self, Config};
 use pravo_provider::find::{bundled, find, given, on_machine};
@@ -74,7 +74,7 @@ impl Options {
 
 /// The origin of an installed plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Taken {
+pub enum PluginOrigin {
     /// It was already installed.
     Found,
     /// From a mirror, in a directory or on a server.
@@ -85,7 +85,7 @@ pub enum Taken {
     Cache,
 }
 
-impl fmt::Display for Taken {
+impl fmt::Display for PluginOrigin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Found => "installed",
@@ -106,8 +106,8 @@ pub struct Installer<'a> {
     /// The platform whose packages are looked for.
     pub(crate) platform: String,
     /// The providers that are done, with their origins.
-    done: BTreeMap<Source, Taken>,
-    web: OnceCell<Web<'a>>,
+    done: BTreeMap<Source, PluginOrigin>,
+    web: OnceCell<HttpClient<'a>>,
     plugin_dir: OnceCell<PluginDir>,
     /// The addresses of services that hosts have named.
     pub(crate) services: RefCell<BTreeMap<String, Url>>,
@@ -147,12 +147,16 @@ impl<'a> Installer<'a> {
     ///
     /// # Errors
     /// Fails if no source has the provider, or a package fails verification.
-    pub fn install(&mut self, source: &str, constraint: &str) -> Result<Taken, InstallError> {
+    pub fn install(
+        &mut self,
+        source: &str,
+        constraint: &str,
+    ) -> Result<PluginOrigin, InstallError> {
         let source = Source::parse(source).map_err(FindError::Invalid)?;
         let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
         let plugins = &self.options.plugins;
         if given(&source, &self.config, plugins)?.is_some() {
-            return Ok(Taken::Found);
+            return Ok(PluginOrigin::Found);
         }
         if let Some(taken) = self.done.get(&source).copied()
             && let Some(locked) = self.lock.get(&source).cloned()
@@ -172,7 +176,7 @@ impl<'a> Installer<'a> {
             let mut lock = self.lock.clone();
             lock.retain(|other| !other.same(&source));
             self.write(lock)?;
-            return Ok(Taken::Found);
+            return Ok(PluginOrigin::Found);
         }
         let (taken, locked) = self.provide(&source, &wanted, fixed)?;
         self.record(&source, wanted, locked)?;
@@ -242,14 +246,15 @@ impl<'a> Installer<'a> {
         source: &Source,
         wanted: &Constraint,
         fixed: Option<Version>,
-    ) -> Result<(Taken, Locked), InstallError> {
-        let mut answers = Answers::default();
+    ) -> Result<(PluginOrigin, Locked), InstallError> {
+        let mut answers = SearchResults::default();
         let bundled = bundled(source, wanted, &self.options.plugins);
         answers.looked.extend(bundled.err());
         let is_locked = fixed.is_some();
         let version = fixed.or_else(|| self.newest(source, wanted, &mut answers));
-        let nowhere =
-            |answers: Answers| InstallError::nowhere(source, &wanted.to_string(), &answers.looked);
+        let nowhere = |answers: SearchResults| {
+            InstallError::nowhere(source, &wanted.to_string(), &answers.looked)
+        };
         let Some(version) = version else {
             return Err(nowhere(answers));
         };
@@ -298,7 +303,7 @@ impl<'a> Installer<'a> {
         source: &Source,
         version: &Version,
         locked: &BTreeSet<String>,
-    ) -> Result<Option<(Taken, String)>, InstallError> {
+    ) -> Result<Option<(PluginOrigin, String)>, InstallError> {
         let known = |directory: &Path| {
             let sum = self.checksum(directory).ok()?;
             locked.contains(&sum).then_some(sum)
@@ -307,14 +312,14 @@ impl<'a> Installer<'a> {
         let found = found.filter(|found| found.version == version.to_string());
         let package = found.and_then(|found| found.package);
         if let Some(sum) = package.and_then(|package| known(&package.directory)) {
-            return Ok(Some((Taken::Found, sum)));
+            return Ok(Some((PluginOrigin::Found, sum)));
         }
         if let Some(directory) = &self.options.installed_by_terraform {
             let package = PluginDir::location(directory, source, version);
             if let Some(sum) = known(&package) {
                 let copy = self.plugin_dir()?.copy(&package, source, version);
                 copy.map_err(|error| InstallError::file(&package, error))?;
-                return Ok(Some((Taken::Found, sum)));
+                return Ok(Some((PluginOrigin::Found, sum)));
             }
         }
 
@@ -332,7 +337,7 @@ impl<'a> Installer<'a> {
         };
         let link = self.plugin_dir()?.link(&package, source, version);
         link.map_err(|error| InstallError::file(&package, error))?;
-        Ok(Some((Taken::Cache, sum)))
+        Ok(Some((PluginOrigin::Cache, sum)))
     }
 
     /// Remembers what was chosen, in the lock file too: every other command reads it there. An
@@ -378,19 +383,19 @@ impl<'a> Installer<'a> {
     }
 
     /// Returns the checks of signatures that the environment enforces.
-    pub(crate) fn enforced(&self) -> Enforced {
+    pub(crate) fn enforced(&self) -> SignaturePolicy {
         let is_set = |wanted: &str| {
             let mut variables = self.options.environment.iter();
             variables.any(|(name, value)| name == wanted && value == "true")
         };
-        Enforced {
+        SignaturePolicy {
             signatures: is_set(ENFORCE_SIGNATURES),
             expiration: is_set(ENFORCE_EXPIRATION),
         }
     }
 
     /// Returns the connection to servers, made when the first is asked.
-    pub(crate) fn web(&self) -> Result<&Web<'a>, SourceError> {
+    pub(crate) fn web(&self) -> Result<&HttpClient<'a>, SourceError> {
         if self.options.offline {
             let reason = "no server is asked, since PRAVO_OFFLINE is set";
             return Err(SourceError::Unasked(reason.into()));
@@ -399,7 +404,7 @@ impl<'a> Installer<'a> {
             return Ok(web);
         }
         let tokens = self.options.tokens(&self.config);
-        let web = Web::new(
+        let web = HttpClient::new(
             tokens,
             self.options.pause,
             &self.options.roots,

@@ -24,9 +24,9 @@ mod tokens;
 mod web;
 
 pub use error::InstallError;
-pub use installer::{Installer, Options, Taken};
+pub use installer::{Installer, Options, PluginOrigin};
 pub use pravo_provider::find::config::PluginSource;
-pub use web::Fault;
+pub use web::RequestError;
 
 use pravo_provider::{Source, Version};
 use std::collections::BTreeSet;
@@ -70,11 +70,11 @@ pub enum Event<'a> {
 }
 
 /// An archive that a server has.
-pub(crate) struct Offer {
+pub(crate) struct RemoteArchive {
     /// Its URL.
     pub(crate) address: Url,
     /// The login that may be sent for it.
-    pub(crate) login: tokens::Login<'static>,
+    pub(crate) login: tokens::CredentialScope<'static>,
     /// Its size in bytes, if the server states it.
     pub(crate) size: Option<u64>,
     /// Checksums of which the package must have one; there may be none.

@@ -1,9 +1,9 @@
 //! The protocol of network mirrors: two documents of JSON beside the archives.
 
-use crate::Offer;
+use crate::RemoteArchive;
 use crate::registry::address_in;
-use crate::tokens::Login;
-use crate::web::{Fault, Web, is_safe, shown};
+use crate::tokens::CredentialScope;
+use crate::web::{HttpClient, RequestError, is_safe, shown};
 use pravo_provider::{Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,19 +28,19 @@ struct Archive {
 
 /// A network mirror.
 pub(crate) struct Mirror<'a> {
-    web: &'a Web<'a>,
+    web: &'a HttpClient<'a>,
     base: Url,
 }
 
 impl<'a> Mirror<'a> {
     /// The mirror at an address of the CLI configuration.
-    pub(crate) fn new(web: &'a Web<'a>, address: &str) -> Result<Self, Fault> {
+    pub(crate) fn new(web: &'a HttpClient<'a>, address: &str) -> Result<Self, RequestError> {
         let base = Url::parse(&format!("{}/", address.trim_end_matches('/')));
-        let base = base.map_err(|_| Fault::text(address, "is not an address"))?;
+        let base = base.map_err(|_| RequestError::text(address, "is not an address"))?;
         if is_safe(&base) {
             Ok(Self { web, base })
         } else {
-            Err(Fault::new(
+            Err(RequestError::new(
                 &base,
                 "is a network_mirror without TLS; want https",
             ))
@@ -48,9 +48,9 @@ impl<'a> Mirror<'a> {
     }
 
     /// Returns the versions of a provider; `None` if the mirror does not have it.
-    pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
+    pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, RequestError> {
         let url = address_in(&self.base, &format!("{source}/index.json"))?;
-        match self.web.json::<Index>(&url, Login::Token) {
+        match self.web.json::<Index>(&url, CredentialScope::Token) {
             Err(fault) if fault.is_absent() => Ok(None),
             other => {
                 let versions = other?.1.versions.into_keys();
@@ -65,9 +65,10 @@ impl<'a> Mirror<'a> {
         source: &Source,
         version: &Version,
         platform: &str,
-    ) -> Result<Option<Offer>, Fault> {
+    ) -> Result<Option<RemoteArchive>, RequestError> {
         let url = address_in(&self.base, &format!("{source}/{version}.json"))?;
-        let (from, mut answer): (Url, Archives) = match self.web.json(&url, Login::Token) {
+        let (from, mut answer): (Url, Archives) = match self.web.json(&url, CredentialScope::Token)
+        {
             Err(fault) if fault.is_absent() => return Ok(None),
             other => other?,
         };
@@ -77,11 +78,11 @@ impl<'a> Mirror<'a> {
         let address = address_in(&from, &archive.url)?;
         if !is_safe(&address) {
             let problem = format!("names {} for an archive, want https", shown(&address));
-            return Err(Fault::new(&from, problem));
+            return Err(RequestError::new(&from, problem));
         }
-        Ok(Some(Offer {
+        Ok(Some(RemoteArchive {
             address,
-            login: Login::Token,
+            login: CredentialScope::Token,
             size: None,
             wanted: archive.hashes.into_iter().collect(),
             known: BTreeSet::new(),

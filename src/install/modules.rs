@@ -34,7 +34,7 @@ pub const LOCK_FILE: &str = "pravo.modules.lock";
 
 /// A call of a module.
 #[derive(Clone, Copy)]
-pub struct Wanted<'a> {
+pub struct ModuleRequest<'a> {
     /// The names of the calls that lead to it, joined by dots.
     pub key: &'a str,
     /// Its `source`.
@@ -125,7 +125,7 @@ impl Modules {
     /// Fails if no copy fits both the call and the lock file.
     pub fn find(
         &self,
-        wanted: Wanted<'_>,
+        wanted: ModuleRequest<'_>,
         commands: &CommandHints,
     ) -> Result<String, InstallError> {
         let request = Request::parse(wanted)?;
@@ -146,7 +146,7 @@ impl Modules {
     pub fn install(
         &mut self,
         installer: &Installer<'_>,
-        wanted: Wanted<'_>,
+        wanted: ModuleRequest<'_>,
     ) -> Result<String, InstallError> {
         let request = Request::parse(wanted)?;
         let upgrades = installer.options.upgrade;
@@ -296,7 +296,7 @@ impl Modules {
 }
 
 impl<'a> Request<'a> {
-    fn parse(wanted: Wanted<'a>) -> Result<Self, InstallError> {
+    fn parse(wanted: ModuleRequest<'a>) -> Result<Self, InstallError> {
         let source = Source::parse(wanted.source).map_err(InstallError::Invalid)?;
         if wanted.version.is_some() && !matches!(source.package, Package::Registry { .. }) {
             return Err(InstallError::Invalid(

@@ -1,6 +1,6 @@
 //! Locks the checksums of packages for any platform, without installing them.
 
-use crate::choose::Answers;
+use crate::choose::SearchResults;
 use crate::{InstallError, Installer};
 use pravo_provider::find::config::{Method, PluginSource};
 use pravo_provider::lock::Locked;
@@ -56,7 +56,7 @@ impl Installer<'_> {
         before: Option<&Locked>,
     ) -> Result<Locked, InstallError> {
         let wanted = Constraint::parse(constraint).map_err(FindError::Invalid)?;
-        let mut answers = Answers::default();
+        let mut answers = SearchResults::default();
         let version = match before {
             Some(locked) if !wanted.allows(&locked.version) => {
                 return Err(self.conflict_with_lock(source, &locked.version, constraint));

@@ -2,9 +2,9 @@
 //! lies and which signed checksums it has.
 
 use crate::signature;
-use crate::tokens::Login;
-use crate::web::{Fault, Web, is_safe, shown};
-use crate::{Event, Offer};
+use crate::tokens::CredentialScope;
+use crate::web::{HttpClient, RequestError, is_safe, shown};
+use crate::{Event, RemoteArchive};
 use pravo_provider::{Constraint, Source, Version};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ pub(crate) const ENFORCE_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
 /// The checks of signatures that the environment turns from warnings into errors.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Enforced {
+pub(crate) struct SignaturePolicy {
     /// A provider without a signing key is refused on every host.
     pub(crate) signatures: bool,
     /// A provider whose signing key has expired is refused.
@@ -88,22 +88,23 @@ struct Key {
 
 /// Asks a host where its service is, unless the CLI configuration says so.
 pub(crate) fn discover(
-    web: &Web<'_>,
+    web: &HttpClient<'_>,
     host: &str,
     service: &str,
     services: &[(String, String, String)],
-) -> Result<Url, Fault> {
+) -> Result<Url, RequestError> {
     let address = format!("https://{host}/.well-known/terraform.json");
-    let start = Url::parse(&address).map_err(|_| Fault::text(&address, "is not an address"))?;
+    let start =
+        Url::parse(&address).map_err(|_| RequestError::text(&address, "is not an address"))?;
     let named = services.iter().find(|(h, s, _)| h == host && s == service);
     if let Some((_, _, base)) = named {
         return Url::parse(base).ok().filter(is_safe).ok_or_else(|| {
             let problem = "is replaced by a host block of the CLI configuration, whose address can't \
                            be used; want https";
-            Fault::new(&start, problem)
+            RequestError::new(&start, problem)
         });
     }
-    let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start, Login::Token);
+    let answer = web.json::<BTreeMap<String, serde_json::Value>>(&start, CredentialScope::Token);
     let (from, services) = answer.map_err(|fault| {
         if fault.is_absent() {
             fault.but(format!("is not there: {host} is not a registry"))
@@ -113,7 +114,7 @@ pub(crate) fn discover(
     })?;
     let named = services.get(service).and_then(serde_json::Value::as_str);
     let named = named.ok_or_else(|| {
-        Fault::new(
+        RequestError::new(
             &from,
             format!(
                 "names no {service}: {host} has no {}",
@@ -125,7 +126,7 @@ pub(crate) fn discover(
     if is_safe(&base) {
         Ok(base)
     } else {
-        Err(Fault::new(
+        Err(RequestError::new(
             &from,
             format!("names {named:?} for {service}, want https"),
         ))
@@ -134,22 +135,22 @@ pub(crate) fn discover(
 
 /// The registry of one host.
 pub(crate) struct Registry<'a> {
-    web: &'a Web<'a>,
+    web: &'a HttpClient<'a>,
     /// The host in the sources of its providers.
     host: String,
     /// The base URL of the service, which ends in a slash.
     base: Url,
-    enforced: Enforced,
+    enforced: SignaturePolicy,
     platform: &'a str,
 }
 
 impl<'a> Registry<'a> {
     /// The registry whose service is at this address.
     pub(crate) fn new(
-        web: &'a Web<'a>,
+        web: &'a HttpClient<'a>,
         host: &str,
         mut base: Url,
-        enforced: Enforced,
+        enforced: SignaturePolicy,
         platform: &'a str,
     ) -> Self {
         base.set_fragment(None);
@@ -165,21 +166,21 @@ impl<'a> Registry<'a> {
         }
     }
 
-    fn login(&self) -> Login<'_> {
-        Login::Registry {
+    fn login(&self) -> CredentialScope<'_> {
+        CredentialScope::Registry {
             host: &self.host,
             service: &self.base,
         }
     }
 
-    fn address(&self, source: &Source, rest: &str) -> Result<Url, Fault> {
+    fn address(&self, source: &Source, rest: &str) -> Result<Url, RequestError> {
         let path = format!("{}/{}/{rest}", source.namespace, source.kind);
         address_in(&self.base, &path)
     }
 
     /// Returns the versions of a provider for this machine; `None` if the registry does not know
     /// it.
-    pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, Fault> {
+    pub(crate) fn versions(&self, source: &Source) -> Result<Option<Vec<Version>>, RequestError> {
         let url = self.address(source, "versions")?;
         let answer: Versions = match self.web.json(&url, self.login()) {
             Err(fault) if fault.is_absent() => return Ok(None),
@@ -202,7 +203,7 @@ impl<'a> Registry<'a> {
         &self,
         source: &Source,
         version: &Version,
-    ) -> Result<Option<Offer>, Fault> {
+    ) -> Result<Option<RemoteArchive>, RequestError> {
         let platform = self.platform.replace('_', "/");
         let url = self.address(source, &format!("{version}/download/{platform}"))?;
         let (from, release): (Url, Release) = match self.web.json(&url, self.login()) {
@@ -213,7 +214,7 @@ impl<'a> Registry<'a> {
             return Err(self.unsupported(source, &from, &release));
         }
         let sums_url = address_in(&from, &release.shasums_url)?;
-        let (_, sums) = self.web.bytes(&sums_url, Login::None)?;
+        let (_, sums) = self.web.bytes(&sums_url, CredentialScope::None)?;
         self.authenticate(source, &from, &release, &sums)?;
         let sums = checksums(&String::from_utf8_lossy(&sums));
         let wanted = format!("zh:{}", release.shasum.to_lowercase());
@@ -223,18 +224,18 @@ impl<'a> Registry<'a> {
                 release.filename,
                 shown(&from)
             );
-            return Err(Fault::new(&sums_url, problem));
+            return Err(RequestError::new(&sums_url, problem));
         }
-        let mut offer = Offer {
+        let mut offer = RemoteArchive {
             address: address_in(&from, &release.download_url)?,
-            login: Login::None,
+            login: CredentialScope::None,
             size: None,
             wanted: BTreeSet::from([wanted]),
             known: sums.into_values().collect(),
         };
         if let Some(packages) = release.packages.filter(|packages| !packages.is_empty()) {
             add_packages(&mut offer, self.platform, packages)
-                .map_err(|problem| Fault::new(&from, problem))?;
+                .map_err(|problem| RequestError::new(&from, problem))?;
         }
         Ok(Some(offer))
     }
@@ -246,13 +247,13 @@ impl<'a> Registry<'a> {
         from: &Url,
         release: &Release,
         sums: &[u8],
-    ) -> Result<(), Fault> {
+    ) -> Result<(), RequestError> {
         let keys = release.signing_keys.iter();
         let keys = keys.flat_map(|keys| keys.gpg_public_keys.iter().flatten());
         let keys: Vec<&str> = keys.map(|key| key.ascii_armor.as_str()).collect();
         let sums_url = address_in(from, &release.shasums_url)?;
         let untrusted =
-            |problem: &str| Fault::new(&sums_url, format!("can't be trusted: {problem}"));
+            |problem: &str| RequestError::new(&sums_url, format!("can't be trusted: {problem}"));
         if keys.is_empty() {
             let problem = "the registry has no signing key for the provider";
             if source.host != KEYLESS_HOST {
@@ -273,7 +274,9 @@ impl<'a> Registry<'a> {
         if named.is_empty() {
             return Err(untrusted("the registry names a key but no signature"));
         }
-        let (_, signature) = self.web.bytes(&address_in(from, named)?, Login::None)?;
+        let (_, signature) = self
+            .web
+            .bytes(&address_in(from, named)?, CredentialScope::None)?;
         signature::verify(&keys, &signature, sums).map_err(|problem| untrusted(&problem))?;
         if signature::is_expired(&keys, &signature, sums) {
             let problem = "the key that signed it has expired";
@@ -290,7 +293,7 @@ impl<'a> Registry<'a> {
     }
 
     /// The error about a release that pravo can't talk to. It names the newest one that it can.
-    fn unsupported(&self, source: &Source, from: &Url, release: &Release) -> Fault {
+    fn unsupported(&self, source: &Source, from: &Url, release: &Release) -> RequestError {
         let listed = self.address(source, "versions");
         let listed = listed.and_then(|url| self.web.json::<Versions>(&url, self.login()));
         let entries = listed.ok().and_then(|(_, listed)| listed.versions);
@@ -310,7 +313,7 @@ impl<'a> Registry<'a> {
         });
         let protocols = release.protocols.as_deref().unwrap_or_default().join(", ");
         let problem = format!("needs plugin protocol {protocols}, and pravo has 5 and 6{advice}");
-        Fault::new(from, problem)
+        RequestError::new(from, problem)
     }
 }
 
@@ -324,7 +327,7 @@ fn is_supported(protocols: Option<&[String]>) -> bool {
 /// Adds the size of this platform's package to an offer, and the checksums of the other platforms.
 /// With those, the lock file also fits a machine that installs from a mirror or a cache.
 fn add_packages(
-    offer: &mut Offer,
+    offer: &mut RemoteArchive,
     platform: &str,
     mut packages: BTreeMap<String, Package>,
 ) -> Result<(), String> {
@@ -349,11 +352,11 @@ fn add_packages(
 }
 
 /// An address that a document names, which may be relative to that of the document.
-pub(crate) fn address_in(document: &Url, named: &str) -> Result<Url, Fault> {
+pub(crate) fn address_in(document: &Url, named: &str) -> Result<Url, RequestError> {
     let address = document.join(named).ok();
     let address = address.filter(|address| matches!(address.scheme(), "http" | "https"));
     address.ok_or_else(|| {
-        Fault::new(
+        RequestError::new(
             document,
             format!("names {named:?}, which is not an address that can be used"),
         )

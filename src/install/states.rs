@@ -11,7 +11,7 @@ pub use workspace::{Status, Workspace};
 
 use crate::Options;
 use crate::tokens::Tokens;
-use crate::web::{Call, Fault, Reply, Web, is_here, shown};
+use crate::web::{HttpClient, HttpRequest, HttpResponse, RequestError, is_here, shown};
 use pravo_model::terraform::LockInfo;
 use url::Url;
 
@@ -72,28 +72,28 @@ pub enum ServerError {
     Failed(String),
 }
 
-impl From<Fault> for ServerError {
-    fn from(fault: Fault) -> Self {
+impl From<RequestError> for ServerError {
+    fn from(fault: RequestError) -> Self {
         Self::Failed(fault.to_string())
     }
 }
 
 /// A connection that keeps to `PRAVO_OFFLINE`.
 struct Client {
-    web: Web<'static>,
+    web: HttpClient<'static>,
     is_offline: bool,
 }
 
 impl Client {
     fn new(options: &Options, tokens: Tokens) -> Result<Self, ServerError> {
-        let web = Web::new(tokens, options.pause, &options.roots, &|_| {});
+        let web = HttpClient::new(tokens, options.pause, &options.roots, &|_| {});
         Ok(Self {
             web: web.map_err(ServerError::Failed)?,
             is_offline: options.offline,
         })
     }
 
-    fn exchange(&self, call: &Call<'_>) -> Result<Reply, ServerError> {
+    fn exchange(&self, call: &HttpRequest<'_>) -> Result<HttpResponse, ServerError> {
         self.refuse_if_offline(&call.url)?;
         Ok(self.web.exchange(call)?)
     }
@@ -110,7 +110,7 @@ impl Client {
 }
 
 /// Returns the error for a status that a call does not expect. `advice` is for a refused login.
-fn unexpected(call: &Call<'_>, reply: &Reply, advice: &str) -> ServerError {
+fn unexpected(call: &HttpRequest<'_>, reply: &HttpResponse, advice: &str) -> ServerError {
     let text = format!(
         "{} answered {} to {}",
         shown(&call.url),

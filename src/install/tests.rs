@@ -6,8 +6,8 @@ mod registry;
 mod server;
 mod shop;
 
-use crate::Taken;
-use crate::tokens::{Credential, Login, Tokens};
+use crate::PluginOrigin;
+use crate::tokens::{Credential, CredentialScope, Tokens};
 use pravo_provider::find::config::{Config, Secret};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivatePkcs8KeyDer;
@@ -176,7 +176,11 @@ fn what_a_server_mends_ends_well() {
     ] {
         let server = serve(&troubles);
         let root = Root::new(server.port, "");
-        assert_eq!(root.install(constraint).unwrap(), Taken::Registry, "{name}");
+        assert_eq!(
+            root.install(constraint).unwrap(),
+            PluginOrigin::Registry,
+            "{name}"
+        );
         assert_eq!(root.find().version, version, "{name}");
         let lock = root.lock();
         assert!(
@@ -248,7 +252,7 @@ fn the_lock_file_decides_until_an_upgrade() {
     root.install("~> 1.0.0").unwrap();
     assert_eq!(root.find().version, "1.0.0");
     let asked = server.asked().len();
-    assert_eq!(root.install("").unwrap(), Taken::Found);
+    assert_eq!(root.install("").unwrap(), PluginOrigin::Found);
     assert_eq!(server.asked().len(), asked, "what is there needs no server");
     let error = root.install(">= 1.1").unwrap_err().to_string();
     assert!(
@@ -256,7 +260,7 @@ fn the_lock_file_decides_until_an_upgrade() {
         "{error}"
     );
     fs::remove_dir_all(root.path("root/.pravo")).unwrap();
-    assert_eq!(root.install("").unwrap(), Taken::Registry);
+    assert_eq!(root.install("").unwrap(), PluginOrigin::Registry);
     assert_eq!(root.find().version, "1.0.0");
     root.options.upgrade = true;
     root.install("").unwrap();
@@ -292,7 +296,7 @@ fn a_lock_file_of_another_platform_is_enough_if_its_checksums_are_signed() {
 fn a_network_mirror_needs_no_registry_and_says_what_it_lacks() {
     let server = serve(&[]);
     let root = Root::new(server.port, NETWORK);
-    assert_eq!(root.install("").unwrap(), Taken::Mirror);
+    assert_eq!(root.install("").unwrap(), PluginOrigin::Mirror);
     assert_eq!(root.find().version, "1.1.0");
     let error = Root::new(server.port, NETWORK)
         .install("2.0.0")
@@ -332,7 +336,7 @@ fn a_packed_mirror_is_unpacked_and_a_bad_archive_is_refused() {
     let root = Root::new(1, DIRECTORY);
     packed(&root, "1.0.0", &package("1.0.0"));
     packed(&root, "1.2.0", &package("1.2.0"));
-    assert_eq!(root.install("< 1.2").unwrap(), Taken::Mirror);
+    assert_eq!(root.install("< 1.2").unwrap(), PluginOrigin::Mirror);
     let program = root.find().path;
     assert_eq!(
         fs::metadata(&program).unwrap().permissions().mode() & 0o777,
@@ -383,7 +387,7 @@ fn a_provider_in_a_usual_directory_is_taken_from_no_registry() {
     fs::rename(root.path("m"), root.path("home/.terraform.d/plugins")).unwrap();
     let error = root.install(">= 1.1").unwrap_err().to_string();
     assert!(error.contains("registry localhost: not asked"), "{error}");
-    assert_eq!(root.install("").unwrap(), Taken::Mirror);
+    assert_eq!(root.install("").unwrap(), PluginOrigin::Mirror);
     assert_eq!(root.find().version, "1.0.0");
     assert!(server.asked().is_empty());
 }
@@ -431,7 +435,7 @@ fn several_roots_share_a_directory() {
         root
     };
     let first = root();
-    assert_eq!(first.install("1.0.0").unwrap(), Taken::Registry);
+    assert_eq!(first.install("1.0.0").unwrap(), PluginOrigin::Registry);
     assert!(
         fs::canonicalize(first.find().path)
             .unwrap()
@@ -444,7 +448,7 @@ fn several_roots_share_a_directory() {
     )
     .unwrap();
     second.options.offline = true;
-    assert_eq!(second.install("").unwrap(), Taken::Cache);
+    assert_eq!(second.install("").unwrap(), PluginOrigin::Cache);
     second.find();
     fs::write(first.find().path, "changed").unwrap();
     let third = root();
@@ -453,19 +457,19 @@ fn several_roots_share_a_directory() {
         third.path("root/pravo.lock.hcl"),
     )
     .unwrap();
-    assert_eq!(third.install("").unwrap(), Taken::Registry);
+    assert_eq!(third.install("").unwrap(), PluginOrigin::Registry);
     third.find();
     first.find();
     // Without a lock file nothing says that the package there is the right one.
     let mut fourth = root();
-    assert_eq!(fourth.install("1.0.0").unwrap(), Taken::Registry);
+    assert_eq!(fourth.install("1.0.0").unwrap(), PluginOrigin::Registry);
     fs::remove_file(fourth.path("root/pravo.lock.hcl")).unwrap();
     let variable = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE";
     fourth
         .options
         .environment
         .push((variable.into(), "1".into()));
-    assert_eq!(fourth.install("1.0.0").unwrap(), Taken::Cache);
+    assert_eq!(fourth.install("1.0.0").unwrap(), PluginOrigin::Cache);
 }
 
 #[test]
@@ -535,7 +539,7 @@ fn a_host_says_over_tls_where_its_providers_are() {
         "{error}"
     );
     root.options.roots = vec![certificate.to_vec()];
-    assert_eq!(install(&root).unwrap(), Taken::Registry);
+    assert_eq!(install(&root).unwrap(), PluginOrigin::Registry);
     assert_eq!(server.asked()[0].path, "/.well-known/terraform.json");
     assert!(root.lock().contains(&source), "{}", root.lock());
 }
@@ -571,7 +575,7 @@ fn tokens_come_from_variables_blocks_and_a_program() {
         ("http://block.example.com/a", None),
     ] {
         let found = tokens
-            .of(&Url::parse(address).unwrap(), Login::Token)
+            .of(&Url::parse(address).unwrap(), CredentialScope::Token)
             .unwrap();
         assert_eq!(
             found,
@@ -583,7 +587,7 @@ fn tokens_come_from_variables_blocks_and_a_program() {
     let error = tokens
         .of(
             &Url::parse("https://new.example.com/").unwrap(),
-            Login::Token,
+            CredentialScope::Token,
         )
         .unwrap_err();
     assert!(

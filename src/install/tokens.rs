@@ -20,7 +20,7 @@ const VARIABLE: &str = "TF_TOKEN_";
 
 /// Says which login a request may carry.
 #[derive(Clone, Copy)]
-pub(crate) enum Login<'a> {
+pub(crate) enum CredentialScope<'a> {
     None,
     /// The token of the host that is asked.
     Token,
@@ -108,21 +108,25 @@ impl Tokens {
     ///
     /// # Errors
     /// Fails if the credentials helper does, or if `.netrc` can't be read.
-    pub(crate) fn of(&self, url: &Url, login: Login<'_>) -> Result<Option<Credential>, String> {
+    pub(crate) fn of(
+        &self,
+        url: &Url,
+        login: CredentialScope<'_>,
+    ) -> Result<Option<Credential>, String> {
         let Some(asked) = host(url).filter(|_| is_safe(url)) else {
             return Ok(None);
         };
 
         let token = match login {
-            Login::None => None,
-            Login::Netrc => return Ok(self.netrc.as_ref()?.login(url)),
-            Login::Registry { host, service } if url.origin() == service.origin() => {
+            CredentialScope::None => None,
+            CredentialScope::Netrc => return Ok(self.netrc.as_ref()?.login(url)),
+            CredentialScope::Registry { host, service } if url.origin() == service.origin() => {
                 match self.token(host)? {
                     Some(token) => Some(token),
                     None => self.token(&asked)?,
                 }
             }
-            Login::Token | Login::Registry { .. } => self.token(&asked)?,
+            CredentialScope::Token | CredentialScope::Registry { .. } => self.token(&asked)?,
         };
         Ok(token.map(Credential::Bearer))
     }

@@ -3,10 +3,10 @@
 
 mod exchange;
 
-pub(crate) use exchange::{Call, Reply};
+pub(crate) use exchange::{HttpRequest, HttpResponse};
 
 use crate::Event;
-use crate::tokens::{Credential, Login, Tokens};
+use crate::tokens::{Credential, CredentialScope, Tokens};
 use reqwest::StatusCode;
 use reqwest::blocking::{Client, Response};
 use reqwest::header::{CONTENT_RANGE, DATE, HeaderMap, LOCATION, RANGE, RETRY_AFTER};
@@ -31,7 +31,7 @@ const TRIES: (u32, u32) = (2, 4);
 const LONGEST: Duration = Duration::from_secs(120);
 
 /// A connection to servers.
-pub(crate) struct Web<'a> {
+pub(crate) struct HttpClient<'a> {
     client: Client,
     tokens: Tokens,
     /// The pause before the first retry. Each later one is twice as long.
@@ -42,19 +42,19 @@ pub(crate) struct Web<'a> {
 /// The error of a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{address} {problem}")]
-pub struct Fault {
+pub struct RequestError {
     /// The address, without what may be secret in it.
     pub(crate) address: String,
     /// The status of the answer, if there was one.
     pub(crate) status: Option<u16>,
     /// The problem, as the end of a sentence that begins with the URL.
     problem: String,
-    again: Again,
+    again: Retryable,
 }
 
 /// Says if a request is worth retrying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Again {
+enum Retryable {
     /// The answer would be the same.
     Never,
     /// The connection failed.
@@ -63,14 +63,14 @@ enum Again {
     Busy(Option<Duration>),
 }
 
-impl Fault {
+impl RequestError {
     /// Creates an error about the response from a URL.
     pub(crate) fn new(url: &Url, problem: impl Into<String>) -> Self {
         Self {
             address: shown(url),
             status: None,
             problem: problem.into(),
-            again: Again::Never,
+            again: Retryable::Never,
         }
     }
 
@@ -80,7 +80,7 @@ impl Fault {
             address: format!("{address:?}"),
             status: None,
             problem: problem.into(),
-            again: Again::Never,
+            again: Retryable::Never,
         }
     }
 
@@ -91,7 +91,7 @@ impl Fault {
 
     fn broken(url: &Url, error: &(dyn Error + 'static)) -> Self {
         Self {
-            again: Again::Broken,
+            again: Retryable::Broken,
             ..Self::new(url, format!("can't be read: {}", innermost(error)))
         }
     }
@@ -119,13 +119,13 @@ pub(crate) fn innermost(error: &(dyn Error + 'static)) -> String {
 
 /// The retries that a request has used.
 #[derive(Default)]
-struct Patience {
+struct RetryBudget {
     tries: u32,
     /// The maximum, unless the kind of failure decides that.
     most: Option<u32>,
 }
 
-impl<'a> Web<'a> {
+impl<'a> HttpClient<'a> {
     /// A connection that sends these tokens. `pause` is the first wait before a repetition.
     ///
     /// # Errors
@@ -159,11 +159,11 @@ impl<'a> Web<'a> {
     pub(crate) fn with_either_login<T>(
         &self,
         url: &Url,
-        token: Login<'_>,
-        mut download: impl FnMut(Login<'_>) -> Result<T, Fault>,
-    ) -> Result<T, Fault> {
-        match download(Login::Netrc) {
-            Err(Fault {
+        token: CredentialScope<'_>,
+        mut download: impl FnMut(CredentialScope<'_>) -> Result<T, RequestError>,
+    ) -> Result<T, RequestError> {
+        match download(CredentialScope::Netrc) {
+            Err(RequestError {
                 status: Some(401 | 403 | 404),
                 ..
             }) if matches!(self.tokens.of(url, token), Ok(Some(_))) => download(token),
@@ -181,40 +181,47 @@ impl<'a> Web<'a> {
     pub(crate) fn json<T: DeserializeOwned>(
         &self,
         url: &Url,
-        login: Login<'_>,
-    ) -> Result<(Url, T), Fault> {
+        login: CredentialScope<'_>,
+    ) -> Result<(Url, T), RequestError> {
         let (url, bytes) = self.bytes(url, login)?;
         let document = serde_json::from_slice(&bytes).map_err(|error| {
-            Fault::new(&url, format!("returned an unexpected response: {error}"))
+            RequestError::new(&url, format!("returned an unexpected response: {error}"))
         })?;
         Ok((url, document))
     }
 
     /// Reads a document whole.
-    pub(crate) fn bytes(&self, url: &Url, login: Login<'_>) -> Result<(Url, Vec<u8>), Fault> {
+    pub(crate) fn bytes(
+        &self,
+        url: &Url,
+        login: CredentialScope<'_>,
+    ) -> Result<(Url, Vec<u8>), RequestError> {
         let (url, _, bytes) = self.document(url, login)?;
         Ok((url, bytes))
     }
 
-    /// Like [`Web::bytes`], with the headers of the response.
+    /// Like [`HttpClient::bytes`], with the headers of the response.
     pub(crate) fn document(
         &self,
         url: &Url,
-        login: Login<'_>,
-    ) -> Result<(Url, HeaderMap, Vec<u8>), Fault> {
+        login: CredentialScope<'_>,
+    ) -> Result<(Url, HeaderMap, Vec<u8>), RequestError> {
         let read = || {
             let (url, response) = self.open(url, login, HeaderMap::new())?;
             let headers = response.headers().clone();
             let mut bytes = Vec::new();
             let read = response.take(DOCUMENT + 1).read_to_end(&mut bytes);
-            read.map_err(|error| Fault::broken(&url, &error))?;
+            read.map_err(|error| RequestError::broken(&url, &error))?;
             if bytes.len() as u64 > DOCUMENT {
                 let limit = DOCUMENT >> 20;
-                return Err(Fault::new(&url, format!("returned more than {limit} MiB")));
+                return Err(RequestError::new(
+                    &url,
+                    format!("returned more than {limit} MiB"),
+                ));
             }
             Ok((url, headers, bytes))
         };
-        let mut retries = Patience::default();
+        let mut retries = RetryBudget::default();
         loop {
             match read() {
                 Ok(found) => return Ok(found),
@@ -228,19 +235,20 @@ impl<'a> Web<'a> {
     pub(crate) fn download(
         &self,
         url: &Url,
-        login: Login<'_>,
+        login: CredentialScope<'_>,
         file: &mut File,
         progress: &mut dyn FnMut(u64, Option<u64>),
-    ) -> Result<(), Fault> {
-        let mut retries = Patience::default();
+    ) -> Result<(), RequestError> {
+        let mut retries = RetryBudget::default();
         loop {
-            let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
+            let failed =
+                |error: io::Error| RequestError::new(url, format!("can't be stored: {error}"));
             let before = file.seek(SeekFrom::End(0)).map_err(failed)?;
             let Err(fault) = self.piece(url, login, file, before, progress) else {
                 return Ok(());
             };
             if file.seek(SeekFrom::End(0)).map_err(failed)? > before {
-                retries = Patience::default();
+                retries = RetryBudget::default();
             }
             self.wait(&mut retries, fault)?;
         }
@@ -250,12 +258,12 @@ impl<'a> Web<'a> {
     fn piece(
         &self,
         url: &Url,
-        login: Login<'_>,
+        login: CredentialScope<'_>,
         file: &mut File,
         mut have: u64,
         progress: &mut dyn FnMut(u64, Option<u64>),
-    ) -> Result<(), Fault> {
-        let failed = |error: io::Error| Fault::new(url, format!("can't be stored: {error}"));
+    ) -> Result<(), RequestError> {
+        let failed = |error: io::Error| RequestError::new(url, format!("can't be stored: {error}"));
         let mut headers = HeaderMap::new();
         if have > 0
             && let Ok(range) = format!("bytes={have}-").parse()
@@ -266,8 +274,8 @@ impl<'a> Web<'a> {
             Err(fault) if fault.status == Some(416) => {
                 // The existing bytes are not the start of the server's file.
                 file.set_len(0).map_err(failed)?;
-                let again = Again::Broken;
-                return Err(Fault { again, ..fault });
+                let again = Retryable::Broken;
+                return Err(RequestError { again, ..fault });
             }
             other => other?,
         };
@@ -280,14 +288,14 @@ impl<'a> Web<'a> {
         let mut buffer = vec![0; 1 << 16];
         loop {
             if total.unwrap_or(have) > ARCHIVE {
-                return Err(Fault::new(
+                return Err(RequestError::new(
                     &url,
                     format!("is larger than {} GiB", ARCHIVE >> 30),
                 ));
             }
             progress(have, total);
             let read = response.read(&mut buffer);
-            let read = read.map_err(|error| Fault::broken(&url, &error))?;
+            let read = read.map_err(|error| RequestError::broken(&url, &error))?;
             if read == 0 {
                 return Ok(());
             }
@@ -300,14 +308,14 @@ impl<'a> Web<'a> {
     fn open(
         &self,
         url: &Url,
-        login: Login<'_>,
+        login: CredentialScope<'_>,
         headers: HeaderMap,
-    ) -> Result<(Url, Response), Fault> {
+    ) -> Result<(Url, Response), RequestError> {
         let mut url = url.clone();
         for _ in 0..=REDIRECTS {
             let mut request = self.client.get(url.clone()).headers(headers.clone());
             let credential = self.tokens.of(&url, login);
-            let credential = credential.map_err(|problem| Fault::new(&url, problem))?;
+            let credential = credential.map_err(|problem| RequestError::new(&url, problem))?;
             match &credential {
                 Some(Credential::Bearer(token)) => request = request.bearer_auth(&token.0),
                 Some(Credential::Basic(user, password)) => {
@@ -317,7 +325,7 @@ impl<'a> Web<'a> {
             }
             let response = request
                 .send()
-                .map_err(|error| Fault::broken(&url, &error.without_url()))?;
+                .map_err(|error| RequestError::broken(&url, &error.without_url()))?;
             tracing::debug!(address = shown(&url), status = %response.status(), "asked a server");
             let Some(next) = response
                 .headers()
@@ -333,27 +341,28 @@ impl<'a> Web<'a> {
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
             // Anything that is read without a login has a signed checksum, so its transport need
             // not be safe.
-            let needs_tls = is_safe(&url) && !matches!(login, Login::None);
+            let needs_tls = is_safe(&url) && !matches!(login, CredentialScope::None);
             let next = next.filter(|next| is_safe(next) || !needs_tls && next.scheme() == "http");
-            url = next.ok_or_else(|| Fault::new(&url, "sends on to an address without TLS"))?;
+            url =
+                next.ok_or_else(|| RequestError::new(&url, "sends on to an address without TLS"))?;
         }
-        Err(Fault::new(
+        Err(RequestError::new(
             &url,
             format!("is more than {REDIRECTS} redirects away"),
         ))
     }
 
     /// Waits before the next try, or gives the fault back where there should be none.
-    fn wait(&self, retries: &mut Patience, fault: Fault) -> Result<(), Fault> {
+    fn wait(&self, retries: &mut RetryBudget, fault: RequestError) -> Result<(), RequestError> {
         let doubled = self.pause * 2u32.pow(retries.tries.min(TRIES.1));
         let (tries, pause) = match fault.again {
-            Again::Never => return Err(fault),
-            Again::Broken => (TRIES.0, doubled),
-            Again::Busy(asked) => (TRIES.1, asked.unwrap_or(doubled)),
+            Retryable::Never => return Err(fault),
+            Retryable::Broken => (TRIES.0, doubled),
+            Retryable::Busy(asked) => (TRIES.1, asked.unwrap_or(doubled)),
         };
         if pause > LONGEST {
             let problem = format!("{} and asks to wait {} s", fault.problem, pause.as_secs());
-            return Err(Fault { problem, ..fault });
+            return Err(RequestError { problem, ..fault });
         }
         if retries.tries >= retries.most.unwrap_or(tries) {
             return Err(fault);
@@ -408,23 +417,32 @@ fn start(response: &Response) -> Option<u64> {
 }
 
 /// Builds the error for an unsuccessful status.
-fn refused(url: &Url, response: &Response, login: Login<'_>, known: bool) -> Fault {
+fn refused(
+    url: &Url,
+    response: &Response,
+    login: CredentialScope<'_>,
+    known: bool,
+) -> RequestError {
     let status = response.status();
     let again = match status.as_u16() {
-        429 | 503 => Again::Busy(retry_after(response.headers())),
-        408 | 500..=599 => Again::Busy(None),
-        _ => Again::Never,
+        429 | 503 => Retryable::Busy(retry_after(response.headers())),
+        408 | 500..=599 => Retryable::Busy(None),
+        _ => Retryable::Never,
     };
     let host = match login {
-        Login::Registry { host, service } if service.origin() == url.origin() => host.to_owned(),
+        CredentialScope::Registry { host, service } if service.origin() == url.origin() => {
+            host.to_owned()
+        }
         _ => host(url).unwrap_or_default(),
     };
     let advice = match (status.as_u16(), login, known) {
-        (401 | 403, Login::None, _) => String::new(),
-        (401 | 403, Login::Netrc, true) => {
+        (401 | 403, CredentialScope::None, _) => String::new(),
+        (401 | 403, CredentialScope::Netrc, true) => {
             format!("; is the login for {host} in .netrc still valid?")
         }
-        (401 | 403, Login::Netrc, false) => format!("; if it needs a login, add {host} to .netrc"),
+        (401 | 403, CredentialScope::Netrc, false) => {
+            format!("; if it needs a login, add {host} to .netrc")
+        }
         (401 | 403, _, true) => format!("; is the token for {host} still valid?"),
         (401 | 403, _, false) => format!(
             "; no token is known for {host}: write a block credentials \"{host}\" into the CLI \
@@ -432,7 +450,7 @@ fn refused(url: &Url, response: &Response, login: Login<'_>, known: bool) -> Fau
         ),
         _ => String::new(),
     };
-    Fault {
+    RequestError {
         address: shown(url),
         status: Some(status.as_u16()),
         problem: format!("answered {status}{advice}"),

@@ -33,7 +33,7 @@ pub struct Settings {
 
 /// A module to install.
 #[derive(Clone, Copy)]
-pub struct Wanted<'a> {
+pub struct CueModuleRequest<'a> {
     /// Its path, without the major version.
     pub path: &'a str,
     /// Its exact version, such as `v1.2.0`.
@@ -49,7 +49,7 @@ pub struct Wanted<'a> {
 pub fn install(
     installer: &Installer<'_>,
     settings: &Settings,
-    modules: &[Wanted<'_>],
+    modules: &[CueModuleRequest<'_>],
 ) -> Result<Vec<Result<(), InstallError>>, InstallError> {
     let lock_file = installer.options.plugins.root.join(LOCK_FILE);
     let before: BTreeMap<String, Pin> = read_json(&lock_file)?;
@@ -85,7 +85,7 @@ pub(super) fn is_key(key: &str) -> bool {
     key.contains('@')
 }
 
-impl Wanted<'_> {
+impl CueModuleRequest<'_> {
     fn key(&self) -> String {
         format!("{}@{}", self.path, self.version)
     }

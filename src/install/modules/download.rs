@@ -1,12 +1,12 @@
 //! Downloads a package into a directory.
 
-use super::resolve::Resolved;
+use super::resolve::ResolvedSource;
 use super::source::{Package, take_parameter};
 use super::unpack::{FORMATS, unpack};
 use super::{Pin, bucket, checksum, git, tree};
 use crate::error::InstallError;
-use crate::tokens::Login;
-use crate::web::{Web, is_safe, shown};
+use crate::tokens::CredentialScope;
+use crate::web::{HttpClient, is_safe, shown};
 use crate::{Event, Installer};
 use std::fs::{self, File};
 use std::io::{self, Seek, Write};
@@ -16,7 +16,7 @@ use url::Url;
 /// Downloads a package into a new directory. Returns the commit of a repository.
 pub(super) fn fetch(
     installer: &Installer<'_>,
-    resolved: &Resolved,
+    resolved: &ResolvedSource,
     pin: &Pin,
     directory: &Path,
 ) -> Result<Option<String>, InstallError> {
@@ -54,7 +54,8 @@ pub(super) fn fetch(
                 }
             };
             unpack_archive(url, directory, |url, file| {
-                let download = |login: Login<'_>| web.download(url, login, file, &mut unfinished);
+                let download =
+                    |login: CredentialScope<'_>| web.download(url, login, file, &mut unfinished);
                 Ok(web.with_either_login(url, resolved.token(), download)?)
             })?;
         }
@@ -159,6 +160,8 @@ fn require_network(installer: &Installer<'_>) -> Result<(), InstallError> {
     Ok(())
 }
 
-pub(super) fn web<'a, 'b>(installer: &'a Installer<'b>) -> Result<&'a Web<'b>, InstallError> {
+pub(super) fn web<'a, 'b>(
+    installer: &'a Installer<'b>,
+) -> Result<&'a HttpClient<'b>, InstallError> {
     installer.web().map_err(InstallError::unavailable)
 }

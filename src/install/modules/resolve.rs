@@ -8,8 +8,8 @@ use super::version::Version;
 use crate::Installer;
 use crate::error::InstallError;
 use crate::registry::{address_in, discover};
-use crate::tokens::Login;
-use crate::web::{Fault, Web};
+use crate::tokens::CredentialScope;
+use crate::web::{HttpClient, RequestError};
 use regex::Regex;
 use serde::Deserialize;
 use std::sync::LazyLock;
@@ -42,18 +42,18 @@ struct Location {
 }
 
 /// The repository or the archive that has a module.
-pub(super) struct Resolved {
+pub(super) struct ResolvedSource {
     pub(super) source: Source,
     /// The host of the registry that has named it, and the URL of its service.
     registry: Option<(String, Url)>,
 }
 
-impl Resolved {
+impl ResolvedSource {
     /// Returns the token that a download may fall back on.
-    pub(super) fn token(&self) -> Login<'_> {
+    pub(super) fn token(&self) -> CredentialScope<'_> {
         match &self.registry {
-            Some((host, service)) => Login::Registry { host, service },
-            None => Login::Token,
+            Some((host, service)) => CredentialScope::Registry { host, service },
+            None => CredentialScope::Token,
         }
     }
 
@@ -69,8 +69,8 @@ pub(super) fn resolve(
     installer: &Installer<'_>,
     request: &Request<'_>,
     version: &mut Option<String>,
-) -> Result<Resolved, InstallError> {
-    let mut resolved = Resolved {
+) -> Result<ResolvedSource, InstallError> {
+    let mut resolved = ResolvedSource {
         source: request.source.clone(),
         registry: None,
     };
@@ -79,7 +79,7 @@ pub(super) fn resolve(
         let web = web(installer)?;
         let mut base = discover(web, host, SERVICE, &installer.config.services)?;
         base.set_path(&format!("{}/{path}/", base.path().trim_end_matches('/')));
-        let login = Login::Registry {
+        let login = CredentialScope::Registry {
             host,
             service: &base,
         };
@@ -111,9 +111,9 @@ pub(super) fn resolve(
 }
 
 fn newest(
-    web: &Web<'_>,
+    web: &HttpClient<'_>,
     base: &Url,
-    login: Login<'_>,
+    login: CredentialScope<'_>,
     request: &Request<'_>,
 ) -> Result<String, InstallError> {
     let (_, listing): (_, Listing) = web.json(&address_in(base, "versions")?, login)?;
@@ -138,7 +138,11 @@ fn newest(
 
 /// Returns the source that a page names: in JSON, in a header or in a `meta` tag. One that is
 /// relative is completed.
-fn named_by(web: &Web<'_>, page: &Url, login: Login<'_>) -> Result<String, Fault> {
+fn named_by(
+    web: &HttpClient<'_>,
+    page: &Url,
+    login: CredentialScope<'_>,
+) -> Result<String, RequestError> {
     let (page, headers, body) = web.document(page, login)?;
     let in_json = serde_json::from_slice::<Location>(&body).map(|it| it.location);
     let in_header = || Some(headers.get("X-Terraform-Get")?.to_str().ok()?.to_owned());
@@ -149,7 +153,7 @@ fn named_by(web: &Web<'_>, page: &Url, login: Login<'_>) -> Result<String, Fault
             Ok(address_in(&page, &relative)?.into())
         }
         Some(named) => Ok(named),
-        None => Err(Fault::new(&page, "does not say where the module is")),
+        None => Err(RequestError::new(&page, "does not say where the module is")),
     }
 }
 
@@ -157,9 +161,9 @@ fn named_source(page: &Url, text: String) -> Result<Source, InstallError> {
     let source = Source::parse(&text).map_err(InstallError::Invalid)?;
     match &source.package {
         Package::Registry { .. } => {
-            Err(Fault::new(page, "names another module of a registry").into())
+            Err(RequestError::new(page, "names another module of a registry").into())
         }
-        Package::File(_) => Err(Fault::new(page, "names a file of this machine").into()),
+        Package::File(_) => Err(RequestError::new(page, "names a file of this machine").into()),
         _ => Ok(source),
     }
 }

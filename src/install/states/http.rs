@@ -2,8 +2,8 @@
 
 use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
-use crate::tokens::Login;
-use crate::web::{Call, Reply, shown};
+use crate::tokens::CredentialScope;
+use crate::web::{HttpRequest, HttpResponse, shown};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_model::terraform::LockInfo;
@@ -68,7 +68,12 @@ impl HttpState {
     }
 
     /// Sends a request, and fails unless its status is one of those `expected`.
-    fn send(&self, to: Endpoint, body: String, expected: &[u16]) -> Result<Reply, ServerError> {
+    fn send(
+        &self,
+        to: Endpoint,
+        body: String,
+        expected: &[u16],
+    ) -> Result<HttpResponse, ServerError> {
         let mut headers = self.headers.clone();
         if !body.is_empty() {
             let md5 = BASE64_STANDARD.encode(Md5::digest(&body));
@@ -80,10 +85,10 @@ impl HttpState {
             );
         }
 
-        let call = Call {
+        let call = HttpRequest {
             method: to.method,
             url: to.url,
-            login: Login::None,
+            login: CredentialScope::None,
             headers,
             body: body.into_bytes(),
             retries: self.retries,

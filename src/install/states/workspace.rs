@@ -6,8 +6,8 @@
 use super::{Client, ServerError, StateServer, unexpected};
 use crate::Options;
 use crate::registry::discover;
-use crate::tokens::{Login, normal};
-use crate::web::{Call, Reply};
+use crate::tokens::{CredentialScope, normal};
+use crate::web::{HttpRequest, HttpResponse};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use md5::{Digest, Md5};
 use pravo_model::terraform::LockInfo;
@@ -196,7 +196,7 @@ impl Workspace {
         Ok(holder_in(&found["data"]["attributes"]))
     }
 
-    fn action(&self, name: &str, body: &Value) -> Call<'_> {
+    fn action(&self, name: &str, body: &Value) -> HttpRequest<'_> {
         let url = self.api.url(&["workspaces", &self.id, "actions", name]);
         self.api.call(Method::POST, url, body)
     }
@@ -227,14 +227,14 @@ impl StateServer for Workspace {
         let failed = |how: String| format!("the download of the state of {} {how}", self.name);
         let download = api.call(Method::GET, url, &Value::Null);
         match api.client.exchange(&download) {
-            Ok(Reply {
+            Ok(HttpResponse {
                 status: 200, body, ..
             }) if !body.is_empty() => Ok(Some(body)),
-            Ok(Reply {
+            Ok(HttpResponse {
                 status: 401 | 403 | 404,
                 ..
             }) => Err(unreadable()),
-            Ok(Reply { status, .. }) => Err(ServerError::Failed(failed(format!(
+            Ok(HttpResponse { status, .. }) => Err(ServerError::Failed(failed(format!(
                 "gave no state, with the status {status}"
             )))),
             Err(_) => Err(ServerError::Failed(failed("has failed".to_owned()))),
@@ -267,7 +267,7 @@ impl StateServer for Workspace {
 
     /// The request names no lock, so the holder is looked up before each attempt.
     fn unlock(&self, own: &LockInfo) -> Result<(), ServerError> {
-        let call = Call {
+        let call = HttpRequest {
             retries: Some(0),
             ..self.action("unlock", &Value::Null)
         };
@@ -283,7 +283,7 @@ impl StateServer for Workspace {
                 &[200]
             };
             match self.api.send(&call, expected) {
-                Ok(Reply { status: 200, .. }) => break,
+                Ok(HttpResponse { status: 200, .. }) => break,
                 Ok(_) => pauses += 1,
                 Err(ServerError::Failed(_)) if retries < RELEASE_RETRIES => retries += 1,
                 Err(error) => return Err(error),
@@ -353,13 +353,13 @@ impl Api {
     }
 
     /// Returns a call with a document, or without a body if that is null.
-    fn call(&self, method: Method, url: Url, document: &Value) -> Call<'_> {
+    fn call(&self, method: Method, url: Url, document: &Value) -> HttpRequest<'_> {
         let kind = HeaderValue::from_static("application/vnd.api+json");
         let body = (!document.is_null()).then(|| document.to_string());
-        Call {
+        HttpRequest {
             method,
             url,
-            login: Login::Registry {
+            login: CredentialScope::Registry {
                 host: &self.host,
                 service: &self.base,
             },
@@ -370,7 +370,7 @@ impl Api {
     }
 
     /// Sends a request, and fails unless its status is one of those `expected`.
-    fn send(&self, call: &Call<'_>, expected: &[u16]) -> Result<Reply, ServerError> {
+    fn send(&self, call: &HttpRequest<'_>, expected: &[u16]) -> Result<HttpResponse, ServerError> {
         let reply = self.client.exchange(call)?;
         if expected.contains(&reply.status) {
             return Ok(reply);

@@ -2,7 +2,7 @@
 
 use super::server::{Reply, Request, Server};
 use super::shop::{Root, archive};
-use crate::modules::cue::{Settings, Wanted, install};
+use crate::modules::cue::{CueModuleRequest, Settings, install};
 use crate::modules::{LOCK_FILE, Modules};
 use crate::{InstallError, Installer};
 use pravo_model::hash::hex;
@@ -47,7 +47,7 @@ fn fetch(root: &Root, server: &Server) -> Result<String, InstallError> {
         docker: vec![root.path("docker.json")],
         ..super::cue_settings()
     };
-    let wanted = Wanted {
+    let wanted = CueModuleRequest {
         path: "a.test/lib",
         version: "v1.0.0",
         directory: &root.path(COPY),

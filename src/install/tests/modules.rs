@@ -3,7 +3,7 @@
 use super::server::{Reply, Server};
 use super::shop::{Root, archive};
 use crate::Installer;
-use crate::modules::{LOCK_FILE, Modules, Wanted};
+use crate::modules::{LOCK_FILE, ModuleRequest, Modules};
 use serde_json::json;
 use std::fs;
 use std::process::Command;
@@ -50,8 +50,8 @@ impl Root {
     }
 }
 
-fn call<'a>(source: &'a str, version: Option<&'a str>) -> Wanted<'a> {
-    Wanted {
+fn call<'a>(source: &'a str, version: Option<&'a str>) -> ModuleRequest<'a> {
+    ModuleRequest {
         key: "net",
         source,
         version,

@@ -1,7 +1,7 @@
 //! A registry and a network mirror on this machine, with one provider, and a root that installs it.
 
 use super::server::{Reply, Request, Server};
-use crate::{Event, InstallError, Installer, Options, Taken};
+use crate::{Event, InstallError, Installer, Options, PluginOrigin};
 use pgp::composed::{
     ArmorOptions, DetachedSignature, KeyType, SecretKeyParamsBuilder, SignedPublicKey,
     SignedSecretKey,
@@ -238,7 +238,7 @@ impl Root {
     }
 
     /// Installs the provider as a command would, with one constraint.
-    pub(super) fn install(&self, constraint: &str) -> Result<Taken, InstallError> {
+    pub(super) fn install(&self, constraint: &str) -> Result<PluginOrigin, InstallError> {
         self.install_from(THING, constraint)
     }
 
@@ -246,7 +246,7 @@ impl Root {
         &self,
         source: &str,
         constraint: &str,
-    ) -> Result<Taken, InstallError> {
+    ) -> Result<PluginOrigin, InstallError> {
         let listener = |event: Event<'_>| match event {
             Event::Download { .. } | Event::Module { .. } => {}
             Event::Waiting { why, .. } => self.reported.lock().unwrap().push(why.to_owned()),

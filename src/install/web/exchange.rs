@@ -1,7 +1,7 @@
 //! Requests of any method, whose caller judges the status.
 
-use super::{Again, Fault, Patience, REDIRECTS, Web, host, is_safe, refused};
-use crate::tokens::{Credential, Login};
+use super::{HttpClient, REDIRECTS, RequestError, RetryBudget, Retryable, host, is_safe, refused};
+use crate::tokens::{Credential, CredentialScope};
 use reqwest::Method;
 use reqwest::blocking::Response;
 use reqwest::header::{HeaderMap, LOCATION};
@@ -19,10 +19,10 @@ const LARGEST_STREAM: u64 = 256 << 20;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A request.
-pub(crate) struct Call<'a> {
+pub(crate) struct HttpRequest<'a> {
     pub(crate) method: Method,
     pub(crate) url: Url,
-    pub(crate) login: Login<'a>,
+    pub(crate) login: CredentialScope<'a>,
     /// They may hold a login, so they are not sent on to another host.
     pub(crate) headers: HeaderMap,
     pub(crate) body: Vec<u8>,
@@ -30,7 +30,7 @@ pub(crate) struct Call<'a> {
     pub(crate) retries: Option<u32>,
 }
 
-impl Call<'_> {
+impl HttpRequest<'_> {
     /// Returns true if a URL is on the host of the call, at any port.
     fn stays_on_host(&self, url: &Url) -> bool {
         url.host() == self.url.host()
@@ -38,18 +38,18 @@ impl Call<'_> {
 }
 
 /// The answer of a server.
-pub(crate) struct Reply {
+pub(crate) struct HttpResponse {
     pub(crate) status: u16,
     pub(crate) body: Vec<u8>,
     /// True if a redirect has left the login of the call behind.
     pub(crate) has_lost_login: bool,
 }
 
-impl Web<'_> {
+impl HttpClient<'_> {
     /// Makes a call, and repeats it after a failure that may pass. A `GET` follows any redirect,
     /// and another call only those that keep its method.
-    pub(crate) fn exchange(&self, call: &Call<'_>) -> Result<Reply, Fault> {
-        let mut retries = Patience {
+    pub(crate) fn exchange(&self, call: &HttpRequest<'_>) -> Result<HttpResponse, RequestError> {
+        let mut retries = RetryBudget {
             tries: 0,
             most: call.retries,
         };
@@ -61,7 +61,7 @@ impl Web<'_> {
         }
     }
 
-    fn exchange_once(&self, call: &Call<'_>) -> Result<Reply, Fault> {
+    fn exchange_once(&self, call: &HttpRequest<'_>) -> Result<HttpResponse, RequestError> {
         let mut url = call.url.clone();
         for _ in 0..=REDIRECTS {
             let response = self.send(call, &url)?;
@@ -76,9 +76,11 @@ impl Web<'_> {
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
             url = next
                 .filter(|next| is_safe(next) || !is_safe(&url))
-                .ok_or_else(|| Fault::new(&call.url, "sends on to an address without TLS"))?;
+                .ok_or_else(|| {
+                    RequestError::new(&call.url, "sends on to an address without TLS")
+                })?;
         }
-        Err(Fault::new(
+        Err(RequestError::new(
             &call.url,
             format!("is more than {REDIRECTS} redirects away"),
         ))
@@ -86,7 +88,7 @@ impl Web<'_> {
 
     /// Sends a call to its own URL, or to one that a redirect has named. The path of the latter may
     /// be a secret, so errors have the first.
-    fn send(&self, call: &Call<'_>, url: &Url) -> Result<Response, Fault> {
+    fn send(&self, call: &HttpRequest<'_>, url: &Url) -> Result<Response, RequestError> {
         let mut request = self.client.request(call.method.clone(), url.clone());
         if call.stays_on_host(url) {
             request = request.headers(call.headers.clone());
@@ -97,43 +99,48 @@ impl Web<'_> {
 
         let credential = self.tokens.of(url, call.login);
         if let Some(Credential::Bearer(token)) =
-            credential.map_err(|it| Fault::new(&call.url, it))?
+            credential.map_err(|it| RequestError::new(&call.url, it))?
         {
             request = request.bearer_auth(&token.0);
         }
 
         let response = request
             .send()
-            .map_err(|error| Fault::broken(&call.url, &error.without_url()))?;
+            .map_err(|error| RequestError::broken(&call.url, &error.without_url()))?;
         let status = response.status();
         tracing::debug!(host = host(url), method = %call.method, %status, "asked a server");
         Ok(response)
     }
 }
 
-fn read_reply(call: &Call<'_>, url: &Url, response: Response) -> Result<Reply, Fault> {
-    let refusal = refused(&call.url, &response, Login::None, false);
-    if refusal.again != Again::Never {
+fn read_reply(
+    call: &HttpRequest<'_>,
+    url: &Url,
+    response: Response,
+) -> Result<HttpResponse, RequestError> {
+    let refusal = refused(&call.url, &response, CredentialScope::None, false);
+    if refusal.again != Retryable::Never {
         return Err(refusal);
     }
 
     let status = response.status().as_u16();
     let stated = response.content_length();
     let limit = stated.map_or(LARGEST_STREAM, |_| LARGEST_REPLY);
-    let too_large = || Fault::new(&call.url, format!("returned more than {} MiB", limit >> 20));
+    let too_large =
+        || RequestError::new(&call.url, format!("returned more than {} MiB", limit >> 20));
     if stated > Some(limit) {
         return Err(too_large());
     }
 
     let mut body = Vec::new();
     let read = response.take(limit).read_to_end(&mut body);
-    read.map_err(|error| Fault::broken(&call.url, &error))?;
+    read.map_err(|error| RequestError::broken(&call.url, &error))?;
     if body.len() as u64 == limit {
         return Err(too_large());
     }
 
     let has_lost_headers = !call.headers.is_empty() && !call.stays_on_host(url);
-    Ok(Reply {
+    Ok(HttpResponse {
         status,
         body,
         has_lost_login: has_lost_headers || url.username() != call.url.username(),

@@ -7,7 +7,7 @@ use crate::platform::git::Snapshot;
 use crate::providers::installer_for;
 use pravo_actors::{FoundProvider, Functions, Installer};
 use pravo_install::InstallError;
-use pravo_install::modules::{Modules, Wanted};
+use pravo_install::modules::{ModuleRequest, Modules};
 use pravo_model::{Data, OutputNames, ProviderSchema};
 use pravo_terraform::{
     CallError, Category, Installation, RemoteModule, RemoteOutput, RemoteState, Requirement,
@@ -177,8 +177,8 @@ impl Installation for Installed {
     }
 }
 
-pub(super) fn wanted(module: &RemoteModule) -> Wanted<'_> {
-    Wanted {
+pub(super) fn wanted(module: &RemoteModule) -> ModuleRequest<'_> {
+    ModuleRequest {
         key: &module.key,
         source: &module.source,
         version: module.version.as_deref(),

@@ -1,6 +1,6 @@
 //! Downloads the archive of a CUE module from an OCI registry. The client checks the digests.
 
-use super::Wanted;
+use super::CueModuleRequest;
 use super::routes::Location;
 use crate::error::InstallError;
 use crate::web::{SILENCE, innermost, is_safe};
@@ -34,7 +34,7 @@ enum Failure {
 /// Writes the archive of a module into a file.
 pub(super) fn pull(
     installer: &Installer<'_>,
-    module: &Wanted<'_>,
+    module: &CueModuleRequest<'_>,
     location: &Location,
     credentials: &RegistryAuth,
     file: &mut File,

@@ -4,14 +4,14 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::Platform;
 use pravo_install::Installer;
-use pravo_install::modules::cue::{self, Settings, Wanted};
+use pravo_install::modules::cue::{self, CueModuleRequest, Settings};
 
 /// Installs all dependencies. If one fails that this root does not import, that is only a warning:
 /// it may belong to another root of the module, whose team has other logins.
 pub(super) fn install(context: &Context, installer: &Installer<'_>) -> Result<(), Error> {
     let options = context.load_options();
     let listed = options.dependencies();
-    let wanted = Vec::from_iter(listed.iter().map(|it| Wanted {
+    let wanted = Vec::from_iter(listed.iter().map(|it| CueModuleRequest {
         path: &it.path,
         version: &it.version,
         directory: &it.directory,
