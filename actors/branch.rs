@@ -9,12 +9,12 @@ mod files;
 mod text;
 mod written;
 
-pub use files::Files;
-pub use text::Text;
-pub use written::Written;
+pub use files::ChangedFiles;
+pub use text::CommitConfig;
+pub use written::BranchWrites;
 
 use crate::codes;
-use crate::evaluator::state::Match;
+use crate::evaluator::state::ConfigMatch;
 use crate::run::RunError;
 use crate::trunk::job_order_error;
 use pravo_model::policy::{PolicyChange, Rules};
@@ -23,14 +23,14 @@ use pravo_model::{Address, Diagnostic, Record, Spelling};
 use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use text::Node;
+use text::NodeSummary;
 
 /// The maximum number of nodes that a message names.
 const MAX_NAMED: usize = 10;
 
 /// The commits and files in which a branch differs from its base, as git reports them.
 #[derive(Clone, Debug)]
-pub struct Origin {
+pub struct BranchOrigin {
     /// The value of `-base`.
     pub reference: String,
     /// True if the branch has every commit of that reference.
@@ -38,7 +38,7 @@ pub struct Origin {
     /// The commits that were made on the branch since it left its base.
     pub commits: BTreeSet<String>,
     /// The files that differ.
-    pub files: Files,
+    pub files: ChangedFiles,
 }
 
 /// The edits of a branch.
@@ -80,11 +80,11 @@ impl Branch {
     /// # Errors
     /// Fails if the branch edits what somebody else has changed.
     pub fn between(
-        base: Text,
-        own: &Text,
+        base: CommitConfig,
+        own: &CommitConfig,
         records: &Records,
-        origin: &Origin,
-        written: Written,
+        origin: &BranchOrigin,
+        written: BranchWrites,
     ) -> Result<Self, RunError> {
         let mut branch = Self {
             reference: origin.reference.clone(),
@@ -119,7 +119,7 @@ impl Branch {
             if was
                 .iter()
                 .chain(&is)
-                .any(|it| it.against_record == Match::Same)
+                .any(|it| it.against_record == ConfigMatch::Same)
             {
                 branch.proven.insert(address.clone());
             }
@@ -195,9 +195,14 @@ impl Branch {
 }
 
 /// Decides whose work it is if a node `was` in the base, `is` in the branch, and has this record.
-fn owner(was: Option<&Node>, is: Option<&Node>, record: Option<&Record>, origin: &Origin) -> Owner {
-    let differs = |node: Option<&Node>| match node {
-        Some(node) => node.against_record == Match::Differs,
+fn owner(
+    was: Option<&NodeSummary>,
+    is: Option<&NodeSummary>,
+    record: Option<&Record>,
+    origin: &BranchOrigin,
+) -> Owner {
+    let differs = |node: Option<&NodeSummary>| match node {
+        Some(node) => node.against_record == ConfigMatch::Differs,
         None => record.is_some(),
     };
     let has_other_version = is.is_some_and(|it| it.has_other_version);

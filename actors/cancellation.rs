@@ -65,16 +65,16 @@ impl Cancellation {
     }
 
     /// Counts an operation as running until the returned guard is dropped.
-    pub(crate) fn count(&self) -> Running<'_> {
+    pub(crate) fn count(&self) -> OperationGuard<'_> {
         self.running.set(self.running.get() + 1);
-        Running(self)
+        OperationGuard(self)
     }
 }
 
 /// A guard for a running operation.
-pub(crate) struct Running<'a>(&'a Cancellation);
+pub(crate) struct OperationGuard<'a>(&'a Cancellation);
 
-impl Drop for Running<'_> {
+impl Drop for OperationGuard<'_> {
     fn drop(&mut self) {
         self.0.running.set(self.0.running.get() - 1);
     }

@@ -1,7 +1,7 @@
 //! Attributes the diagnostics of a provider to a node or to a provider instance.
 
 use crate::codes;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, Diagnostic, Severity, Spelling};
 
@@ -38,7 +38,7 @@ pub(crate) fn about(
 
 /// Returns the errors of an unusable provider. They are the same for all its nodes, so that they
 /// are shown once.
-pub(crate) fn not_ready(key: &str, problem: Problem, spelling: &Spelling) -> RunError {
+pub(crate) fn not_ready(key: &str, problem: PluginError, spelling: &Spelling) -> RunError {
     let errors = problem
         .diagnostics()
         .into_iter()

@@ -4,12 +4,12 @@
 use crate::cancellation::Cancellation;
 use crate::diagnostics::{about, not_ready};
 use crate::evaluator::client::EvaluatorClient;
-use crate::evaluator::ephemeral::{Forget, Give, PrepareCall};
-use crate::evaluator::state::{EphemeralCall, Next};
+use crate::evaluator::ephemeral::{DropEphemerals, PrepareCall, SetEphemeral};
+use crate::evaluator::state::{EphemeralCall, EphemeralStep};
 use crate::graph::ResourceGraph;
 use crate::graph::current::CurrentGraph;
-use crate::graph::ephemerals::{EphemeralValue, Reader, What};
-use crate::plugin::Problem;
+use crate::graph::ephemerals::{EphemeralKind, EphemeralReader, EphemeralValue};
+use crate::plugin::PluginError;
 use crate::progress::Progress;
 use crate::provider::calls::{CallFunction, CloseEphemeral, OpenEphemeral, RenewEphemeral};
 use crate::provider::{ProviderHandle, Providers};
@@ -97,7 +97,7 @@ impl Ephemerals {
     ///
     /// # Errors
     /// Fails if one can't be opened or called.
-    pub(crate) async fn provide(&self, reader: Reader<'_>) -> Result<(), RunError> {
+    pub(crate) async fn provide(&self, reader: EphemeralReader<'_>) -> Result<(), RunError> {
         for index in self.graph.ephemerals.of(reader) {
             self.provide_one(*index, false).await?;
         }
@@ -109,7 +109,7 @@ impl Ephemerals {
     /// # Errors
     /// See [`Self::provide`].
     pub(crate) async fn provide_for_delete(&self, key: &str) -> Result<(), RunError> {
-        for index in self.graph.ephemerals.of(Reader::Instance(key)) {
+        for index in self.graph.ephemerals.of(EphemeralReader::Instance(key)) {
             self.provide_one(*index, true).await?;
         }
         Ok(())
@@ -121,7 +121,7 @@ impl Ephemerals {
     /// See [`Self::provide`].
     pub(crate) async fn provide_for_outputs(&self) -> Result<(), RunError> {
         for index in 0..self.graph.outputs.len() {
-            self.provide(Reader::Output(index)).await?;
+            self.provide(EphemeralReader::Output(index)).await?;
         }
         Ok(())
     }
@@ -131,8 +131,8 @@ impl Ephemerals {
     pub(crate) fn used(&self) -> Vec<UsedEphemeral> {
         let describe = |(index, deferred): (&usize, &bool)| {
             let ephemeral = &self.graph.ephemerals.list[*index];
-            let (What::Ephemeral(resource_type, _) | What::Call(resource_type, ..)) =
-                &ephemeral.what
+            let (EphemeralKind::Ephemeral(resource_type, _)
+            | EphemeralKind::Call(resource_type, ..)) = &ephemeral.what
             else {
                 return None;
             };
@@ -171,12 +171,12 @@ impl Ephemerals {
         let request = self.evaluator.ask(PrepareCall { index, for_delete }).await;
         let ephemeral = &self.graph.ephemerals.list[index];
         let request = match request?? {
-            Next::Run(request) => request,
-            Next::Defer if !ephemeral.is_call() => {
+            EphemeralStep::Run(request) => request,
+            EphemeralStep::Defer if !ephemeral.is_call() => {
                 self.calls.used.borrow_mut().insert(index, true);
                 return Ok(());
             }
-            Next::Defer | Next::Nothing => return Ok(()),
+            EphemeralStep::Defer | EphemeralStep::Nothing => return Ok(()),
         };
         let is_current =
             |done: &Done| done.config == request.config && done.pending == request.pending;
@@ -191,7 +191,7 @@ impl Ephemerals {
         });
         let value = value?;
         self.calls.used.borrow_mut().insert(index, false);
-        let given = self.evaluator.ask(Give { index, value }).await;
+        let given = self.evaluator.ask(SetEphemeral { index, value }).await;
         Ok(given??)
     }
 
@@ -207,12 +207,12 @@ impl Ephemerals {
             )));
         }
         let result = match &ephemeral.what {
-            What::Variable => Ok(Data::Unknown),
-            What::Ephemeral(resource_type, _) => {
+            EphemeralKind::Variable => Ok(Data::Unknown),
+            EphemeralKind::Ephemeral(resource_type, _) => {
                 self.open(ephemeral.address(), &resource_type.type_name, request)
                     .await
             }
-            What::Call(resource_type, _, function) => {
+            EphemeralKind::Call(resource_type, _, function) => {
                 self.call(
                     &resource_type.source,
                     &resource_type.type_name,
@@ -229,7 +229,7 @@ impl Ephemerals {
     }
 
     /// Adds the address and the source position of an ephemeral value to a provider's errors.
-    async fn annotate(&self, ephemeral: &EphemeralValue, problem: Problem) -> RunError {
+    async fn annotate(&self, ephemeral: &EphemeralValue, problem: PluginError) -> RunError {
         let address = ephemeral.address();
         let named = problem.diagnostics().into_iter();
         let diagnostics = named.map(|diagnostic| {
@@ -251,15 +251,15 @@ impl Ephemerals {
         address: &Address,
         type_name: &str,
         request: &EphemeralCall,
-    ) -> Result<Data, Problem> {
+    ) -> Result<Data, PluginError> {
         let Some(now) = &request.provider else {
-            return Err(Problem::refused("it has no provider"));
+            return Err(PluginError::refused("it has no provider"));
         };
         let source = &self.graph.instances[&now.key].decl.source;
         let plugin = self.providers.of_instance(now, source).acquire().await;
         let plugin = plugin.map_err(|problem| {
             let error = not_ready(&now.key, problem, &self.graph.spelling);
-            Problem::Refused(error.diagnostics)
+            PluginError::Refused(error.diagnostics)
         })?;
         let call = plugin.call(OpenEphemeral {
             type_name: type_name.to_owned(),
@@ -296,7 +296,7 @@ impl Ephemerals {
         name: &str,
         function: &Function,
         config: &Data,
-    ) -> Result<Data, Problem> {
+    ) -> Result<Data, PluginError> {
         let (paths, arguments): (Vec<_>, Vec<_>) = arguments(function, config).into_iter().unzip();
         let call = CallFunction {
             name: name.to_owned(),
@@ -308,7 +308,7 @@ impl Ephemerals {
                 let mut diagnostic = Diagnostic::error(text);
                 let path = argument.and_then(|at| paths.get(at));
                 diagnostic.attribute = path.map(ToString::to_string);
-                Problem::Refused(vec![diagnostic])
+                PluginError::Refused(vec![diagnostic])
             }
             other => other.into(),
         })?;
@@ -334,7 +334,9 @@ impl Ephemerals {
         self.calls.used.borrow_mut().clear();
         self.calls.opened.set(0);
         self.calls.called.set(0);
-        if !self.graph.ephemerals.list.is_empty() && self.evaluator.ask(Forget).await.is_err() {
+        if !self.graph.ephemerals.list.is_empty()
+            && self.evaluator.ask(DropEphemerals).await.is_err()
+        {
             tracing::debug!("the evaluator stopped before the ephemeral values were dropped");
         }
     }
@@ -421,7 +423,7 @@ impl Keeper {
 
     /// Reports a failure as a warning, because the value is still in use.
     fn warn(&self, what: &str, error: CallError) {
-        for reported in Problem::from(error).diagnostics() {
+        for reported in PluginError::from(error).diagnostics() {
             let text = format!(
                 "{} {what}: {}",
                 self.progress.spelling.of(&self.address),

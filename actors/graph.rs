@@ -19,13 +19,13 @@ mod types;
 mod undeclared;
 
 pub use applied::applied_records;
-pub use skipped::{Gap, Skipped};
-pub use types::Installed;
-pub(crate) use types::{Typed, Types};
+pub use skipped::{HistoryGap, SkippedEffects};
+pub use types::PluginInfo;
+pub(crate) use types::{SchemaRegistry, TypedSchema};
 
 use crate::run::RunError;
 use ephemerals::Ephemerals;
-use open::Open;
+use open::UndecidedContainers;
 use pravo_model::diagnostic::{few, with_version};
 use pravo_model::{Address, AttributePath, Data, Mode, Record, RecordedLifecycle, Spelling};
 use pravo_plan::decide::destroy::DestroyRefusal;
@@ -44,7 +44,7 @@ use std::sync::Arc;
 /// specification.
 #[derive(Debug)]
 pub(crate) struct ResourceGraph {
-    pub(crate) nodes: Vec<Declared>,
+    pub(crate) nodes: Vec<DeclaredGraph>,
     /// The edges in both directions, and the index of each address.
     pub(crate) graph: Graph,
     /// The attributes that each edge reads.
@@ -62,7 +62,7 @@ pub(crate) struct ResourceGraph {
     pub(crate) rules: pravo_model::policy::Rules,
 
     /// The parts of the specification whose resources are known only after an apply.
-    pub(crate) open: Open,
+    pub(crate) open: UndecidedContainers,
     /// Warnings about valid CUE that is probably a mistake.
     pub(crate) warnings: Vec<String>,
     /// True if the values of nodes decided which nodes exist.
@@ -71,10 +71,10 @@ pub(crate) struct ResourceGraph {
     pub(crate) unread_protection: Option<UnreadProtection>,
 
     /// The plugins, by source.
-    pub(crate) installed: BTreeMap<String, Installed>,
+    pub(crate) installed: BTreeMap<String, PluginInfo>,
     /// The installed sources with their versions, for messages.
     names: BTreeMap<String, String>,
-    pub(crate) types: Types,
+    pub(crate) types: SchemaRegistry,
 
     /// The refresh age of `$settings`.
     pub(crate) default_age: Arc<Age>,
@@ -92,7 +92,7 @@ pub(crate) struct ResourceGraph {
     /// The rules for records that are not declared.
     pub(crate) undeclared: Arc<Undeclared>,
     /// The effects of the commits that this job may have skipped.
-    pub(crate) skipped: Option<Arc<Skipped>>,
+    pub(crate) skipped: Option<Arc<SkippedEffects>>,
     /// The nodes that the root's conditions read, if it has any.
     checked: Option<Vec<Address>>,
 }
@@ -105,11 +105,11 @@ impl ResourceGraph {
     /// cycle.
     pub(crate) fn new(
         spec: &mut dyn Specified,
-        installed: BTreeMap<String, Installed>,
+        installed: BTreeMap<String, PluginInfo>,
         records: &Records,
-        skipped: Option<Arc<Skipped>>,
+        skipped: Option<Arc<SkippedEffects>>,
     ) -> Result<Self, RunError> {
-        let types = Types::new(&installed);
+        let types = SchemaRegistry::new(&installed);
         let secrets = spec.open_secrets()?;
         let declared = spec.declarations();
         let conventions = declared.conventions;
@@ -129,7 +129,7 @@ impl ResourceGraph {
 
         // Terraform's `moved` blocks become former addresses of nodes, like `$from` in CUE.
         let undeclared = Arc::clone(&declared.undeclared);
-        let rules = undeclared::Rules {
+        let rules = undeclared::UndeclaredRules {
             own: &undeclared,
             skipped: skipped.as_deref(),
         };
@@ -145,7 +145,7 @@ impl ResourceGraph {
             warnings.extend(unwatched_rotations(&nodes));
         }
 
-        let mut open = Open::new(spec, &graph, &outputs, records, &types);
+        let mut open = UndecidedContainers::new(spec, &graph, &outputs, records, &types);
         open.keep_moving_in(moved_elsewhere);
 
         let declared = spec.declarations();
@@ -193,14 +193,14 @@ impl ResourceGraph {
     /// values, or else the records. This is for commands that plan no declared node.
     pub(crate) fn without_rounds(
         spec: &mut dyn Specified,
-        installed: BTreeMap<String, Installed>,
+        installed: BTreeMap<String, PluginInfo>,
         records: &Records,
         planned: &BTreeMap<Address, DecidingValue>,
-        skipped: Option<Arc<Skipped>>,
+        skipped: Option<Arc<SkippedEffects>>,
     ) -> Result<Self, RunError> {
         let has_answers = spec.declarations().open.iter().any(OpenContainer::waits);
         if has_answers {
-            open::decide_by_records(spec, planned, records, &Types::new(&installed))?;
+            open::decide_by_records(spec, planned, records, &SchemaRegistry::new(&installed))?;
         }
 
         let graph = Self::new(spec, installed, records, skipped)?;
@@ -349,7 +349,7 @@ impl ResourceGraph {
     }
 
     /// Returns the current schema of a record's type.
-    pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<Typed>> {
+    pub(crate) fn type_of(&self, record: &Record) -> Option<&Arc<TypedSchema>> {
         self.types.get(
             record.mode,
             &record.origin.provider,
@@ -368,10 +368,10 @@ impl ResourceGraph {
 
 /// A declared node, with the schema of its type.
 #[derive(Debug)]
-pub(crate) struct Declared {
+pub(crate) struct DeclaredGraph {
     pub(crate) decl: Arc<NodeDecl>,
     pub(crate) dependencies: Arc<[Address]>,
-    pub(crate) typed: Arc<Typed>,
+    pub(crate) typed: Arc<TypedSchema>,
     /// The paths in `ignore_changes`.
     pub(crate) ignored: Box<[AttributePath]>,
     /// Its refresh age.
@@ -384,7 +384,7 @@ pub(crate) struct Declared {
 
 /// The configuration that an object should have.
 #[derive(Clone, Copy)]
-pub(crate) struct Wanted<'a> {
+pub(crate) struct DesiredConfig<'a> {
     pub(crate) config: &'a Data,
     /// The paths in which an existing object keeps its values.
     pub(crate) ignored: &'a [AttributePath],
@@ -392,10 +392,10 @@ pub(crate) struct Wanted<'a> {
     pub(crate) anew: bool,
 }
 
-impl Declared {
+impl DeclaredGraph {
     /// Combines a configuration with the node's ignored paths.
-    pub(crate) fn wants<'a>(&'a self, config: &'a Data, anew: bool) -> Wanted<'a> {
-        Wanted {
+    pub(crate) fn wants<'a>(&'a self, config: &'a Data, anew: bool) -> DesiredConfig<'a> {
+        DesiredConfig {
             config,
             ignored: &self.ignored,
             anew,
@@ -408,7 +408,7 @@ impl Declared {
 pub(crate) struct Instance {
     pub(crate) decl: ProviderDecl,
 
-    pub(crate) config: Arc<Typed>,
+    pub(crate) config: Arc<TypedSchema>,
     pub(crate) dependencies: Vec<Address>,
 }
 
@@ -432,11 +432,11 @@ pub(crate) fn age(age: &pravo_spec::Age) -> Age {
 
 fn declared_nodes(
     declared: &Declarations,
-    installed: &BTreeMap<String, Installed>,
-    types: &Types,
+    installed: &BTreeMap<String, PluginInfo>,
+    types: &SchemaRegistry,
     default_age: &Arc<Age>,
     spelling: &Spelling,
-) -> Result<Vec<Declared>, RunError> {
+) -> Result<Vec<DeclaredGraph>, RunError> {
     let mut nodes = Vec::with_capacity(declared.nodes.len());
     let data_age = if declared.conventions.age_covers_data_sources {
         Arc::clone(default_age)
@@ -462,7 +462,7 @@ fn declared_nodes(
             None => decl.mode == Mode::Data && **usual_age == Age::Always,
         };
 
-        nodes.push(Declared {
+        nodes.push(DeclaredGraph {
             tracks_files: sees_local_changes && !is_always_read,
             dependencies: declared.dependencies_at(index).into(),
             ignored: decl.extras.lifecycle.ignored(&typed.schema.block).into(),
@@ -477,10 +477,10 @@ fn declared_nodes(
 
 fn find_type(
     decl: &NodeDecl,
-    installed: &BTreeMap<String, Installed>,
-    types: &Types,
+    installed: &BTreeMap<String, PluginInfo>,
+    types: &SchemaRegistry,
     spelling: &Spelling,
-) -> Result<Arc<Typed>, RunError> {
+) -> Result<Arc<TypedSchema>, RunError> {
     let source = decl.resource_type.source.as_str();
     let type_name = &decl.resource_type.type_name;
 
@@ -504,7 +504,7 @@ fn find_type(
 
 fn provider_instances(
     declared: &Declarations,
-    installed: &BTreeMap<String, Installed>,
+    installed: &BTreeMap<String, PluginInfo>,
     spelling: &Spelling,
 ) -> Result<BTreeMap<String, Instance>, RunError> {
     let mut instances = BTreeMap::new();
@@ -514,7 +514,7 @@ fn provider_instances(
         };
 
         let instance = Instance {
-            config: Typed::new(&plugin.schema.provider),
+            config: TypedSchema::new(&plugin.schema.provider),
             dependencies: declared.dependencies_of_provider(&decl.address).to_vec(),
             decl: decl.clone(),
         };
@@ -525,7 +525,7 @@ fn provider_instances(
 
 /// Returns the indexes of the nodes that have or inherit `create_before_destroy`, or whose records
 /// have it.
-fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
+fn created_first(nodes: &[DeclaredGraph], records: &Records) -> Vec<usize> {
     // A record may be about to move, so it is looked for under all addresses that a node has had.
     let marked: BTreeMap<&Address, &Record> = records
         .values()
@@ -534,7 +534,7 @@ fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
         .collect();
 
     let mut indexes = Vec::new();
-    for (index, Declared { decl, .. }) in nodes.iter().enumerate() {
+    for (index, DeclaredGraph { decl, .. }) in nodes.iter().enumerate() {
         let mut addresses = std::iter::once(&decl.address).chain(&decl.extras.from);
         let record = addresses.find_map(|address| marked.get(address).copied());
 
@@ -548,7 +548,7 @@ fn created_first(nodes: &[Declared], records: &Records) -> Vec<usize> {
 
 /// Returns a warning for rotations that no plan would notice. Their provider learns only from a
 /// read that the time has passed.
-fn unwatched_rotations(nodes: &[Declared]) -> Option<String> {
+fn unwatched_rotations(nodes: &[DeclaredGraph]) -> Option<String> {
     let unwatched: Vec<&Address> = nodes
         .iter()
         .filter(|node| {
@@ -567,7 +567,7 @@ fn unwatched_rotations(nodes: &[Declared]) -> Option<String> {
     ))
 }
 
-fn names_with_versions(installed: &BTreeMap<String, Installed>) -> BTreeMap<String, String> {
+fn names_with_versions(installed: &BTreeMap<String, PluginInfo>) -> BTreeMap<String, String> {
     installed
         .iter()
         .map(|(source, plugin)| (source.clone(), with_version(source, &plugin.version)))

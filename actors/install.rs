@@ -5,7 +5,7 @@ mod validate;
 
 pub use functions::Functions;
 
-use crate::graph::Installed;
+use crate::graph::PluginInfo;
 use crate::plugin::{Processes, schema_of};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::Diagnostic;
@@ -46,7 +46,7 @@ pub struct FoundProvider {
     /// The location of the plugin.
     pub located: Located,
     /// Its version and schema.
-    pub installed: Installed,
+    pub installed: PluginInfo,
 }
 
 impl Installer {
@@ -72,7 +72,7 @@ impl Installer {
     pub fn ask_schema(&self, source: &str) -> Result<FoundProvider, RunError> {
         let located = self.locate(source)?;
         let schema = schema_of(&located, &self.launch).map_err(RunError::failed)?;
-        let installed = Installed {
+        let installed = PluginInfo {
             version: located.version.clone(),
             schema: Arc::new(schema),
         };
@@ -88,7 +88,7 @@ impl Installer {
     pub fn installed(
         &self,
         sources: impl IntoIterator<Item = (String, bool)>,
-    ) -> Result<(BTreeMap<String, Installed>, Processes), RunError> {
+    ) -> Result<(BTreeMap<String, PluginInfo>, Processes), RunError> {
         let mut all = BTreeMap::new();
         let mut indexes = BTreeMap::new();
         for (source, needed) in sources {
@@ -135,7 +135,7 @@ impl Installer {
         };
         match kept.and_then(read) {
             Some(stored) if stored.version.as_deref().unwrap_or_default() == located.version => {
-                let installed = Installed {
+                let installed = PluginInfo {
                     version: located.version.clone(),
                     schema: Arc::new(stored.schema),
                 };

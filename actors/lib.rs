@@ -47,23 +47,24 @@ mod writes;
 
 pub use graph::open::imports::WaitingImports;
 pub use graph::policy::{PolicyChecker, PolicyResult};
-pub use graph::{Gap, Installed, Skipped, applied_records};
+pub use graph::{HistoryGap, PluginInfo, SkippedEffects, applied_records};
 pub use install::{FoundPlugins, FoundProvider, Functions, Installer};
-pub use loaded::{Loaded, LocksAndOutputs, Reading};
+pub use loaded::{LoadedState, LocksAndOutputs, StateParts};
 pub use local_exec::LocalExec;
-pub use options::{ApplyOptions, ConfigGenerator, Goal, Imported, LastCheck, Options};
+pub use options::{ApplyOptions, ConfigGenerator, Imported, LastCheck, Options, RunGoal};
 pub use planner::refuse_commands;
 pub use planner::{Interrupt, PreviewedTurn};
 pub use plugin::{Processes, schema_of};
-pub use replay::{Content, Replay, SkippedText};
-pub use run::{Applied, Drift, ErrorKind, RunError, Trial};
+pub use replay::{CommitContent, Replay, SkippedText};
+pub use run::{Applied, Drift, ErrorKind, RunError, TrialPlan};
 pub use secrets::log::LogMask;
 pub use secrets::{Secrets, marked_paths};
-pub use session::{Job, Session};
+pub use session::{Session, SessionInputs};
 pub use trunk::{
-    Ancestry, CommitHeader, Relation, Role, Stretch, Trunk, beyond_saved_plan, older_commit,
+    Ancestry, CommitHeader, CommitRange, CommitRelation, CommitRole, TrunkOptions,
+    beyond_saved_plan, older_commit,
 };
-pub use writes::Writes;
+pub use writes::WritePolicy;
 
 /// Re-exports the options for finding and starting plugins.
 pub mod plugins {

@@ -3,14 +3,14 @@
 use crate::options::Options;
 use crate::run::RunError;
 use crate::trunk::is_ranked;
-use crate::writes::Writes;
+use crate::writes::WritePolicy;
 use pravo_model::{Holder, Lock, NewestJobMark, Outputs, Spelling};
 use pravo_store::{Error, LockError, Locker, Records, RunningApply, Versioned, moves};
 use std::time::{Duration, Instant};
 
 /// The contents of a state, read just now.
 #[derive(Debug)]
-pub struct Loaded {
+pub struct LoadedState {
     /// All records.
     pub records: Records,
     /// The locks and outputs, if they were read together with the records.
@@ -27,13 +27,13 @@ pub struct LocksAndOutputs {
     pub(crate) running: Vec<RunningApply>,
     pub(crate) outputs: Option<Outputs>,
     pub(crate) newest: NewestJobMark,
-    /// True if they were read as [`Reading::InOrder`] says.
+    /// True if they were read as [`StateParts::InOrder`] says.
     pub(crate) is_in_order: bool,
 }
 
 /// The parts of a state that are read, and their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reading {
+pub enum StateParts {
     /// Only the records.
     Records,
     /// All that a plan needs, at the same time.
@@ -43,7 +43,7 @@ pub enum Reading {
     InOrder,
 }
 
-impl Reading {
+impl StateParts {
     /// Returns the way in which the plan of this holder reads the state.
     pub fn for_plan(options: &Options, holder: &Holder) -> Self {
         if options.apply_follows && options.trunk.is_some() && is_ranked(holder) {
@@ -84,21 +84,21 @@ async fn read_newest(locker: &Locker) -> Result<NewestJobMark, Error> {
     locker.state().newest().await
 }
 
-impl Loaded {
+impl LoadedState {
     /// Reads the state.
     ///
     /// # Errors
     /// Fails if a part of it can't be read.
-    pub async fn read(locker: &Locker, reading: Reading) -> Result<Self, Error> {
+    pub async fn read(locker: &Locker, reading: StateParts) -> Result<Self, Error> {
         let state = locker.state();
         let started = Instant::now();
         let (records, rest) = match reading {
-            Reading::Records => (state.records().await?, None),
-            Reading::AtOnce => {
+            StateParts::Records => (state.records().await?, None),
+            StateParts::AtOnce => {
                 let (records, rest) = tokio::join!(state.records(), LocksAndOutputs::read(locker));
                 (records?, Some(rest?))
             }
-            Reading::InOrder => {
+            StateParts::InOrder => {
                 let newest = read_newest(locker).await?;
                 let locks = LocksAndOutputs::read_locks(locker).await?;
                 let (records, outputs) = tokio::try_join!(state.records(), state.outputs())?;
@@ -132,17 +132,19 @@ impl Loaded {
     pub async fn finish_moves(
         &mut self,
         locker: &Locker,
-        reading: Reading,
-        writes: &mut Writes,
+        reading: StateParts,
+        writes: &mut WritePolicy,
         spelling: &Spelling,
     ) -> Result<(), RunError> {
-        if *writes != Writes::Nothing {
+        if *writes != WritePolicy::Nothing {
             match locker.finish_moves(&self.records).await {
                 Ok(()) => {
                     *self = Self::read(locker, reading).await?;
                     return Ok(());
                 }
-                Err(LockError::State(_)) if *writes != Writes::All => *writes = Writes::Nothing,
+                Err(LockError::State(_)) if *writes != WritePolicy::All => {
+                    *writes = WritePolicy::Nothing
+                }
                 Err(refusal) => return Err(RunError::rejected("plan", &refusal, spelling)),
             }
         }

@@ -1,13 +1,13 @@
 //! The options of a session and of an apply, and the result of an import.
 
 use crate::branch::Branch;
-use crate::graph::Skipped;
+use crate::graph::SkippedEffects;
 use crate::graph::policy::PolicyChecker;
 use crate::local_exec::LocalExec;
 use crate::run::RunError;
 use crate::secrets::log::LogMask;
-use crate::trunk::Trunk;
-use crate::writes::Writes;
+use crate::trunk::TrunkOptions;
+use crate::writes::WritePolicy;
 use pravo_model::policy::Approval;
 use pravo_model::{Address, Block, Data, Revision, TransactionId};
 use pravo_plan::saved::{SavedPlanData, Selection};
@@ -18,7 +18,7 @@ use std::time::Duration;
 
 /// The kinds of plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Goal {
+pub enum RunGoal {
     /// Makes the infrastructure match the specification.
     Match,
     /// Destroys everything.
@@ -38,7 +38,7 @@ pub struct Options {
     /// The time to keep trying for a lock that is held.
     pub lock_timeout: Duration,
     /// The kind of plan.
-    pub goal: Goal,
+    pub goal: RunGoal,
     /// The value of `-refresh`.
     pub refresh: Refresh,
 
@@ -60,7 +60,7 @@ pub struct Options {
     /// True if the plan is kept or applied, so that it can't be made on a temporary state.
     pub must_last: bool,
     /// Selects which changes a plan may write to the state.
-    pub writes: Writes,
+    pub writes: WritePolicy,
     /// For a session that makes no plan: the values that decide which nodes exist. The records
     /// stand in for all others, as they do in a destroy.
     pub deciding_values: Option<BTreeMap<Address, DecidingValue>>,
@@ -75,9 +75,9 @@ pub struct Options {
     /// The imports whose configurations the plan generates.
     pub generator: Option<ConfigGenerator>,
     /// The rules for jobs of other commits. A destroy, an import and a drift check have none.
-    pub trunk: Option<Trunk>,
+    pub trunk: Option<TrunkOptions>,
     /// The effects of the commits since the last finished job, if there may be any.
-    pub skipped: Option<Arc<Skipped>>,
+    pub skipped: Option<Arc<SkippedEffects>>,
     /// The saved plan that this plan may not go beyond.
     pub limit: Option<Arc<SavedPlanData>>,
     /// The resources that an earlier part of this command has applied, with their revisions. They
@@ -134,7 +134,7 @@ pub struct Imported {
 impl Options {
     /// Returns true if the plan destroys everything.
     pub fn destroys(&self) -> bool {
-        self.goal == Goal::Destroy
+        self.goal == RunGoal::Destroy
     }
 
     /// Returns true if the plan also lists the nodes that it leaves alone.
@@ -148,7 +148,7 @@ impl Default for Options {
         Self {
             parallelism: 10,
             lock_timeout: Duration::ZERO,
-            goal: Goal::Match,
+            goal: RunGoal::Match,
             refresh: Refresh::default(),
 
             full: false,
@@ -159,7 +159,7 @@ impl Default for Options {
             save: false,
             apply_follows: false,
             must_last: true,
-            writes: Writes::All,
+            writes: WritePolicy::All,
             deciding_values: None,
             tags: Vec::new(),
             inject_vars: false,

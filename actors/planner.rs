@@ -26,8 +26,8 @@ use crate::evaluator::rounds::Inspect;
 use crate::lock::LockLost;
 use crate::node::messages::{ActorId, NodeReport};
 use crate::options::{ApplyOptions, Imported, Options};
-use crate::run::{Applied as Outcome, Drift, RunError, Trial};
-use crate::supervision::{Ended, Who};
+use crate::run::{Applied as Outcome, Drift, RunError, TrialPlan};
+use crate::supervision::{ActorEnded, ActorKind};
 use actix::{
     Actor, ActorFutureExt, Context, Handler, Message, ResponseActFuture, ResponseFuture, WrapFuture,
 };
@@ -41,7 +41,7 @@ use tokio::sync::mpsc;
 /// A message that the planner forwards to the phase that runs.
 pub(crate) enum PhaseMessage {
     Report(NodeReport),
-    Ended(Ended),
+    Ended(ActorEnded),
 }
 
 /// The end from which a phase reads those messages.
@@ -126,11 +126,11 @@ impl Handler<MakePlan> for Planner {
 
 /// Makes a plan that keeps its moves and imports in memory.
 #[derive(Message)]
-#[rtype(result = "Result<Trial, RunError>")]
+#[rtype(result = "Result<TrialPlan, RunError>")]
 pub(crate) struct TryPlan(pub(crate) Options);
 
 impl Handler<TryPlan> for Planner {
-    type Result = ResponseActFuture<Self, Result<Trial, RunError>>;
+    type Result = ResponseActFuture<Self, Result<TrialPlan, RunError>>;
 
     fn handle(&mut self, TryPlan(options): TryPlan, _: &mut Self::Context) -> Self::Result {
         self.run_phase(async move |context, inbox, first_actor| {
@@ -138,9 +138,9 @@ impl Handler<TryPlan> for Planner {
             let plan = plan_run::make_plan(context, inbox, first_actor, options).await;
             let is_unwritten = context.nodes.unwritten.end_trial(writes);
             plan.map(if is_unwritten {
-                Trial::Unwritten
+                TrialPlan::Unwritten
             } else {
-                Trial::Final
+                TrialPlan::Final
             })
         })
     }
@@ -222,16 +222,16 @@ impl Handler<LockLost> for Planner {
 }
 
 /// An actor has ended, in order or not. The phase decides what that means for its nodes.
-impl Handler<Ended> for Planner {
+impl Handler<ActorEnded> for Planner {
     type Result = ();
 
-    fn handle(&mut self, ended: Ended, _: &mut Self::Context) {
+    fn handle(&mut self, ended: ActorEnded, _: &mut Self::Context) {
         if ended.panicked {
             tracing::error!(who = ?ended.who, "an actor ended by a panic");
         }
 
         // The next node that needs this provider starts it again.
-        if let Who::Provider(_) = ended.who {
+        if let ActorKind::Provider(_) = ended.who {
             self.context.nodes.providers.forget_ended();
         }
 

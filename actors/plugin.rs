@@ -6,10 +6,10 @@ mod early;
 mod masked;
 mod mock;
 
-use background::Background;
+use background::BackgroundPlugin;
 pub use early::EarlyPlugins;
-pub(crate) use masked::Masking;
-pub use mock::{Mocking, Validator};
+pub(crate) use masked::MaskingPlugins;
+pub use mock::{MockPlugins, Validator};
 
 use pravo_model::schema::PluginCapabilities;
 use pravo_model::{Attributes, CommandHints, Data, Diagnostic, Mode, ProviderSchema};
@@ -23,18 +23,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The future that a plugin call returns.
-pub type Answer<'a, T> = Pin<Box<dyn Future<Output = Result<T, CallError>> + Send + 'a>>;
+pub type PluginFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, CallError>> + Send + 'a>>;
 
 /// The reason why a plugin call failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Problem {
+pub(crate) enum PluginError {
     /// The plugin returned errors.
     Refused(Vec<Diagnostic>),
     /// There was no response, so the outcome of the call is unknown.
     Lost(Vec<Diagnostic>),
 }
 
-impl Problem {
+impl PluginError {
     pub(crate) fn refused(text: impl Into<String>) -> Self {
         Self::Refused(vec![Diagnostic::error(text)])
     }
@@ -50,7 +50,7 @@ impl Problem {
     }
 }
 
-impl From<CallError> for Problem {
+impl From<CallError> for PluginError {
     fn from(error: CallError) -> Self {
         if error.is_outcome_unknown() {
             return Self::Lost(vec![in_words(&error)]);
@@ -76,7 +76,7 @@ fn in_words(error: &CallError) -> Diagnostic {
 pub trait Plugin: Send + Sync + 'static {
     /// Validates the configuration and configures the instance. Returns the warnings. This is the
     /// first call.
-    fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>>;
+    fn configure<'a>(&'a self, config: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>>;
 
     /// Returns true if the provider wants to plan destroys. This is known once it is configured.
     fn plans_destroy(&self) -> bool;
@@ -92,7 +92,7 @@ pub trait Plugin: Send + Sync + 'static {
         mode: Mode,
         type_name: &'a str,
         config: &'a Data,
-    ) -> Answer<'a, Vec<Diagnostic>>;
+    ) -> PluginFuture<'a, Vec<Diagnostic>>;
 
     /// Upgrades a recorded object to the current schema.
     fn upgrade<'a>(
@@ -100,35 +100,39 @@ pub trait Plugin: Send + Sync + 'static {
         type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
-    ) -> Answer<'a, Upgraded>;
+    ) -> PluginFuture<'a, Upgraded>;
 
     /// Imports an existing object by its id.
-    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported>;
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> PluginFuture<'a, Imported>;
 
     /// Converts a recorded object of another type or provider.
-    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> PluginFuture<'a, Read> {
         unsupported_type("conversion to", &request.type_name)
     }
 
     /// Reads an object.
-    fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read>;
+    fn read<'a>(&'a self, request: &'a ReadRequest) -> PluginFuture<'a, Read>;
 
     /// Plans a change.
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned>;
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned>;
 
     /// Makes a change.
-    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied>;
+    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied>;
 
     /// Reads a data source.
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData>;
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData>;
 
     /// Checks the configuration of an ephemeral resource and opens it.
-    fn open<'a>(&'a self, type_name: &'a str, _config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, _config: &'a Data) -> PluginFuture<'a, Opened> {
         unsupported_type("ephemeral resource", type_name)
     }
 
     /// Renews an ephemeral resource, given the plugin's private data.
-    fn renew<'a>(&'a self, type_name: &'a str, _private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+    fn renew<'a>(
+        &'a self,
+        type_name: &'a str,
+        _private: Option<Vec<u8>>,
+    ) -> PluginFuture<'a, Renewed> {
         unsupported_type("ephemeral resource", type_name)
     }
 
@@ -137,24 +141,24 @@ pub trait Plugin: Send + Sync + 'static {
         &'a self,
         type_name: &'a str,
         _private: Option<Vec<u8>>,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         unsupported_type("ephemeral resource", type_name)
     }
 
     /// Calls a function. That needs no configured instance.
-    fn call<'a>(&'a self, name: &'a str, _arguments: &'a [Data]) -> Answer<'a, Data> {
+    fn call<'a>(&'a self, name: &'a str, _arguments: &'a [Data]) -> PluginFuture<'a, Data> {
         unsupported_type("function", name)
     }
 
     /// Asks the plugin to cancel its running calls.
-    fn stop(&self) -> Answer<'_, ()>;
+    fn stop(&self) -> PluginFuture<'_, ()>;
 
     /// Ends the process. Returns when it is gone.
     fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 }
 
 /// Returns the error for a feature that a plugin does not have.
-fn unsupported_type<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answer<'a, T> {
+fn unsupported_type<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> PluginFuture<'a, T> {
     let error = CallError::NoType {
         plugin: "the provider".to_owned(),
         word,
@@ -166,7 +170,7 @@ fn unsupported_type<'a, T: Send + 'a>(word: &'static str, name: &'a str) -> Answ
 /// Starts plugins.
 pub trait Plugins: Send + Sync + 'static {
     /// Starts the plugin of a provider.
-    fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>>;
+    fn launch<'a>(&'a self, source: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>>;
 
     /// Returns the mock with a provider key.
     ///
@@ -207,7 +211,7 @@ fn unstarted(text: impl std::fmt::Display) -> CallError {
 }
 
 impl Plugins for Processes {
-    fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+    fn launch<'a>(&'a self, source: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>> {
         Box::pin(async move {
             let located = self.located.get(source).ok_or_else(|| {
                 unstarted(format!(
@@ -268,7 +272,7 @@ struct Process {
 }
 
 impl Plugin for Process {
-    fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn configure<'a>(&'a self, config: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let offer = self.client.schema().await?;
             self.plans_destroy
@@ -292,7 +296,7 @@ impl Plugin for Process {
         mode: Mode,
         type_name: &'a str,
         config: &'a Data,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             match mode {
                 Mode::Managed => self.client.validate_resource(type_name, config).await,
@@ -306,35 +310,35 @@ impl Plugin for Process {
         type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
-    ) -> Answer<'a, Upgraded> {
+    ) -> PluginFuture<'a, Upgraded> {
         Box::pin(self.client.upgrade(type_name, version, recorded.value()))
     }
 
-    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> PluginFuture<'a, Imported> {
         Box::pin(self.client.import(type_name, key))
     }
 
-    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> PluginFuture<'a, Read> {
         Box::pin(self.client.move_state(request))
     }
 
-    fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {
+    fn read<'a>(&'a self, request: &'a ReadRequest) -> PluginFuture<'a, Read> {
         Box::pin(self.client.read(request))
     }
 
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned> {
         Box::pin(self.client.plan(request))
     }
 
-    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied> {
+    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied> {
         Box::pin(self.client.apply(request))
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
         Box::pin(self.client.read_data(type_name, config))
     }
 
-    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, Opened> {
         Box::pin(async move {
             let mut warnings = self.client.validate_ephemeral(type_name, config).await?;
             let mut opened = self.client.open(type_name, config).await?;
@@ -343,7 +347,11 @@ impl Plugin for Process {
         })
     }
 
-    fn renew<'a>(&'a self, type_name: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+    fn renew<'a>(
+        &'a self,
+        type_name: &'a str,
+        private: Option<Vec<u8>>,
+    ) -> PluginFuture<'a, Renewed> {
         Box::pin(self.client.renew(type_name, private))
     }
 
@@ -351,15 +359,15 @@ impl Plugin for Process {
         &'a self,
         type_name: &'a str,
         private: Option<Vec<u8>>,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(self.client.close_ephemeral(type_name, private))
     }
 
-    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> Answer<'a, Data> {
+    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> PluginFuture<'a, Data> {
         Box::pin(self.client.call_function(name, arguments))
     }
 
-    fn stop(&self) -> Answer<'_, ()> {
+    fn stop(&self) -> PluginFuture<'_, ()> {
         Box::pin(async move {
             if let Some(text) = self.client.stop().await? {
                 tracing::info!(text, "a plugin returned an error when asked to stop");

@@ -12,5 +12,5 @@ mod registry;
 #[cfg(test)]
 pub(crate) use actor::{MAX_GROWTH, NODES_PER_CHECK};
 pub(crate) use actor::{ProviderHandle, ProviderRef};
-pub(crate) use answers::Question;
+pub(crate) use answers::ReadKey;
 pub(crate) use registry::{ApplyGuard, Providers};

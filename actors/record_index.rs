@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 /// Records by address and by node index. Cloning is cheap, and a clone does not see later changes.
 #[derive(Clone)]
-pub(crate) struct Known {
+pub(crate) struct RecordIndex {
     graph: Arc<ResourceGraph>,
     declared: Arc<Vec<Option<Arc<Versioned<Record>>>>>,
     undeclared: Arc<Records>,
     with_secrets: Arc<BTreeSet<usize>>,
 }
 
-impl Known {
+impl RecordIndex {
     pub(crate) fn new(graph: &Arc<ResourceGraph>, records: Records) -> Self {
         // A separate loop lets the processor overlap the cache misses of the lookups.
         let indexes: Vec<_> = records.keys().map(|at| graph.index(at)).collect();

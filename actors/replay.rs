@@ -8,9 +8,12 @@ mod text;
 
 pub use text::SkippedText;
 
-use crate::graph::skipped::{Course, Doubt, Gap, Skipped, Start, Trace, Way};
-use crate::graph::{Installed, ResourceGraph, applied_records};
-use crate::loaded::Loaded;
+use crate::graph::skipped::{
+    HistoryGap, ReplayConflict, ReplayOutcome, ReplayPath, ReplayedRecord, SkippedEffects,
+    StartEvidence,
+};
+use crate::graph::{PluginInfo, ResourceGraph, applied_records};
+use crate::loaded::LoadedState;
 use crate::run::RunError;
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Mode, Name, Record};
@@ -21,13 +24,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 /// The root as one commit has it. A commit that leaves the root alone shares that of its parent.
-pub enum Content {
+pub enum CommitContent {
     /// The commit was evaluated.
     Text(Box<SkippedText>),
     /// The commit has an error that would have failed its own job too.
     Broken,
     /// The commit may have done anything.
-    Unread(Arc<Gap>),
+    Unread(Arc<HistoryGap>),
 }
 
 /// A replay in progress. Each commit is added after its parents.
@@ -39,11 +42,11 @@ pub struct Replay<'a> {
     /// The commits that a record or a running apply names.
     named: HashSet<Name>,
     /// The content of each commit, and the traces after it.
-    after: HashMap<String, (Rc<Content>, Rc<Traces>)>,
-    result: Skipped,
+    after: HashMap<String, (Rc<CommitContent>, Rc<Traces>)>,
+    result: SkippedEffects,
 }
 
-type Traces = BTreeMap<Subject, Vec<Trace>>;
+type Traces = BTreeMap<Subject, Vec<ReplayedRecord>>;
 
 /// The thing that a trace follows, by its first address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,7 +59,7 @@ enum Subject {
 
 impl<'a> Replay<'a> {
     /// Begins with the state as it is. `finished` is the commit that it has had in full.
-    pub fn new(loaded: &'a Loaded, finished: Option<&'a str>) -> Self {
+    pub fn new(loaded: &'a LoadedState, finished: Option<&'a str>) -> Self {
         let records = applied_records(&loaded.records);
         let running = loaded.rest.as_ref().map_or(&[][..], |it| &it.running);
 
@@ -68,7 +71,7 @@ impl<'a> Replay<'a> {
             finished,
             named,
             after: HashMap::new(),
-            result: Skipped::default(),
+            result: SkippedEffects::default(),
         }
     }
 
@@ -80,7 +83,7 @@ impl<'a> Replay<'a> {
         &self,
         parents: &[String],
         mut spec: Box<dyn Specified>,
-        installed: BTreeMap<String, Installed>,
+        installed: BTreeMap<String, PluginInfo>,
     ) -> Result<SkippedText, RunError> {
         // A loop may read a resource that this very commit moves, and may hold further moves.
         let records = self.moved_records(parents, &SkippedText::declared_by(spec.as_mut()));
@@ -94,9 +97,9 @@ impl<'a> Replay<'a> {
     }
 
     /// Adds a commit.
-    pub fn add(&mut self, commit: &str, parents: &[String], content: Rc<Content>) {
+    pub fn add(&mut self, commit: &str, parents: &[String], content: Rc<CommitContent>) {
         let before = Vec::from_iter(parents.iter().map(|it| self.after[it].clone()));
-        let is_shared = |other: &Rc<Content>| Rc::ptr_eq(other, &content);
+        let is_shared = |other: &Rc<CommitContent>| Rc::ptr_eq(other, &content);
         let name = &Name::from(commit);
 
         if let [(old, _)] = &before[..]
@@ -139,7 +142,7 @@ impl<'a> Replay<'a> {
         commit: Option<&str>,
         parents: &[String],
         own: &SkippedText,
-    ) -> Skipped {
+    ) -> SkippedEffects {
         let mut traces = Traces::new();
         for (subject, trace) in parents.iter().flat_map(|it| each(&self.after[it].1)) {
             trace
@@ -163,7 +166,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Starts a trace for each record that may have had this commit already.
-    fn start_records(&self, commit: &Name, content: &Content, traces: &mut Traces) {
+    fn start_records(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
         let is_finished = self.finished == Some(commit);
 
         for record in self.records.values().filter(|it| it.mode == Mode::Managed) {
@@ -174,17 +177,19 @@ impl<'a> Replay<'a> {
             let fits = config.and_then(|it| it.is_that_of(record));
 
             let start = match content {
-                _ if is_finished && !record.is_taken_over() => Start::Finished,
-                _ if record.extras.commit.as_ref() == Some(commit) => Start::Named,
-                _ if fits == Some(true) => Start::Fitting,
-                Content::Text(text) if text.resources.contains_key(&record.addr) => Start::Declared,
-                Content::Unread(_) => Start::Declared,
-                _ if all.is_empty() => Start::Oldest,
+                _ if is_finished && !record.is_taken_over() => StartEvidence::Finished,
+                _ if record.extras.commit.as_ref() == Some(commit) => StartEvidence::Named,
+                _ if fits == Some(true) => StartEvidence::Fitting,
+                CommitContent::Text(text) if text.resources.contains_key(&record.addr) => {
+                    StartEvidence::Declared
+                }
+                CommitContent::Unread(_) => StartEvidence::Declared,
+                _ if all.is_empty() => StartEvidence::Oldest,
                 _ => continue,
             };
 
             // A job may have moved a record, and have failed before it could update the object.
-            let mut trace = Trace::of_record(record, start);
+            let mut trace = ReplayedRecord::of_record(record, start);
             trace.applied = if is_finished || fits != Some(false) {
                 config.map(|it| it.arguments.clone())
             } else {
@@ -197,7 +202,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    fn start_held_nodes(&self, commit: &Name, content: &Content, traces: &mut Traces) {
+    fn start_held_nodes(&self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
         let Some(text) = content.text() else {
             return;
         };
@@ -208,7 +213,7 @@ impl<'a> Replay<'a> {
             .filter(|it| commit_of(it) == Some(commit));
         let held = applies.flat_map(|it| &it.nodes);
         for decl in held.filter_map(|it| text.resources.get(it)) {
-            let trace = Trace::of_resource(decl, commit, text.arguments_of(&decl.address));
+            let trace = ReplayedRecord::of_resource(decl, commit, text.arguments_of(&decl.address));
             traces.insert(
                 Subject::Held(commit.clone(), decl.address.clone()),
                 vec![trace],
@@ -217,18 +222,18 @@ impl<'a> Replay<'a> {
     }
 
     /// Notes the imports, the policies or the errors of a commit that changes the root.
-    fn note_edit(&mut self, commit: &Name, content: &Content, traces: &mut Traces) {
+    fn note_edit(&mut self, commit: &Name, content: &CommitContent, traces: &mut Traces) {
         let result = &mut self.result;
         result.last_edit = Some(commit.to_string());
         let text = match content {
-            Content::Text(text) => text,
-            Content::Broken => return result.broken.push(commit.to_string()),
-            Content::Unread(gap) => return result.gaps.push(Arc::clone(gap)),
+            CommitContent::Text(text) => text,
+            CommitContent::Broken => return result.broken.push(commit.to_string()),
+            CommitContent::Unread(gap) => return result.gaps.push(Arc::clone(gap)),
         };
 
         for decl in text.resources.values().filter(|it| it.imports) {
             let all = traces.entry(Subject::Import(decl.address.clone()));
-            Trace::of_resource(decl, commit, None).join(all.or_default());
+            ReplayedRecord::of_resource(decl, commit, None).join(all.or_default());
         }
         if text.may_import {
             result
@@ -243,13 +248,13 @@ impl<'a> Replay<'a> {
         }
     }
 
-    fn finish_record(&mut self, record: &Record, traces: Vec<Trace>, own: &SkippedText) {
-        let start = Trace::of_record(record, Start::Named);
+    fn finish_record(&mut self, record: &Record, traces: Vec<ReplayedRecord>, own: &SkippedText) {
+        let start = ReplayedRecord::of_record(record, StartEvidence::Named);
         let plain = own.apply_to(&start);
         let do_agree = traces.iter().all(|it| !it.differs_from(&traces[0]));
 
-        let mut ways = Vec::from_iter(traces.into_iter().map(|it| Way::to(own, it)));
-        for Way {
+        let mut ways = Vec::from_iter(traces.into_iter().map(|it| ReplayPath::to(own, it)));
+        for ReplayPath {
             trace,
             end,
             is_certain,
@@ -258,12 +263,12 @@ impl<'a> Replay<'a> {
             *is_certain |= do_agree;
             if plain.is_protected() && !end.is_protected() && !trace.commit.is_empty() {
                 let commit = trace.commit.clone();
-                trace.doubt(Doubt::Unprotected { commit });
+                trace.doubt(ReplayConflict::Unprotected { commit });
             }
         }
 
         // The blocks of this job's own commit always win.
-        if let Some(Way { trace, end, .. }) = ways.first().filter(|_| do_agree) {
+        if let Some(ReplayPath { trace, end, .. }) = ways.first().filter(|_| do_agree) {
             let has_own_block =
                 plain.address != start.address || plain.lifecycle.forget && !record.forget;
             let contradicts = end.address != plain.address || end.course != plain.course;
@@ -282,7 +287,7 @@ impl<'a> Replay<'a> {
         &mut self,
         by: &Name,
         node: Address,
-        traces: Vec<Trace>,
+        traces: Vec<ReplayedRecord>,
         own: &SkippedText,
     ) {
         let arguments = own.arguments_of(&node);
@@ -292,11 +297,11 @@ impl<'a> Replay<'a> {
                 .insert((by.to_string(), node.clone()));
         }
 
-        for Way { trace, end, .. } in traces.into_iter().map(|it| Way::to(own, it)) {
+        for ReplayPath { trace, end, .. } in traces.into_iter().map(|it| ReplayPath::to(own, it)) {
             let has_left = trace.address != node || trace.has_ended();
             self.result.doubts_held_nodes |= !trace.doubts.is_empty()
                 || has_left && own.resources.contains_key(&node)
-                || end.course == Course::Supplanted;
+                || end.course == ReplayOutcome::Supplanted;
         }
     }
 
@@ -324,7 +329,7 @@ impl<'a> Replay<'a> {
     }
 }
 
-impl Content {
+impl CommitContent {
     fn text(&self) -> Option<&SkippedText> {
         match self {
             Self::Text(text) => Some(text),
@@ -332,40 +337,45 @@ impl Content {
         }
     }
 
-    fn follow(&self, commit: &Name, trace: &Trace, record: Option<&Record>) -> Trace {
+    fn follow(
+        &self,
+        commit: &Name,
+        trace: &ReplayedRecord,
+        record: Option<&Record>,
+    ) -> ReplayedRecord {
         match self {
             Self::Text(text) => text.follow(commit, trace, record),
             Self::Broken => trace.clone(),
             Self::Unread(gap) => {
                 let mut trace = trace.clone();
-                trace.doubt(Doubt::Unread(Arc::clone(gap)));
+                trace.doubt(ReplayConflict::Unread(Arc::clone(gap)));
                 trace
             }
         }
     }
 }
 
-impl Way {
+impl ReplayPath {
     /// Leads a trace to this job's text. An edit which that text has too is no reason for doubt.
-    fn to(own: &SkippedText, mut trace: Trace) -> Self {
+    fn to(own: &SkippedText, mut trace: ReplayedRecord) -> Self {
         let end = own.apply_to(&trace);
         let wanted = own
             .arguments_of(&end.address)
-            .filter(|_| end.course == Course::Recorded);
+            .filter(|_| end.course == ReplayOutcome::Recorded);
         trace.doubts.retain(|doubt| match doubt {
-            Doubt::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
+            ReplayConflict::Edit { arguments, .. } => Some(arguments) != wanted.as_ref(),
             _ => true,
         });
 
         Self {
-            is_certain: trace.start >= Start::Finished,
+            is_certain: trace.start >= StartEvidence::Finished,
             trace,
             end,
         }
     }
 }
 
-fn each(traces: &Traces) -> impl Iterator<Item = (&Subject, &Trace)> {
+fn each(traces: &Traces) -> impl Iterator<Item = (&Subject, &ReplayedRecord)> {
     traces
         .iter()
         .flat_map(|(subject, all)| all.iter().map(move |trace| (subject, trace)))

@@ -200,7 +200,7 @@ impl std::error::Error for RunError {}
 
 /// A plan that was made without writing moves and imports.
 #[derive(Debug)]
-pub enum Trial {
+pub enum TrialPlan {
     /// The plan has no unwritten moves or imports, so it can be applied.
     Final(pravo_plan::Plan),
     /// The plan has unwritten moves or imports. Policies can check it, but an apply needs a new

@@ -17,7 +17,7 @@ use pravo_model::{Attribute, AttributeKind, Block, Data, Nesting, Record, json};
 use pravo_plan::decide::value_at;
 use pravo_spec::SpecErrors;
 use repeated::MIN_INFIX_BYTES;
-use starts::{LONG, Starts};
+use starts::{LONG, SecretPrefixes};
 use std::collections::BTreeSet;
 use std::ops::Bound::{Included, Unbounded};
 
@@ -28,7 +28,7 @@ const MASK: &str = "(sensitive)";
 #[derive(Clone, Debug, Default)]
 pub struct Secrets {
     forms: BTreeSet<String>,
-    starts: Starts,
+    starts: SecretPrefixes,
 }
 
 impl Secrets {

@@ -17,21 +17,21 @@ use crate::evaluator::rounds::Inspect;
 use crate::evaluator::state::EvalState;
 use crate::graph::current::CurrentGraph;
 use crate::graph::policy::PolicyChecker;
-use crate::graph::{Installed, ResourceGraph, Skipped};
-use crate::loaded::Loaded;
+use crate::graph::{PluginInfo, ResourceGraph, SkippedEffects};
+use crate::loaded::LoadedState;
 use crate::named_files::NamedFiles;
 use crate::node::context::NodeContext;
-use crate::options::{ApplyOptions, Goal, Imported, Options};
+use crate::options::{ApplyOptions, Imported, Options, RunGoal};
 use crate::planner::context::RunContext;
 use crate::planner::{
     ApplyPlan, Close, FindDrift, ImportObject, Interrupt, MakePlan, Planner, TryPlan,
 };
-use crate::plugin::{Masking, Plugins};
+use crate::plugin::{MaskingPlugins, Plugins};
 use crate::progress::Progress;
 use crate::provider::Providers;
-use crate::run::{Applied, Drift, RunError, Trial};
-use crate::supervision::{EndGuard, Who};
-use crate::writes::Unwritten;
+use crate::run::{Applied, Drift, RunError, TrialPlan};
+use crate::supervision::{ActorKind, EndGuard};
+use crate::writes::UnwrittenChanges;
 use actix::{Actor, Addr, Arbiter, ArbiterHandle, AsyncContext, Handler, Message, System};
 use crossbeam_channel::{Sender, bounded};
 use pravo_model::policy::{Rule, Rules};
@@ -48,18 +48,18 @@ use std::thread::JoinHandle;
 use tokio::sync::Semaphore;
 
 /// Everything a session works on.
-pub struct Job {
+pub struct SessionInputs {
     /// The specification.
     pub specification: Box<dyn Specified>,
     /// The locks of this command, and through them the state and who acts.
     pub locker: Locker,
     /// The records, which the caller has already read to find the providers that are needed.
-    pub loaded: Loaded,
+    pub loaded: LoadedState,
     /// Starts plugins.
     pub plugins: Arc<dyn Plugins>,
     /// The installed plugins by source: those of all declared providers, and those that only
     /// records name if they are available.
-    pub installed: BTreeMap<String, Installed>,
+    pub installed: BTreeMap<String, PluginInfo>,
     /// Clock and randomness.
     pub clock: Arc<dyn ClockAndRng>,
     /// The root, where a recovery file goes.
@@ -88,7 +88,7 @@ impl Session {
     /// # Errors
     /// Fails if a provider or type is not installed, there is a dependency cycle, or no thread can
     /// be started.
-    pub fn start(mut job: Job) -> Result<Self, RunError> {
+    pub fn start(mut job: SessionInputs) -> Result<Self, RunError> {
         let graph = CurrentGraph::new(Arc::new(build_graph(&mut job)?));
         let options = job.options.clone();
 
@@ -119,7 +119,7 @@ impl Session {
     /// Returns the errors that prevent the plan. Refreshes are recorded anyway.
     pub fn plan(&self) -> Result<Plan, RunError> {
         let mut options = self.options.clone();
-        if options.goal == Goal::Drift {
+        if options.goal == RunGoal::Drift {
             options.refresh = Refresh::All;
         }
         self.ask(MakePlan(options))?
@@ -129,7 +129,7 @@ impl Session {
     ///
     /// # Errors
     /// See [`Session::plan`].
-    pub fn trial_plan(&self) -> Result<Trial, RunError> {
+    pub fn trial_plan(&self) -> Result<TrialPlan, RunError> {
         self.ask(TryPlan(self.options.clone()))?
     }
 
@@ -148,7 +148,7 @@ impl Session {
     /// error is returned in [`Drift::error`], together with the drift that was found.
     pub fn drift(&self, limit: Option<usize>) -> Result<Drift, RunError> {
         let options = Options {
-            goal: Goal::Drift,
+            goal: RunGoal::Drift,
             refresh: Refresh::All,
             ..self.options.clone()
         };
@@ -208,7 +208,7 @@ impl Session {
     }
 
     /// Returns the effects of the commits that this job may have skipped.
-    pub fn skipped(&self) -> Option<&Skipped> {
+    pub fn skipped(&self) -> Option<&SkippedEffects> {
         self.options.skipped.as_deref()
     }
 
@@ -309,7 +309,7 @@ impl Drop for Session {
 }
 
 /// Builds the graph that the session starts with.
-fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
+fn build_graph(job: &mut SessionInputs) -> Result<ResourceGraph, RunError> {
     let spec = job.specification.as_mut();
     let installed = job.installed.clone();
     let records = &job.loaded.records;
@@ -319,7 +319,7 @@ fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
     // decided that, and a destroy or a refresh goes by the records.
     match job.options.deciding_values.take() {
         Some(values) => ResourceGraph::without_rounds(spec, installed, records, &values, skipped),
-        None if matches!(job.options.goal, Goal::Destroy | Goal::RefreshOnly) => {
+        None if matches!(job.options.goal, RunGoal::Destroy | RunGoal::RefreshOnly) => {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), skipped)
         }
         None => ResourceGraph::new(spec, installed, records, skipped),
@@ -328,7 +328,11 @@ fn build_graph(job: &mut Job) -> Result<ResourceGraph, RunError> {
 
 /// The body of the session's thread. It hands out the planner's address, and runs until it is
 /// stopped.
-fn run_actors(job: Job, graph: CurrentGraph, ready: &Sender<(Addr<Planner>, ArbiterHandle)>) {
+fn run_actors(
+    job: SessionInputs,
+    graph: CurrentGraph,
+    ready: &Sender<(Addr<Planner>, ArbiterHandle)>,
+) {
     let system = System::new();
     let arbiter = Arbiter::current();
     let planner = system.block_on(async move {
@@ -343,18 +347,18 @@ fn run_actors(job: Job, graph: CurrentGraph, ready: &Sender<(Addr<Planner>, Arbi
 }
 
 /// Starts the evaluator, and connects the parts of a session with each other and with the planner.
-fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
+fn connect_parts(job: SessionInputs, graph: CurrentGraph, planner: &Addr<Planner>) -> RunContext {
     // The planner hears of the end of every other actor.
     let supervisor = planner.clone().recipient();
 
-    let guard = EndGuard::new(Who::Evaluator, supervisor.clone());
+    let guard = EndGuard::new(ActorKind::Evaluator, supervisor.clone());
     let files = Arc::new(NamedFiles::new(&job.root));
     let state = EvalState::new(job.specification, Arc::clone(&graph), job.options.log_mask)
         .with_files(Arc::clone(&files));
     let evaluator = Evaluator::new(state, guard).start();
 
     // Whatever a plugin says passes the evaluator, which knows the secrets to mask.
-    let plugins = Arc::new(Masking {
+    let plugins = Arc::new(MaskingPlugins {
         plugins: job.plugins,
         installed: job.installed,
         evaluator: evaluator.clone(),
@@ -394,7 +398,7 @@ fn connect_parts(job: Job, graph: CurrentGraph, planner: &Addr<Planner>) -> RunC
         cancellation: Rc::clone(&cancellation),
         permits: Semaphore::new(parallelism),
         locker: job.locker.clone(),
-        unwritten: Unwritten::new(job.options.writes),
+        unwritten: UnwrittenChanges::new(job.options.writes),
         clock: job.clock,
         files,
         apply_follows: job.options.apply_follows,

@@ -22,7 +22,7 @@ where
 
 /// The actor that ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Who {
+pub(crate) enum ActorKind {
     Evaluator,
     /// A node, and the number of its actor.
     Node(Address, u64),
@@ -34,20 +34,20 @@ pub(crate) enum Who {
 /// An actor ended.
 #[derive(Clone, Debug, Message)]
 #[rtype(result = "()")]
-pub(crate) struct Ended {
-    pub(crate) who: Who,
+pub(crate) struct ActorEnded {
+    pub(crate) who: ActorKind,
     pub(crate) panicked: bool,
 }
 
 /// Reports the end of the actor that holds it.
 pub(crate) struct EndGuard {
-    who: Who,
-    /// The receiver of [`Ended`]; `None` after [`EndGuard::dismiss`].
-    reply_to: Option<Recipient<Ended>>,
+    who: ActorKind,
+    /// The receiver of [`ActorEnded`]; `None` after [`EndGuard::dismiss`].
+    reply_to: Option<Recipient<ActorEnded>>,
 }
 
 impl EndGuard {
-    pub(crate) fn new(who: Who, reply_to: Recipient<Ended>) -> Self {
+    pub(crate) fn new(who: ActorKind, reply_to: Recipient<ActorEnded>) -> Self {
         let reply_to = Some(reply_to);
         Self { who, reply_to }
     }
@@ -63,7 +63,7 @@ impl Drop for EndGuard {
         let Some(reply_to) = &self.reply_to else {
             return;
         };
-        let ended = Ended {
+        let ended = ActorEnded {
             who: self.who.clone(),
             panicked: std::thread::panicking(),
         };

@@ -6,9 +6,12 @@ pub(crate) mod estate;
 pub(crate) mod mortal;
 pub(crate) mod turnstile;
 
-use crate::options::Goal;
+use crate::options::RunGoal;
 use crate::plugin::Plugins;
-use crate::{Applied, Installed, Job, Loaded, Options, Reading, RunError, Session, Writes};
+use crate::{
+    Applied, LoadedState, Options, PluginInfo, RunError, Session, SessionInputs, StateParts,
+    WritePolicy,
+};
 use cloud::{Cloud, CloudPlugins};
 use crossbeam_channel::{Receiver, unbounded};
 use estate::Sketch;
@@ -86,7 +89,7 @@ pub(crate) struct World {
     pub(crate) full: bool,
     /// The version of the plugin.
     pub(crate) version: &'static str,
-    pub(crate) writes: Writes,
+    pub(crate) writes: WritePolicy,
     pub(crate) replace: Vec<pravo_model::Address>,
     /// The prefix of the keys that the state refuses to write.
     pub(crate) refuses: Option<String>,
@@ -115,7 +118,7 @@ impl World {
             drift: false,
             full: false,
             version: "1.0.0",
-            writes: Writes::All,
+            writes: WritePolicy::All,
             replace: Vec::new(),
             refuses: None,
             root: std::env::temp_dir(),
@@ -138,9 +141,9 @@ impl World {
             parallelism: self.parallelism,
             lock_timeout: self.timeout,
             goal: match (destroy, self.drift) {
-                (true, _) => Goal::Destroy,
-                (false, true) => Goal::Drift,
-                (false, false) => Goal::Match,
+                (true, _) => RunGoal::Destroy,
+                (false, true) => RunGoal::Drift,
+                (false, false) => RunGoal::Match,
             },
             refresh: self.refresh,
             full: self.full,
@@ -151,16 +154,21 @@ impl World {
             ..Options::default()
         };
         let locker = self.locker(&life)?;
-        let loaded = Self::load(&locker, Reading::Records)?;
+        let loaded = Self::load(&locker, StateParts::Records)?;
         self.start_as(sketch, life, locker, options, loaded)
     }
 
     /// Reads the state, and finishes the moves of a process that was killed.
-    pub(crate) fn load(locker: &Locker, reading: Reading) -> Result<Loaded, RunError> {
-        let mut loaded = block_on(Loaded::read(locker, reading)).unwrap()?;
+    pub(crate) fn load(locker: &Locker, reading: StateParts) -> Result<LoadedState, RunError> {
+        let mut loaded = block_on(LoadedState::read(locker, reading)).unwrap()?;
         if moves::unfinished(&loaded.records).next().is_some() {
-            block_on(loaded.finish_moves(locker, reading, &mut Writes::All, &Default::default()))
-                .unwrap()?;
+            block_on(loaded.finish_moves(
+                locker,
+                reading,
+                &mut WritePolicy::All,
+                &Default::default(),
+            ))
+            .unwrap()?;
         }
         Ok(loaded)
     }
@@ -172,7 +180,7 @@ impl World {
         life: Arc<Life>,
         locker: Locker,
         options: Options,
-        loaded: Loaded,
+        loaded: LoadedState,
     ) -> Result<Running, RunError> {
         let clock: Arc<dyn ClockAndRng> = Arc::clone(&self.clock) as Arc<dyn ClockAndRng>;
         let (events, heard) = unbounded();
@@ -182,13 +190,13 @@ impl World {
             Arc::clone(&self.objects),
         ));
         let schema = Arc::new(cloud::schema());
-        let installed = Installed {
+        let installed = PluginInfo {
             version: self.version.into(),
             schema,
         };
         let mut sketch = sketch.clone();
         sketch.declare();
-        let session = Session::start(Job {
+        let session = Session::start(SessionInputs {
             specification: Box::new(sketch),
             locker,
             loaded,

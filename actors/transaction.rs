@@ -17,7 +17,7 @@ pub(crate) use progress::Advance;
 
 use crate::run::{ErrorKind, RunError};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
-use crate::trunk::Trunk;
+use crate::trunk::TrunkOptions;
 use actix::{
     Actor, ActorFutureExt, AsyncContext, Context, Handler, Message, ResponseActFuture,
     ResponseFuture, WrapFuture,
@@ -56,7 +56,7 @@ pub(crate) struct Transaction {
     plan: Option<String>,
     approvals: Vec<Approval>,
     /// The rules by which a plan gives way to a newer job, instead of moving or importing.
-    trunk: Option<Trunk>,
+    trunk: Option<TrunkOptions>,
     _guard: EndGuard,
 }
 
@@ -99,7 +99,7 @@ impl Transaction {
     }
 
     /// Makes it the transaction of a job that may have to give way.
-    pub(crate) fn on_trunk(self, trunk: Option<Trunk>) -> Self {
+    pub(crate) fn on_trunk(self, trunk: Option<TrunkOptions>) -> Self {
         Self { trunk, ..self }
     }
 

@@ -4,9 +4,9 @@
 //! The state keeps a *mark*, [`NewestJobMark`], with the newest job that has started and the last
 //! one that has finished. A job uses it in three steps:
 //!
-//! 1. [`Rank::give_way`] stops the job if the mark names a newer one.
-//! 2. [`Rank::mark`] names this job in the mark, so that older jobs stop.
-//! 3. [`Rank::finish`] records that its whole commit is applied. The next job finds the commits
+//! 1. [`JobOrder::give_way`] stops the job if the mark names a newer one.
+//! 2. [`JobOrder::mark`] names this job in the mark, so that older jobs stop.
+//! 3. [`JobOrder::finish`] records that its whole commit is applied. The next job finds the commits
 //!    that it skips from there.
 //!
 //! # Invariants
@@ -20,7 +20,7 @@
 
 mod stretch;
 
-pub use stretch::{Role, Stretch};
+pub use stretch::{CommitRange, CommitRole};
 
 use crate::codes;
 use crate::run::{ErrorKind, RunError};
@@ -36,7 +36,7 @@ use std::time::Duration;
 
 /// How another commit relates to the commit of this job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Relation {
+pub enum CommitRelation {
     /// It is the same commit.
     Same,
     /// It is an ancestor.
@@ -52,7 +52,7 @@ pub enum Relation {
 /// The history of a repository.
 pub trait Ancestry: fmt::Debug + Send + Sync {
     /// Returns the relation of each of the `others` to the commit `own`, in their order.
-    fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation>;
+    fn relations(&self, own: &str, others: &[&str]) -> Vec<CommitRelation>;
 
     /// Returns the parents and the time of the commit `own`, which even a shallow clone knows.
     fn header(&self, own: &str) -> CommitHeader;
@@ -69,7 +69,7 @@ pub struct CommitHeader {
 
 /// The options for ordering a job among those of other commits.
 #[derive(Clone, Debug)]
-pub struct Trunk {
+pub struct TrunkOptions {
     /// The history.
     pub ancestry: Arc<dyn Ancestry>,
     /// True with `-auto-approve`. The job then never undoes a newer commit, and the caller plans
@@ -83,8 +83,8 @@ pub struct Trunk {
 
 /// Compares this job with others.
 #[derive(Clone, Copy)]
-pub(crate) struct Rank<'a> {
-    pub(crate) trunk: &'a Trunk,
+pub(crate) struct JobOrder<'a> {
+    pub(crate) trunk: &'a TrunkOptions,
     pub(crate) holder: &'a Holder,
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn is_ranked(holder: &Holder) -> bool {
     holder.commit.is_some() || holder.sequence.is_some()
 }
 
-impl<'a> Rank<'a> {
+impl<'a> JobOrder<'a> {
     pub(crate) fn has_number(self) -> bool {
         self.holder.sequence.is_some()
     }
@@ -117,28 +117,33 @@ impl<'a> Rank<'a> {
         header.unwrap_or_default()
     }
 
-    pub(crate) fn relations(self, commits: BTreeSet<&str>) -> BTreeMap<&str, Relation> {
+    pub(crate) fn relations(self, commits: BTreeSet<&str>) -> BTreeMap<&str, CommitRelation> {
         let own = self.commit();
         let (same, others): (Vec<_>, Vec<_>) = commits.into_iter().partition(|it| Some(*it) == own);
         let found = match own {
             Some(own) if !others.is_empty() => self.trunk.ancestry.relations(own, &others),
-            _ => vec![Relation::Unknown; others.len()],
+            _ => vec![CommitRelation::Unknown; others.len()],
         };
 
-        let same = same.into_iter().map(|commit| (commit, Relation::Same));
+        let same = same
+            .into_iter()
+            .map(|commit| (commit, CommitRelation::Same));
         same.chain(others.into_iter().zip(found)).collect()
     }
 
-    pub(crate) fn relation(self, commit: Option<&str>) -> Relation {
+    pub(crate) fn relation(self, commit: Option<&str>) -> CommitRelation {
         let relations = self.relations(commit.into_iter().collect());
-        relations.into_values().next().unwrap_or(Relation::Unknown)
+        relations
+            .into_values()
+            .next()
+            .unwrap_or(CommitRelation::Unknown)
     }
 
     /// Compares another job with this one. Its number decides only what git can't.
-    fn order(self, relation: Relation, number: Option<u64>) -> Option<Ordering> {
+    fn order(self, relation: CommitRelation, number: Option<u64>) -> Option<Ordering> {
         match relation {
-            Relation::Older => Some(Ordering::Less),
-            Relation::Newer => Some(Ordering::Greater),
+            CommitRelation::Older => Some(Ordering::Less),
+            CommitRelation::Newer => Some(Ordering::Greater),
             _ => Some(number?.cmp(&self.holder.sequence?)),
         }
     }
@@ -163,7 +168,7 @@ impl<'a> Rank<'a> {
             let holder = &apply.lock.holder;
             let relation = match &holder.commit {
                 Some(commit) => relations[commit.hash.as_str()],
-                None => Relation::Unknown,
+                None => CommitRelation::Unknown,
             };
             self.order(relation, holder.sequence) == Some(Ordering::Less)
         })
@@ -262,10 +267,10 @@ impl<'a> Rank<'a> {
     /// Says why the commit of another job can't contain that of this one, if that is certain.
     fn why_not_contained(self, other: &NumberedJob) -> Option<&'static str> {
         match self.relation(other.commit.as_deref()) {
-            Relation::Same | Relation::Newer => None,
-            Relation::Older => Some("a newer commit"),
-            Relation::Unrelated => Some("a commit which that one does not contain"),
-            Relation::Unknown => {
+            CommitRelation::Same | CommitRelation::Newer => None,
+            CommitRelation::Older => Some("a newer commit"),
+            CommitRelation::Unrelated => Some("a commit which that one does not contain"),
+            CommitRelation::Unknown => {
                 let CommitHeader { parents, time } = self.header();
                 let is_child = other.commit.as_ref().is_some_and(|it| parents.contains(it));
                 let is_younger = time.zip(other.marked_at).is_some_and(|(own, at)| own > at);
@@ -289,7 +294,7 @@ impl<'a> Rank<'a> {
     /// Returns a warning if the mark has a newer commit than this job.
     pub(crate) fn behind(self, newest: &NewestJobMark) -> Option<String> {
         let commit = newest.commit.as_deref()?;
-        (self.relation(Some(commit)) == Relation::Newer).then(|| {
+        (self.relation(Some(commit)) == CommitRelation::Newer).then(|| {
             let commit = short_hash(commit);
             format!("this plan may undo the newer commit {commit}, which has been applied since")
         })

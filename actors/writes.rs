@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// Selects which changes a plan may write to the state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Writes {
+pub enum WritePolicy {
     /// Refreshes, moves and imports.
     #[default]
     All,
@@ -24,16 +24,16 @@ pub enum Writes {
 
 /// The differences between the records of a plan and those of the state.
 #[derive(Default)]
-pub(crate) struct Unwritten {
-    mode: Cell<Writes>,
+pub(crate) struct UnwrittenChanges {
+    mode: Cell<WritePolicy>,
     /// The reason why the state can't be written.
     refusal: RefCell<Option<String>>,
     /// By its address in the plan: each record that is stored otherwise, or not at all.
     stored: RefCell<HashMap<Address, Option<Record>>>,
 }
 
-impl Unwritten {
-    pub(crate) fn new(mode: Writes) -> Self {
+impl UnwrittenChanges {
+    pub(crate) fn new(mode: WritePolicy) -> Self {
         Self {
             mode: Cell::new(mode),
             ..Self::default()
@@ -42,21 +42,21 @@ impl Unwritten {
 
     /// Keeps the moves and imports of the next plan in memory. Returns the mode for
     /// [`Self::end_trial`].
-    pub(crate) fn begin_trial(&self) -> Writes {
+    pub(crate) fn begin_trial(&self) -> WritePolicy {
         match self.mode.get() {
-            Writes::All | Writes::AllIfAllowed => self.mode.replace(Writes::Reads),
+            WritePolicy::All | WritePolicy::AllIfAllowed => self.mode.replace(WritePolicy::Reads),
             other => other,
         }
     }
 
     /// Goes back to a mode. Returns true if the plan has to be made again to write what it moved or
     /// imported.
-    pub(crate) fn end_trial(&self, mode: Writes) -> bool {
+    pub(crate) fn end_trial(&self, mode: WritePolicy) -> bool {
         self.mode.replace(mode) != mode && !self.stored.take().is_empty()
     }
 
     pub(crate) fn writes_nothing(&self) -> bool {
-        self.mode.get() == Writes::Nothing
+        self.mode.get() == WritePolicy::Nothing
     }
 
     /// Notes a record that the plan has and the state has not.
@@ -126,16 +126,20 @@ impl Unwritten {
     /// that, it takes the lock of a node for an instant.
     pub(crate) async fn may_write(&self, locker: &Locker, address: &Address) -> bool {
         let mode = &self.mode;
-        if mode.get() == Writes::AllIfAllowed {
+        if mode.get() == WritePolicy::AllIfAllowed {
             let tried = match locker.acquire(address, &LockOptions::default()).await {
                 Ok(held) => locker.release(held, ReleaseMode::Nothing).await,
                 Err(LockError::State(error)) => Err(error),
                 Err(LockError::Held { .. } | LockError::Left { .. }) => Ok(()),
             };
-            mode.set(tried.as_ref().map_or(Writes::Nothing, |()| Writes::All));
+            mode.set(
+                tried
+                    .as_ref()
+                    .map_or(WritePolicy::Nothing, |()| WritePolicy::All),
+            );
             self.refusal
                 .replace(tried.err().map(|error| error.to_string()));
         }
-        mode.get() == Writes::All
+        mode.get() == WritePolicy::All
     }
 }

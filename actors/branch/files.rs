@@ -11,7 +11,7 @@ const LONGEST_PATH: usize = 4096;
 /// The files of a checkout that differ from those of its base, apart from those of the
 /// specification. All paths are absolute.
 #[derive(Clone, Debug)]
-pub struct Files {
+pub struct ChangedFiles {
     /// The directory of the repository.
     pub top: PathBuf,
     /// The directory that providers run in.
@@ -22,7 +22,7 @@ pub struct Files {
     pub outdated: BTreeSet<PathBuf>,
 }
 
-impl Files {
+impl ChangedFiles {
     pub(super) fn has_edited_lock(&self) -> bool {
         [LOCK_FILE, TERRAFORM_LOCK_FILE]
             .iter()

@@ -1,9 +1,9 @@
 //! Evaluates every node of a specification with the recorded values of all others.
 
-use super::Files;
-use crate::evaluator::state::{Description, EvalState, Match, PlanInput};
-use crate::graph::{Installed, ResourceGraph};
-use crate::record_index::Known;
+use super::ChangedFiles;
+use crate::evaluator::state::{ConfigMatch, EvalState, NodeDescription, PlanInput};
+use crate::graph::{PluginInfo, ResourceGraph};
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::policy::{Policies, PolicyChange, Rules};
 use pravo_model::{Address, Mode, Output, Outputs, Spelling, Time, json};
@@ -15,8 +15,8 @@ use std::sync::Arc;
 
 /// The evaluated configuration of one commit. The default value is an empty configuration.
 #[derive(Default)]
-pub struct Text {
-    pub(super) nodes: BTreeMap<Address, Node>,
+pub struct CommitConfig {
+    pub(super) nodes: BTreeMap<Address, NodeSummary>,
     /// The value of each output, unless it has errors.
     pub(super) outputs: BTreeMap<String, Option<OutputValue>>,
     pub(super) rules: Rules,
@@ -24,9 +24,9 @@ pub struct Text {
 }
 
 /// Summarises the configuration of one node, and how it compares with the record in the state.
-pub(super) struct Node {
+pub(super) struct NodeSummary {
     pub(super) digest: String,
-    pub(super) against_record: Match,
+    pub(super) against_record: ConfigMatch,
     pub(super) has_other_version: bool,
     /// True if its configuration has the path of a file that the branch edits, or of a directory
     /// with one. Only its provider reads that, so the digest does not show the edit.
@@ -37,7 +37,7 @@ pub(super) struct Node {
     pub(super) may_read_files: bool,
 }
 
-impl Text {
+impl CommitConfig {
     /// Returns the spelling of its addresses.
     pub(super) fn spelling(&self) -> Arc<Spelling> {
         let spelling = self.graph.as_ref().map(|it| Arc::clone(&it.spelling));
@@ -50,9 +50,9 @@ impl Text {
     /// Fails if its nodes can't be found, or one has a type that is not installed.
     pub fn read(
         mut specification: Box<dyn Specified>,
-        installed: BTreeMap<String, Installed>,
+        installed: BTreeMap<String, PluginInfo>,
         records: &Records,
-        files: &Files,
+        files: &ChangedFiles,
         now: Time,
     ) -> Result<Self, RunError> {
         let spec = specification.as_mut();
@@ -60,12 +60,15 @@ impl Text {
             ResourceGraph::without_rounds(spec, installed, records, &BTreeMap::new(), None)?;
         let graph = Arc::new(graph);
         let mut state = EvalState::new(specification, Arc::clone(&graph), None);
-        state.load(PlanInput::of(Known::new(&graph, records.clone()), now));
+        state.load(PlanInput::of(
+            RecordIndex::new(&graph, records.clone()),
+            now,
+        ));
 
         let mut nodes = BTreeMap::new();
         for &index in &graph.sorted {
             let decl = &graph.nodes[index].decl;
-            let node = Node::new(state.describe(index), decl.mode, files);
+            let node = NodeSummary::new(state.describe(index), decl.mode, files);
             nodes.insert(decl.address.clone(), node);
         }
 
@@ -87,8 +90,8 @@ impl Text {
         outputs: &Outputs,
         policies: &Policies,
     ) -> bool {
-        let lacks_record = |(address, node): (&Address, &Node)| {
-            node.against_record == Match::Differs
+        let lacks_record = |(address, node): (&Address, &NodeSummary)| {
+            node.against_record == ConfigMatch::Differs
                 && base.nodes.contains_key(address)
                 && !records.contains_key(address)
         };
@@ -122,8 +125,8 @@ impl Text {
     }
 }
 
-impl Node {
-    fn new(description: Description, mode: Mode, files: &Files) -> Self {
+impl NodeSummary {
+    fn new(description: NodeDescription, mode: Mode, files: &ChangedFiles) -> Self {
         let paths = files.paths_in(&description.config);
         let is_data = mode == Mode::Data;
         Self {

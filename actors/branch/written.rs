@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// All that a commit of the branch was the last to write.
 #[derive(Debug, Default)]
-pub struct Written {
+pub struct BranchWrites {
     pub(super) nodes: BTreeSet<Address>,
     pub(super) outputs: BTreeSet<String>,
     pub(super) policies: BTreeSet<Address>,
 }
 
-impl Written {
+impl BranchWrites {
     /// Finds the work of some commits in a log, which has the newest transaction first.
     pub fn by(commits: &BTreeSet<String>, log: &[Transaction]) -> Self {
         let mut nodes = BTreeMap::new();

@@ -1,14 +1,14 @@
 //! The evaluator's messages for ephemeral resources and functions.
 
 use super::Evaluator;
-use super::state::Next;
+use super::state::EphemeralStep;
 use actix::{Handler, Message};
 use pravo_model::Data;
 use pravo_spec::SpecErrors;
 
 /// Returns the next step for getting an ephemeral value, given its index.
 #[derive(Message)]
-#[rtype(result = "Result<Next, SpecErrors>")]
+#[rtype(result = "Result<EphemeralStep, SpecErrors>")]
 pub(crate) struct PrepareCall {
     pub(crate) index: usize,
     /// True if the value is needed to destroy an object.
@@ -18,7 +18,7 @@ pub(crate) struct PrepareCall {
 /// Publishes an ephemeral value.
 #[derive(Message)]
 #[rtype(result = "Result<(), SpecErrors>")]
-pub(crate) struct Give {
+pub(crate) struct SetEphemeral {
     pub(crate) index: usize,
     pub(crate) value: Data,
 }
@@ -26,28 +26,28 @@ pub(crate) struct Give {
 /// Drops all ephemeral values.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct Forget;
+pub(crate) struct DropEphemerals;
 
 impl Handler<PrepareCall> for Evaluator {
-    type Result = Result<Next, SpecErrors>;
+    type Result = Result<EphemeralStep, SpecErrors>;
 
     fn handle(&mut self, asked: PrepareCall, _: &mut Self::Context) -> Self::Result {
         self.state().request(asked.index, asked.for_delete)
     }
 }
 
-impl Handler<Give> for Evaluator {
+impl Handler<SetEphemeral> for Evaluator {
     type Result = Result<(), SpecErrors>;
 
-    fn handle(&mut self, give: Give, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, give: SetEphemeral, _: &mut Self::Context) -> Self::Result {
         self.state().give(give.index, &give.value)
     }
 }
 
-impl Handler<Forget> for Evaluator {
+impl Handler<DropEphemerals> for Evaluator {
     type Result = ();
 
-    fn handle(&mut self, _: Forget, _: &mut Self::Context) {
+    fn handle(&mut self, _: DropEphemerals, _: &mut Self::Context) {
         self.state().forget_ephemerals();
     }
 }

@@ -1,7 +1,7 @@
 //! The evaluator's messages that concern the whole specification.
 
 use super::Evaluator;
-use super::state::{Claims, Discovered, NewAnswer, Opinion};
+use super::state::{DiscoveredNodes, NewAnswer, ResultsToVerify, VerifyOutcome};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use actix::{AtomicResponse, Handler, Message};
@@ -11,23 +11,23 @@ use std::sync::Arc;
 
 /// Finds the nodes again, with the values of those that are marked here as planned.
 #[derive(Message)]
-#[rtype(result = "Result<Discovered, RunError>")]
+#[rtype(result = "Result<DiscoveredNodes, RunError>")]
 pub(crate) struct Discover(pub(crate) Vec<bool>);
 
 /// Finds the nodes again, without any values.
 #[derive(Message)]
-#[rtype(result = "Result<Discovered, RunError>")]
+#[rtype(result = "Result<DiscoveredNodes, RunError>")]
 pub(crate) struct StartOver;
 
 /// Leaves these nodes and their dependents for the next apply. No index changes in the new graph.
 #[derive(Message)]
 #[rtype(result = "Result<Arc<ResourceGraph>, RunError>")]
-pub(crate) struct Hold(pub(crate) Vec<usize>);
+pub(crate) struct DeferNodes(pub(crate) Vec<usize>);
 
 /// Checks claims against a plain evaluation.
 #[derive(Message)]
-#[rtype(result = "Result<Opinion, RunError>")]
-pub(crate) struct AskSecondOpinion(pub(crate) Claims);
+#[rtype(result = "Result<VerifyOutcome, RunError>")]
+pub(crate) struct AskSecondOpinion(pub(crate) ResultsToVerify);
 
 /// Returns the indexes of those answers that make no difference to anything.
 #[derive(Message)]
@@ -88,7 +88,7 @@ impl Handler<BeginApply> for Evaluator {
 }
 
 impl Handler<Discover> for Evaluator {
-    type Result = AtomicResponse<Self, Result<Discovered, RunError>>;
+    type Result = AtomicResponse<Self, Result<DiscoveredNodes, RunError>>;
 
     fn handle(&mut self, Discover(planned): Discover, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.discover(&planned))
@@ -96,23 +96,23 @@ impl Handler<Discover> for Evaluator {
 }
 
 impl Handler<StartOver> for Evaluator {
-    type Result = AtomicResponse<Self, Result<Discovered, RunError>>;
+    type Result = AtomicResponse<Self, Result<DiscoveredNodes, RunError>>;
 
     fn handle(&mut self, _: StartOver, _: &mut Self::Context) -> Self::Result {
         self.lend(|state| state.start_over())
     }
 }
 
-impl Handler<Hold> for Evaluator {
+impl Handler<DeferNodes> for Evaluator {
     type Result = AtomicResponse<Self, Result<Arc<ResourceGraph>, RunError>>;
 
-    fn handle(&mut self, Hold(nodes): Hold, _: &mut Self::Context) -> Self::Result {
+    fn handle(&mut self, DeferNodes(nodes): DeferNodes, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.hold(nodes))
     }
 }
 
 impl Handler<AskSecondOpinion> for Evaluator {
-    type Result = AtomicResponse<Self, Result<Opinion, RunError>>;
+    type Result = AtomicResponse<Self, Result<VerifyOutcome, RunError>>;
 
     fn handle(&mut self, asked: AskSecondOpinion, _: &mut Self::Context) -> Self::Result {
         self.lend(move |state| state.second_opinion(&asked.0))

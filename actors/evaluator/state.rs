@@ -21,7 +21,7 @@ mod unused;
 use crate::graph::ResourceGraph;
 use crate::graph::is_foreign;
 use crate::named_files::NamedFiles;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::secrets::Secrets;
 use crate::secrets::log::LogMask;
 use pravo_model::{Address, AttributePath, Data, Lock, Name, Record, Revision, Term, Time};
@@ -31,14 +31,14 @@ use pravo_provider::ImportKey;
 use pravo_spec::saved::InputDigest;
 use pravo_spec::{NodeView, OutputDecl, Position, SpecErrors, Specified};
 
-pub(crate) use configured::Configured;
-pub(crate) use describe::{Description, Match};
+pub(crate) use configured::ConfiguredResource;
+pub(crate) use describe::{ConfigMatch, NodeDescription};
 use ephemerals::EphemeralStatus;
-pub(crate) use ephemerals::{EphemeralCall, Next};
-pub(crate) use opinion::{Claims, Objection, Opinion};
+pub(crate) use ephemerals::{EphemeralCall, EphemeralStep};
+pub(crate) use opinion::{ResultsToVerify, VerifyMismatch, VerifyOutcome};
 use pravo_store::Records;
 pub(crate) use providers::ProviderNow;
-pub(crate) use rounds::Discovered;
+pub(crate) use rounds::DiscoveredNodes;
 use rustc_hash::FxHashMap;
 pub(crate) use secrets::GivenSecrets;
 use secrets::SecretFlow;
@@ -51,7 +51,7 @@ pub(crate) use unused::NewAnswer;
 #[derive(Clone)]
 pub(crate) struct PlanInput {
     /// The records as they are now.
-    pub(crate) records: Known,
+    pub(crate) records: RecordIndex,
     /// Locks that stopped applies left, by address.
     pub(crate) left_locks: Arc<HashMap<Address, Lock>>,
     /// Records that this plan has read already.
@@ -78,7 +78,7 @@ pub(crate) struct PlanInput {
 
 impl PlanInput {
     /// Creates an input with only the records.
-    pub(crate) fn of(records: Known, now: Time) -> Self {
+    pub(crate) fn of(records: RecordIndex, now: Time) -> Self {
         Self {
             records,
             left_locks: Arc::default(),
@@ -97,7 +97,7 @@ impl PlanInput {
 
 /// Work on one node.
 #[derive(Clone, Debug)]
-pub(crate) struct Task {
+pub(crate) struct PassInputs {
     /// The configuration, with unknown parts.
     pub(crate) config: Data,
     /// Its hash, when it is wholly known.
@@ -132,7 +132,7 @@ pub(crate) enum NodeDecision {
     /// A data source that an earlier pass of this plan has read.
     Answered { hash: String, answer: Arc<Data> },
     /// Its provider has to be called.
-    Reach(Box<Task>),
+    Reach(Box<PassInputs>),
     /// A data source that can't be read before the apply.
     Deferred {
         planned: Arc<Data>,
@@ -259,7 +259,7 @@ impl EvalState {
             is_applying: false,
             settled: Vec::new(),
             spec,
-            input: PlanInput::of(Known::new(&graph, Records::new()), Time::EPOCH),
+            input: PlanInput::of(RecordIndex::new(&graph, Records::new()), Time::EPOCH),
             graph: Arc::clone(&graph),
             nodes: Vec::new(),
             groups: FxHashMap::default(),

@@ -1,6 +1,6 @@
 //! Ephemeral resources and function calls, together with their schemas.
 
-use super::{Installed, Typed};
+use super::{PluginInfo, TypedSchema};
 use crate::run::RunError;
 use pravo_model::{Address, Function, Spelling};
 use pravo_spec::{Declarations, Ephemeral, EphemeralDecl, Needs, ResourceType, function_schema};
@@ -26,15 +26,15 @@ pub(crate) struct Ephemerals {
 #[derive(Debug)]
 pub(crate) struct EphemeralValue {
     pub(crate) decl: EphemeralDecl,
-    pub(crate) what: What,
+    pub(crate) what: EphemeralKind,
 }
 
 #[derive(Debug)]
-pub(crate) enum What {
+pub(crate) enum EphemeralKind {
     /// An environment variable, which is available from the start.
     Variable,
-    Ephemeral(ResourceType, Arc<Typed>),
-    Call(ResourceType, Arc<Typed>, Function),
+    Ephemeral(ResourceType, Arc<TypedSchema>),
+    Call(ResourceType, Arc<TypedSchema>, Function),
 }
 
 impl EphemeralValue {
@@ -43,13 +43,13 @@ impl EphemeralValue {
     }
 
     pub(crate) fn is_call(&self) -> bool {
-        matches!(self.what, What::Call(..))
+        matches!(self.what, EphemeralKind::Call(..))
     }
 }
 
 /// Something that reads ephemeral values.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Reader<'a> {
+pub(crate) enum EphemeralReader<'a> {
     /// A declared node, by its index.
     Node(usize),
     /// An instance of a provider, by its key.
@@ -61,7 +61,7 @@ pub(crate) enum Reader<'a> {
 impl Ephemerals {
     pub(super) fn new(
         declared: &Declarations,
-        installed: &BTreeMap<String, Installed>,
+        installed: &BTreeMap<String, PluginInfo>,
         spelling: &Spelling,
     ) -> Result<Self, RunError> {
         let mut list = Vec::with_capacity(declared.ephemerals.len());
@@ -72,7 +72,7 @@ impl Ephemerals {
         // Variables are available from the start, so nothing waits for them.
         let without_variables = |mut all: Vec<Vec<usize>>| {
             for indexes in &mut all {
-                indexes.retain(|index| !matches!(list[*index].what, What::Variable));
+                indexes.retain(|index| !matches!(list[*index].what, EphemeralKind::Variable));
             }
             all
         };
@@ -105,11 +105,11 @@ impl Ephemerals {
     }
 
     /// Returns the indexes of the values that a reader needs, in dependency order.
-    pub(crate) fn of(&self, reader: Reader<'_>) -> &[usize] {
+    pub(crate) fn of(&self, reader: EphemeralReader<'_>) -> &[usize] {
         let found = match reader {
-            Reader::Node(index) => self.nodes.get(index),
-            Reader::Instance(key) => self.instances.get(key),
-            Reader::Output(index) => self.outputs.get(index),
+            EphemeralReader::Node(index) => self.nodes.get(index),
+            EphemeralReader::Instance(key) => self.instances.get(key),
+            EphemeralReader::Output(index) => self.outputs.get(index),
         };
         found.map_or(&[], Vec::as_slice)
     }
@@ -128,12 +128,12 @@ impl Ephemerals {
     /// Returns true if a reader uses something that the evaluation cache can't cover: the result of
     /// a function, which may change with its provider, or a sensitive variable, which is never
     /// hashed.
-    pub(crate) fn is_volatile(&self, reader: Reader<'_>) -> bool {
+    pub(crate) fn is_volatile(&self, reader: EphemeralReader<'_>) -> bool {
         let [nodes, outputs] = &self.sensitive;
         let reads_variable = match reader {
-            Reader::Node(index) => nodes.contains(&index),
-            Reader::Output(index) => outputs.contains(&index),
-            Reader::Instance(_) => false,
+            EphemeralReader::Node(index) => nodes.contains(&index),
+            EphemeralReader::Output(index) => outputs.contains(&index),
+            EphemeralReader::Instance(_) => false,
         };
         reads_variable
             || self
@@ -146,15 +146,15 @@ impl Ephemerals {
 /// Looks up the schema of an ephemeral resource or a function.
 fn what(
     decl: &EphemeralDecl,
-    installed: &BTreeMap<String, Installed>,
+    installed: &BTreeMap<String, PluginInfo>,
     spelling: &Spelling,
-) -> Result<What, RunError> {
+) -> Result<EphemeralKind, RunError> {
     let (resource_type, word) = match &decl.what {
         Ephemeral::Variable(_)
         | Ephemeral::Sensitive(_)
         | Ephemeral::Unread
         | Ephemeral::OfCall { .. } => {
-            return Ok(What::Variable);
+            return Ok(EphemeralKind::Variable);
         }
         Ephemeral::Ephemeral(resource_type) => (resource_type, "ephemeral resource"),
         Ephemeral::Call(resource_type) => (resource_type, "function"),
@@ -168,15 +168,17 @@ fn what(
                 .functions
                 .get(&*resource_type.type_name)
                 .map(|function| {
-                    let typed = Typed::new(&function_schema(function));
-                    What::Call(resource_type.clone(), typed, function.clone())
+                    let typed = TypedSchema::new(&function_schema(function));
+                    EphemeralKind::Call(resource_type.clone(), typed, function.clone())
                 })
         }
         _ => plugin
             .schema
             .ephemerals
             .get(&*resource_type.type_name)
-            .map(|schema| What::Ephemeral(resource_type.clone(), Typed::new(schema))),
+            .map(|schema| {
+                EphemeralKind::Ephemeral(resource_type.clone(), TypedSchema::new(schema))
+            }),
     };
     found.ok_or_else(|| {
         RunError::failed(format!(

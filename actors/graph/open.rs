@@ -3,7 +3,7 @@
 
 pub(crate) mod imports;
 
-use super::Types;
+use super::SchemaRegistry;
 use crate::secrets::Secrets;
 use pravo_model::{Address, Record, Spelling};
 use pravo_plan::DecidingValue;
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The open containers, and everything that has to wait with them.
 #[derive(Debug, Default)]
-pub(crate) struct Open {
+pub(crate) struct UndecidedContainers {
     /// The containers that wait for nodes.
     pub(crate) containers: Vec<OpenContainer>,
     paths: Deciders,
@@ -70,7 +70,7 @@ pub(crate) fn decide_by_records(
     spec: &mut dyn Specified,
     planned: &BTreeMap<Address, DecidingValue>,
     records: &Records,
-    types: &Types,
+    types: &SchemaRegistry,
 ) -> Result<(), SpecErrors> {
     let mut secrets = Secrets::default();
     let decided = spec.resolve_containers(&mut |address| {
@@ -97,13 +97,13 @@ pub(crate) fn decide_by_records(
     decided.map_err(|errors| secrets.mask_errors(errors))
 }
 
-impl Open {
+impl UndecidedContainers {
     pub(super) fn new(
         spec: &mut dyn Specified,
         graph: &Graph,
         outputs: &[OutputDecl],
         records: &Records,
-        types: &Types,
+        types: &SchemaRegistry,
     ) -> Self {
         let containers = spec.declarations().open.clone();
         if containers.is_empty() {

@@ -12,7 +12,7 @@
 mod check;
 mod trace;
 
-pub(crate) use trace::{Arguments, Course, Doubt, Start, Trace};
+pub(crate) use trace::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord, StartEvidence};
 
 use super::open::Deciders;
 use pravo_model::policy::Rule;
@@ -22,25 +22,25 @@ use std::sync::Arc;
 
 /// The effects of the skipped commits.
 #[derive(Debug, Default)]
-pub struct Skipped {
+pub struct SkippedEffects {
     /// The policies that the commits declare, each with its name for messages.
     pub rules: Vec<(String, Rule)>,
     /// The newest commit that may have changed the root.
     pub last_edit: Option<String>,
     /// The commits that could not be evaluated.
-    pub(crate) gaps: Vec<Arc<Gap>>,
+    pub(crate) gaps: Vec<Arc<HistoryGap>>,
     /// The commits whose jobs would have failed in a queue too.
     pub(crate) broken: Vec<String>,
 
     /// The ways that each record may have gone, by the address at which an apply has left it. A
     /// record that no commit affects has none.
-    pub(crate) ways: BTreeMap<Address, Vec<Way>>,
+    pub(crate) ways: BTreeMap<Address, Vec<ReplayPath>>,
     /// The ways that the plan follows.
-    pub(crate) followed: BTreeMap<Address, Trace>,
+    pub(crate) followed: BTreeMap<Address, ReplayedRecord>,
     /// The records whose ways are not followed only because the plan was saved.
     unfollowed: Vec<Address>,
     /// The objects that the commits import.
-    pub(crate) imports: Vec<Trace>,
+    pub(crate) imports: Vec<ReplayedRecord>,
     /// The loops that the records do not decide, in each commit that may import into them.
     pub(crate) open_imports: Vec<(String, Deciders)>,
 
@@ -52,7 +52,7 @@ pub struct Skipped {
 
 /// A commit that can't be evaluated, or a stretch of history that is missing.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Gap {
+pub struct HistoryGap {
     /// The sentence that names the commit.
     pub summary: String,
     /// The errors of the commit, if it has any.
@@ -65,16 +65,16 @@ pub struct Gap {
 
 /// One way of a record from the state to this job's commit.
 #[derive(Debug)]
-pub(crate) struct Way {
+pub(crate) struct ReplayPath {
     /// The record after the skipped commits.
-    pub(crate) trace: Trace,
+    pub(crate) trace: ReplayedRecord,
     /// The record after this job's commit too.
-    pub(crate) end: Trace,
+    pub(crate) end: ReplayedRecord,
     /// False if the record may have had those commits already, as after a turn of Terraform.
     pub(crate) is_certain: bool,
 }
 
-impl Skipped {
+impl SkippedEffects {
     /// Returns true if every commit was read.
     pub fn is_complete(&self) -> bool {
         self.gaps.is_empty()
@@ -114,11 +114,11 @@ impl Skipped {
     }
 
     /// Returns the way that the plan follows for the record which an apply has left at `home`.
-    pub(crate) fn trace(&self, home: &Address) -> Option<&Trace> {
+    pub(crate) fn trace(&self, home: &Address) -> Option<&ReplayedRecord> {
         self.followed.get(home)
     }
 
-    pub(crate) fn traces(&self) -> impl Iterator<Item = (&Address, &Trace)> {
+    pub(crate) fn traces(&self) -> impl Iterator<Item = (&Address, &ReplayedRecord)> {
         self.followed.iter()
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 
 /// A schema and the type of its objects.
 #[derive(Debug)]
-pub(crate) struct Typed {
+pub(crate) struct TypedSchema {
     pub(crate) schema: Schema,
     /// The block of the schema, shared with the changes of a plan.
     pub(crate) block: Arc<Block>,
@@ -18,7 +18,7 @@ pub(crate) struct Typed {
     digest: OnceLock<[u8; 32]>,
 }
 
-impl Typed {
+impl TypedSchema {
     pub(crate) fn new(schema: &Schema) -> Arc<Self> {
         Arc::new(Self {
             kind: schema.block.implied_type(),
@@ -51,7 +51,7 @@ impl Typed {
 
 /// The facts about a plugin that are known without starting it.
 #[derive(Clone, Debug)]
-pub struct Installed {
+pub struct PluginInfo {
     /// The version of the plugin.
     pub version: String,
     /// Its schema.
@@ -60,24 +60,24 @@ pub struct Installed {
 
 /// The schemas of types by source, each prepared when it is first needed.
 #[derive(Debug, Default)]
-pub(crate) struct Types(BTreeMap<String, Offer>);
+pub(crate) struct SchemaRegistry(BTreeMap<String, Offer>);
 
 #[derive(Debug)]
 struct Offer {
     schema: Arc<ProviderSchema>,
-    resources: BTreeMap<String, OnceLock<Arc<Typed>>>,
-    data_sources: BTreeMap<String, OnceLock<Arc<Typed>>>,
+    resources: BTreeMap<String, OnceLock<Arc<TypedSchema>>>,
+    data_sources: BTreeMap<String, OnceLock<Arc<TypedSchema>>>,
 }
 
-impl Types {
-    pub(super) fn new(installed: &BTreeMap<String, Installed>) -> Self {
+impl SchemaRegistry {
+    pub(super) fn new(installed: &BTreeMap<String, PluginInfo>) -> Self {
         let empty = |schemas: &BTreeMap<String, Schema>| {
             schemas
                 .keys()
                 .map(|name| (name.clone(), OnceLock::new()))
                 .collect()
         };
-        let offers = installed.iter().map(|(source, Installed { schema, .. })| {
+        let offers = installed.iter().map(|(source, PluginInfo { schema, .. })| {
             let offer = Offer {
                 schema: Arc::clone(schema),
                 resources: empty(&schema.resources),
@@ -88,12 +88,16 @@ impl Types {
         Self(offers.collect())
     }
 
-    pub(crate) fn get(&self, mode: Mode, source: &str, kind: &str) -> Option<&Arc<Typed>> {
+    pub(crate) fn get(&self, mode: Mode, source: &str, kind: &str) -> Option<&Arc<TypedSchema>> {
         let offer = self.0.get(source)?;
         let (typed, schemas) = match mode {
             Mode::Managed => (&offer.resources, &offer.schema.resources),
             Mode::Data => (&offer.data_sources, &offer.schema.data_sources),
         };
-        Some(typed.get(kind)?.get_or_init(|| Typed::new(&schemas[kind])))
+        Some(
+            typed
+                .get(kind)?
+                .get_or_init(|| TypedSchema::new(&schemas[kind])),
+        )
     }
 }

@@ -1,9 +1,9 @@
 //! Applies the rules for undeclared records: the `moved` and `removed` blocks of a root, after the
 //! commits that its job has skipped. To the planner, each move is then a `$from`.
 
-use super::skipped::{Course, Skipped, Trace};
+use super::skipped::{ReplayOutcome, ReplayedRecord, SkippedEffects};
 use super::successors::Successors;
-use super::{Declared, ResourceGraph};
+use super::{DeclaredGraph, ResourceGraph};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Mode, Record, RecordedLifecycle, Syntax};
 use pravo_plan::order::Graph;
@@ -15,22 +15,22 @@ use std::sync::Arc;
 
 /// All that decides about the records which a root does not declare.
 #[derive(Clone, Copy)]
-pub(super) struct Rules<'a> {
+pub(super) struct UndeclaredRules<'a> {
     pub(super) own: &'a Undeclared,
-    pub(super) skipped: Option<&'a Skipped>,
+    pub(super) skipped: Option<&'a SkippedEffects>,
 }
 
-impl Rules<'_> {
+impl UndeclaredRules<'_> {
     /// Gives each node the recorded addresses that move to it. Returns the other moves, as pairs of
     /// a record's address and one that is not declared.
     pub(super) fn add_former_addresses(
         self,
         records: &Records,
         graph: &Graph,
-        nodes: &mut [Declared],
+        nodes: &mut [DeclaredGraph],
     ) -> Vec<(Address, Address)> {
         let mut elsewhere = Vec::new();
-        if self.own.is_empty() && !self.skipped.is_some_and(Skipped::has_traces) {
+        if self.own.is_empty() && !self.skipped.is_some_and(SkippedEffects::has_traces) {
             return elsewhere;
         }
 
@@ -68,7 +68,7 @@ impl Rules<'_> {
 
     /// Gives each node the protections that a skipped commit has set for its record, unless it sets
     /// them itself. A queue would have recorded them.
-    pub(super) fn add_skipped_protections(self, graph: &Graph, nodes: &mut [Declared]) {
+    pub(super) fn add_skipped_protections(self, graph: &Graph, nodes: &mut [DeclaredGraph]) {
         let Some(skipped) = self.skipped else {
             return;
         };
@@ -76,7 +76,7 @@ impl Rules<'_> {
         let successors = Successors::of(nodes);
         let recorded = skipped
             .traces()
-            .filter(|(_, it)| it.course == Course::Recorded);
+            .filter(|(_, it)| it.course == ReplayOutcome::Recorded);
         for (home, trace) in recorded {
             if let Some(index) = graph.index(home).or(successors.get(home)) {
                 let lifecycle = &mut Arc::make_mut(&mut nodes[index].decl).extras.lifecycle;
@@ -92,7 +92,7 @@ impl Rules<'_> {
     fn fate(self, record: &Record, address: &Address) -> Option<Fate> {
         match self.trace(address) {
             _ if record.mode != Mode::Managed => None,
-            Some(trace) if trace.course == Course::Forgotten => Some(Fate {
+            Some(trace) if trace.course == ReplayOutcome::Forgotten => Some(Fate {
                 address: address.clone(),
                 lifecycle: Some(trace.lifecycle),
             }),
@@ -101,7 +101,7 @@ impl Rules<'_> {
         }
     }
 
-    fn trace(&self, address: &Address) -> Option<&Trace> {
+    fn trace(&self, address: &Address) -> Option<&ReplayedRecord> {
         self.skipped?.trace(address)
     }
 }
@@ -110,7 +110,7 @@ impl ResourceGraph {
     /// Returns the settings that the root has for a record that is not declared: those of its
     /// block, of a `removed` block, or of a skipped commit.
     pub(crate) fn lifecycle_of_block(&self, record: &Record) -> Option<RecordedLifecycle> {
-        let rules = Rules {
+        let rules = UndeclaredRules {
             own: &self.undeclared,
             skipped: self.skipped.as_deref(),
         };
@@ -120,7 +120,7 @@ impl ResourceGraph {
     /// Returns the skipped commit that has forgotten a record, if there is one.
     pub(crate) fn forgotten_by(&self, record: &Record) -> Option<String> {
         let trace = self.skipped.as_ref()?.trace(&record.addr)?;
-        (trace.course == Course::Forgotten).then(|| short_hash(&trace.commit))
+        (trace.course == ReplayOutcome::Forgotten).then(|| short_hash(&trace.commit))
     }
 
     /// Returns the language that declares an address, or would have to.

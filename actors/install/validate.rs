@@ -2,7 +2,7 @@
 
 use super::{FoundProvider, Installer};
 use crate::diagnostics::about;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use crate::secrets::Secrets;
 use pravo_model::{
@@ -78,7 +78,7 @@ impl Installer {
                 }
                 Err(error) => {
                     client.close().await;
-                    let diagnostics = Problem::from(error).diagnostics().into_iter();
+                    let diagnostics = PluginError::from(error).diagnostics().into_iter();
                     return Err(RunError {
                         error_kind: ErrorKind::Failed,
                         diagnostics: diagnostics.map(|d| check.masked(d, spelling)).collect(),

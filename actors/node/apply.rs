@@ -20,11 +20,11 @@ mod provision;
 mod report;
 mod work;
 
-pub(crate) use report::{Outcome, StepReport};
-pub(crate) use work::{ApplyWork, ChangePart, Subject};
+pub(crate) use report::{StepOutcome, StepReport};
+pub(crate) use work::{ApplyTarget, ApplyWork, ChangePart};
 
 use crate::cancellation::Cancellation;
-use crate::graph::Declared;
+use crate::graph::DeclaredGraph;
 use crate::lock::{Confirm, NoteCreate};
 use crate::node::context::NodeContext;
 use crate::provider::ApplyGuard;
@@ -52,29 +52,29 @@ pub(super) async fn run(
         triggers: Triggers::default(),
         files: work.subject.planned_state.files.clone(),
         applied_at: None,
-        report: StepReport::new(Outcome::Done),
+        report: StepReport::new(StepOutcome::Done),
         permit: None,
         applying: None,
     };
 
     let result = run.carry_out().await;
     run.report.outcome = match result {
-        Ok(()) => Outcome::Done,
-        Err(Stopped::Failed(mut error)) => {
+        Ok(()) => StepOutcome::Done,
+        Err(StepFailure::Failed(mut error)) => {
             context.evaluator.add_positions(address, &mut error).await;
-            Outcome::Failed(error)
+            StepOutcome::Failed(error)
         }
-        Err(Stopped::Fatal(error)) => {
+        Err(StepFailure::Fatal(error)) => {
             context.cancellation.stop(error.clone());
-            Outcome::Failed(error)
+            StepOutcome::Failed(error)
         }
-        Err(Stopped::Differs(difference)) => {
+        Err(StepFailure::Differs(difference)) => {
             let error = run.stale_plan_error(&difference).await;
             context.cancellation.stop(error.clone());
-            Outcome::Failed(error)
+            StepOutcome::Failed(error)
         }
-        Err(Stopped::NotStarted) => Outcome::NotStarted,
-        Err(Stopped::Postponed) => Outcome::Postponed,
+        Err(StepFailure::NotStarted) => StepOutcome::NotStarted,
+        Err(StepFailure::Postponed) => StepOutcome::Postponed,
     };
 
     if run.written_record.is_some() {
@@ -84,7 +84,7 @@ pub(super) async fn run(
 }
 
 /// The reason why a step did not finish.
-pub(crate) enum Stopped {
+pub(crate) enum StepFailure {
     /// The step failed. Other steps continue.
     Failed(RunError),
     /// The provider's new plan differs from the approved one, which stops the whole apply.
@@ -121,14 +121,14 @@ struct Run<'a> {
 
 impl Run<'_> {
     /// Waits for a permit, and does what the plan says for this part.
-    async fn carry_out(&mut self) -> Result<(), Stopped> {
+    async fn carry_out(&mut self) -> Result<(), StepFailure> {
         let change = Arc::clone(&self.work.subject.change);
         let graph = Arc::clone(&self.context.graph);
         let declared = graph.index(self.address).map(|index| &graph.nodes[index]);
 
         self.permit = self.context.permits.acquire().await.ok();
         if self.permit.is_none() || self.cancellation().is_set() {
-            return Err(Stopped::NotStarted);
+            return Err(StepFailure::NotStarted);
         }
 
         if let Some(node) = declared {
@@ -168,9 +168,9 @@ impl Run<'_> {
     }
 
     /// Reads a data source. One that belongs to a `check` block may fail with only a warning.
-    async fn read_or_warn(&mut self, node: &Declared) -> Result<(), Stopped> {
+    async fn read_or_warn(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
         match self.read(node).await {
-            Err(Stopped::Failed(error)) if node.decl.extras.may_fail => {
+            Err(StepFailure::Failed(error)) if node.decl.extras.may_fail => {
                 self.context
                     .progress
                     .warn_of_failed_check(self.address, &error);
@@ -182,7 +182,7 @@ impl Run<'_> {
 
     /// Checks the object that is about to be created or updated against the policies. A refusal
     /// stops the apply.
-    async fn enforce_policies(&self, planned: &Data) -> Result<(), Stopped> {
+    async fn enforce_policies(&self, planned: &Data) -> Result<(), StepFailure> {
         let Some(checker) = self.work.checker.clone() else {
             return Ok(());
         };
@@ -192,7 +192,7 @@ impl Run<'_> {
         tokio::task::spawn_blocking(move || checker.enforce(&change, &planned))
             .await
             .unwrap_or_else(|_| Err(RunError::failed("could not check the policies")))
-            .map_err(Stopped::Fatal)
+            .map_err(StepFailure::Fatal)
     }
 
     /// Lets other steps call providers.
@@ -207,17 +207,17 @@ impl Run<'_> {
 
     /// Confirms that the lock is still held and the run has not been stopped. This is the last
     /// check before an object is changed.
-    async fn confirm_lock(&self) -> Result<(), Stopped> {
+    async fn confirm_lock(&self) -> Result<(), StepFailure> {
         self.still_held(self.work.lock.send(Confirm).await)?;
         if self.cancellation().is_set() {
-            Err(Stopped::NotStarted)
+            Err(StepFailure::NotStarted)
         } else {
             Ok(())
         }
     }
 
     /// Marks the lock before an object is created.
-    async fn note_create(&self) -> Result<(), Stopped> {
+    async fn note_create(&self) -> Result<(), StepFailure> {
         if self.work.subject.change.action == Action::Update {
             return Ok(());
         }
@@ -228,12 +228,12 @@ impl Run<'_> {
     fn still_held(
         &self,
         answer: Result<Result<(), RunError>, MailboxError>,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let Ok(confirmed) = answer else {
             let error = RunError::failed(format!("{}: its lock ended", self.name()));
-            return Err(Stopped::Fatal(error));
+            return Err(StepFailure::Fatal(error));
         };
-        confirmed.map_err(Stopped::Fatal)
+        confirmed.map_err(StepFailure::Fatal)
     }
 
     /// Builds the error for a provider whose new plan differs from the approved one.

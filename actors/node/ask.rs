@@ -1,7 +1,7 @@
 //! The sequences of provider calls for one object, in the order that Terraform uses.
 
-use crate::graph::{Typed, Wanted};
-use crate::plugin::Problem;
+use crate::graph::{DesiredConfig, TypedSchema};
+use crate::plugin::PluginError;
 use crate::provider::ProviderHandle;
 use crate::provider::calls::{Import, ReadDataSource, Upgrade, Validate};
 use pravo_model::{Attributes, Data, Diagnostic, Mode, Record, json};
@@ -24,7 +24,7 @@ pub(crate) struct Object {
 
 /// A provider's plan for an object.
 #[derive(Clone, Debug)]
-pub(crate) struct Proposal {
+pub(crate) struct ProviderPlan {
     pub(crate) action: Action,
     pub(crate) planned: Data,
     pub(crate) private: Vec<u8>,
@@ -38,7 +38,7 @@ pub(crate) struct Proposal {
 pub(crate) struct ResourceClient<'a> {
     pub(crate) plugin: &'a ProviderHandle,
     pub(crate) type_name: &'a str,
-    pub(crate) typed: &'a Typed,
+    pub(crate) typed: &'a TypedSchema,
     /// The provider, for messages: source and version.
     pub(crate) named: &'a str,
 }
@@ -79,7 +79,7 @@ impl ResourceClient<'_> {
     }
 
     /// Checks a configuration, and returns the warnings.
-    async fn validate(&self, mode: Mode, config: &Data) -> Result<Vec<Diagnostic>, Problem> {
+    async fn validate(&self, mode: Mode, config: &Data) -> Result<Vec<Diagnostic>, PluginError> {
         let validate = Validate {
             mode,
             type_name: self.type_name.to_owned(),
@@ -89,7 +89,7 @@ impl ResourceClient<'_> {
     }
 
     /// Returns the recorded object, upgraded to the current schema.
-    pub(crate) async fn stored(&self, record: &Record) -> Result<Object, Problem> {
+    pub(crate) async fn stored(&self, record: &Record) -> Result<Object, PluginError> {
         let upgrade = Upgrade {
             type_name: self.type_name.to_owned(),
             schema_version: record.schema_version,
@@ -110,7 +110,7 @@ impl ResourceClient<'_> {
     pub(crate) async fn refresh(
         &self,
         object: &Object,
-    ) -> Result<(Object, Vec<Diagnostic>), Problem> {
+    ) -> Result<(Object, Vec<Diagnostic>), PluginError> {
         let request = ReadRequest {
             type_name: self.type_name.to_owned(),
             state: object.data.clone(),
@@ -134,7 +134,7 @@ impl ResourceClient<'_> {
     pub(crate) async fn import(
         &self,
         key: &ImportKey,
-    ) -> Result<(Object, Vec<Diagnostic>), Problem> {
+    ) -> Result<(Object, Vec<Diagnostic>), PluginError> {
         let import = Import {
             type_name: self.type_name.to_owned(),
             key: key.clone(),
@@ -156,8 +156,8 @@ impl ResourceClient<'_> {
         &self,
         prior: &Object,
         tainted: bool,
-        wanted: Wanted<'_>,
-    ) -> Result<Proposal, Problem> {
+        wanted: DesiredConfig<'_>,
+    ) -> Result<ProviderPlan, PluginError> {
         let nothing = Object::default();
         let from = if tainted { &nothing } else { prior };
         let mut warnings = self.validate(Mode::Managed, wanted.config).await?;
@@ -166,7 +166,7 @@ impl ResourceClient<'_> {
         let block = &self.typed.schema.block;
         let kept = forcing_paths(block, &from.data, &answer.planned, &answer.requires_replace);
         let forcing = kept.map_err(|path| {
-            Problem::refused(format!(
+            PluginError::refused(format!(
                 "the provider {} requires a replacement because of {path}, which does not exist",
                 self.named
             ))
@@ -182,7 +182,7 @@ impl ResourceClient<'_> {
             answer
         };
         let replaces = tainted && action == Action::Create && !prior.data.is_null();
-        Ok(Proposal {
+        Ok(ProviderPlan {
             action: if replaces { Action::Replace } else { action },
             planned: answer.planned,
             private: answer.private,
@@ -193,7 +193,11 @@ impl ResourceClient<'_> {
     }
 
     /// Calls `PlanResourceChange`, with the ignored attributes taken from the existing object.
-    async fn plan(&self, prior: &Object, wanted: Wanted<'_>) -> Result<Planned, Problem> {
+    async fn plan(
+        &self,
+        prior: &Object,
+        wanted: DesiredConfig<'_>,
+    ) -> Result<Planned, PluginError> {
         let block = &self.typed.schema.block;
         let config = keep_ignored(block, &prior.data, wanted.config, wanted.ignored);
         let request = PlanRequest {
@@ -225,12 +229,12 @@ impl ResourceClient<'_> {
             self.named
         ));
         wrong.detail = lines.join("\n");
-        Err(Problem::Refused(vec![wrong]))
+        Err(PluginError::Refused(vec![wrong]))
     }
 
     /// Asks the provider to plan a destroy, and returns the private data for it.
-    pub(crate) async fn propose_delete(&self, prior: &Object) -> Result<Proposal, Problem> {
-        let mut proposal = Proposal {
+    pub(crate) async fn propose_delete(&self, prior: &Object) -> Result<ProviderPlan, PluginError> {
+        let mut proposal = ProviderPlan {
             action: Action::Delete,
             planned: Data::Null,
             private: prior.private.clone(),
@@ -251,7 +255,7 @@ impl ResourceClient<'_> {
         };
         let answer = self.plugin.call(request).await?;
         if !answer.planned.is_null() {
-            return Err(Problem::refused(format!(
+            return Err(PluginError::refused(format!(
                 "the provider {} planned a destroy that leaves an object; this is a bug of the \
                  provider",
                 self.named
@@ -264,7 +268,10 @@ impl ResourceClient<'_> {
     }
 
     /// Reads a data source.
-    pub(crate) async fn look_up(&self, config: &Data) -> Result<(Data, Vec<Diagnostic>), Problem> {
+    pub(crate) async fn look_up(
+        &self,
+        config: &Data,
+    ) -> Result<(Data, Vec<Diagnostic>), PluginError> {
         let mut warnings = self.validate(Mode::Data, config).await?;
         let read = ReadDataSource {
             type_name: self.type_name.to_owned(),

@@ -8,7 +8,7 @@ use crate::local_exec::LocalExec;
 use crate::named_files::NamedFiles;
 use crate::progress::Progress;
 use crate::provider::Providers;
-use crate::writes::Unwritten;
+use crate::writes::UnwrittenChanges;
 use pravo_model::ClockAndRng;
 use pravo_store::Locker;
 use std::rc::Rc;
@@ -27,7 +27,7 @@ pub(crate) struct NodeContext {
     /// One permit for each provider call that `-parallelism` allows at once.
     pub(crate) permits: Semaphore,
     pub(crate) locker: Locker,
-    pub(crate) unwritten: Unwritten,
+    pub(crate) unwritten: UnwrittenChanges,
     pub(crate) clock: Arc<dyn ClockAndRng>,
     pub(crate) files: Arc<NamedFiles>,
     /// True if the command applies its own plan.

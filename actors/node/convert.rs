@@ -5,7 +5,7 @@
 
 use super::ask::{Object, ResourceClient, identity_of};
 use crate::graph::is_foreign;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use crate::provider::ProviderHandle;
 use pravo_model::{Diagnostic, Mode, Record, Severity, Spelling};
 use pravo_plan::normal::canonical;
@@ -29,12 +29,12 @@ impl ResourceClient<'_> {
         record: &Record,
         decl: &NodeDecl,
         spelling: &Spelling,
-    ) -> Result<Object, Problem> {
+    ) -> Result<Object, PluginError> {
         if !is_foreign(record, decl) {
             return self.stored(record).await;
         }
         let mut object = match Box::pin(convert(self.plugin, record, decl, spelling)).await {
-            Err(Problem::Refused(_)) if is_of_fork(record, decl) => {
+            Err(PluginError::Refused(_)) if is_of_fork(record, decl) => {
                 return Box::pin(self.stored(record)).await;
             }
             converted => converted?,
@@ -53,8 +53,8 @@ pub(crate) async fn convert(
     record: &Record,
     decl: &NodeDecl,
     spelling: &Spelling,
-) -> Result<Object, Problem> {
-    let refused = |why: &str| Problem::Refused(vec![refusal(record, decl, why, spelling)]);
+) -> Result<Object, PluginError> {
+    let refused = |why: &str| PluginError::Refused(vec![refusal(record, decl, why, spelling)]);
     if record.mode == Mode::Data || decl.mode == Mode::Data {
         return Err(refused("only resources are converted"));
     }
@@ -73,13 +73,13 @@ pub(crate) async fn convert(
         private: private.map(|p| p.bytes().to_vec()).unwrap_or_default(),
         identity: identity_of(record),
     };
-    match plugin.call(request).await.map_err(Problem::from) {
+    match plugin.call(request).await.map_err(PluginError::from) {
         Ok(moved) => Ok(Object {
             data: moved.state,
             private: moved.private,
             identity: moved.identity,
         }),
-        Err(Problem::Refused(all)) => {
+        Err(PluginError::Refused(all)) => {
             let errors = all.iter().filter(|one| one.severity == Severity::Error);
             let lines = errors.flat_map(|one| one.summary.lines().chain(one.detail.lines()));
             let lines: Vec<&str> = lines.filter(|line| !line.trim().is_empty()).collect();

@@ -1,7 +1,7 @@
 //! Plans one node with its provider: reads the object if that is due, and asks what has to change.
 //!
-//! `visit.rs` calls [`run`] with an [`Aim`]: to plan a declared node, to plan a delete, or only to
-//! read.
+//! `visit.rs` calls [`run`] with an [`PlanGoal`]: to plan a declared node, to plan a delete, or
+//! only to read.
 //!
 //! Provider calls are made only under one of the `-parallelism` permits. What a read has found is
 //! written to the state even if planning fails afterwards, so drift is never seen and then
@@ -16,17 +16,17 @@ mod read;
 mod work;
 mod write_back;
 
-pub(crate) use work::{Aim, Entry, NodeInput, PlanWork, Planned, WorkReport};
+pub(crate) use work::{Entry, NodeInput, PlanGoal, PlanWork, PlannedNode, WorkReport};
 
-use super::ask::{Object, Proposal, ResourceClient};
+use super::ask::{Object, ProviderPlan, ResourceClient};
 use super::stored;
 use crate::diagnostics::{about, not_ready};
 use crate::evaluator::EvaluateConfig;
-use crate::evaluator::state::Task;
-use crate::graph::ephemerals::Reader;
-use crate::graph::{Typed, Wanted};
+use crate::evaluator::state::PassInputs;
+use crate::graph::ephemerals::EphemeralReader;
+use crate::graph::{DesiredConfig, TypedSchema};
 use crate::node::context::NodeContext;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, AttributePath, Data, Mode, Record, Severity, SparseBox, Spelling};
 use pravo_plan::drift::ReadResult;
@@ -35,7 +35,7 @@ use pravo_plan::reach::{ReadCause, drift_in};
 use pravo_plan::{Action, ChangeExtras, Path, PlannedState, Reason};
 use pravo_spec::foreign_references;
 use pravo_store::Versioned;
-use read::Prior;
+use read::PriorObject;
 use std::sync::Arc;
 
 /// Does the provider's part in planning one node.
@@ -61,10 +61,10 @@ pub(crate) async fn run(context: &NodeContext, mut work: PlanWork) -> WorkReport
     let has_drifted =
         work.mode == Mode::Managed && refreshed.found.is_some_and(ReadResult::is_drift);
     let had_cause = match &work.aim {
-        Aim::Declared(_) if work.only_lacks_hash() => {
+        PlanGoal::Declared(_) if work.only_lacks_hash() => {
             refreshed.found.is_some_and(ReadResult::is_drift)
         }
-        Aim::Declared(task) => has_drifted || !task.causes.is_empty(),
+        PlanGoal::Declared(task) => has_drifted || !task.causes.is_empty(),
         _ => false,
     };
     let read_cause = work.aim.read_cause().cloned().unwrap_or(ReadCause::Older);
@@ -110,7 +110,7 @@ async fn ask_provider(
     context: &NodeContext,
     work: &mut PlanWork,
     refreshed: &mut Refreshed,
-) -> Result<Planned, RunError> {
+) -> Result<PlannedNode, RunError> {
     let plugin = match work.provider.acquire().await {
         Ok(plugin) => plugin,
         Err(problem) => return without_plugin(work, problem, refreshed, &context.graph.spelling),
@@ -118,7 +118,7 @@ async fn ask_provider(
 
     // Rare paths are boxed here and below, because the future of every node is as large as its
     // largest path.
-    if matches!(&work.aim, Aim::Declared(task) if task.import.is_some()) {
+    if matches!(&work.aim, PlanGoal::Declared(task) if task.import.is_some()) {
         Box::pin(import::import(context, work, &plugin, refreshed)).await?;
     }
 
@@ -132,28 +132,28 @@ async fn ask_provider(
     };
 
     let result = match (&work.aim, work.mode) {
-        (Aim::Declared(task), Mode::Data) => {
+        (PlanGoal::Declared(task), Mode::Data) => {
             Box::pin(look_up::look_up(context, work, task, &asked, refreshed)).await
         }
-        (Aim::Declared(task), Mode::Managed) => {
+        (PlanGoal::Declared(task), Mode::Managed) => {
             plan_declared(context, work, task, &asked, refreshed).await
         }
-        (Aim::Read(_), _) => read_only(context, work, &asked, None, refreshed).await,
-        (Aim::Input(_), _) => {
+        (PlanGoal::Read(_), _) => read_only(context, work, &asked, None, refreshed).await,
+        (PlanGoal::Input(_), _) => {
             let config = Box::pin(config_of(context, work)).await?;
             read_only(context, work, &asked, config.as_ref(), refreshed).await
         }
-        (Aim::Delete { causes, .. }, _) => {
+        (PlanGoal::Delete { causes, .. }, _) => {
             Box::pin(plan_delete(context, work, &asked, causes, refreshed)).await
         }
     };
 
-    refreshed.is_lost = result.as_ref().is_err_and(Problem::is_lost);
+    refreshed.is_lost = result.as_ref().is_err_and(PluginError::is_lost);
     result.map_err(|problem| {
         let error = error_of(context, work, problem);
 
         // If a provider refuses a delete, removing the record may be the only way out.
-        if matches!(work.aim, Aim::Delete { .. }) && !refreshed.is_lost {
+        if matches!(work.aim, PlanGoal::Delete { .. }) && !refreshed.is_lost {
             return error.with_way_to_forget(&work.address, &context.graph.spelling);
         }
         error
@@ -165,19 +165,19 @@ async fn ask_provider(
 async fn plan_declared(
     context: &NodeContext,
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
+) -> Result<PlannedNode, PluginError> {
     if task.plans_first
         && let Some(entry) = Box::pin(plan_without_refresh(context, work, task, asked)).await?
     {
-        return Ok(Planned::Entry(Box::new(entry)));
+        return Ok(PlannedNode::Entry(Box::new(entry)));
     }
 
     let prior = match refreshed.imported.clone() {
-        Some(object) => Prior::from(object),
-        None => Prior::load(context, work, asked).await?,
+        Some(object) => PriorObject::from(object),
+        None => PriorObject::load(context, work, asked).await?,
     };
 
     let has_cause = !task.causes.iter().all(Reason::is_about_record);
@@ -193,7 +193,7 @@ async fn plan_declared(
 
     let proposed =
         if has_cause || is_read || work.has_other_provider_config() || work.has_other_files() {
-            let wanted = Wanted {
+            let wanted = DesiredConfig {
                 config: &task.config,
                 ignored: ignored(context, work),
                 anew: task.causes.iter().any(Reason::forces_replacement),
@@ -232,26 +232,26 @@ async fn plan_declared(
         }
         let is_news = refreshed.found.is_some_and(ReadResult::is_news);
         let news = is_news.then(|| Arc::new(prior.data));
-        return Ok(Planned::Same { reasons, news });
+        return Ok(PlannedNode::Same { reasons, news });
     }
 
     let found = work.found(refreshed.found);
     let entry = entry(work, task, &prior, proposal, reasons, found);
-    Ok(Planned::Entry(Box::new(entry)))
+    Ok(PlannedNode::Entry(Box::new(entry)))
 }
 
 /// Returns the entry of a resource whose provider plans no change for the recorded values.
 async fn plan_without_refresh(
     context: &NodeContext,
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     asked: &ResourceClient<'_>,
-) -> Result<Option<Entry>, Problem> {
+) -> Result<Option<Entry>, PluginError> {
     let Some(record) = &work.record else {
         return Ok(None);
     };
     let prior = asked.stored(record).await?;
-    let wanted = Wanted {
+    let wanted = DesiredConfig {
         config: &task.config,
         ignored: ignored(context, work),
         anew: false,
@@ -279,8 +279,8 @@ async fn plan_delete(
     asked: &ResourceClient<'_>,
     causes: &[Reason],
     refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
-    let prior = Prior::load(context, work, asked).await?;
+) -> Result<PlannedNode, PluginError> {
+    let prior = PriorObject::load(context, work, asked).await?;
     prior.record(context, work, None, refreshed).await?;
     let prior = prior.object;
     let reasons = reasons(work, causes, refreshed);
@@ -288,7 +288,7 @@ async fn plan_delete(
     let gone = prior.data.is_null();
     let before = Arc::new(prior.data.clone());
     let proposal = if gone {
-        Proposal {
+        ProviderPlan {
             action: Action::Forget,
             ..no_change(&prior)
         }
@@ -299,7 +299,7 @@ async fn plan_delete(
         .progress
         .warn(&work.address, proposal.warnings.clone());
 
-    Ok(Planned::Entry(Box::new(Entry {
+    Ok(PlannedNode::Entry(Box::new(Entry {
         action: proposal.action,
         before: (!gone).then(|| Arc::clone(&before)),
         after: None,
@@ -326,15 +326,15 @@ async fn read_only(
     asked: &ResourceClient<'_>,
     config: Option<&Data>,
     refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
-    let prior = Prior::load(context, work, asked).await?;
+) -> Result<PlannedNode, PluginError> {
+    let prior = PriorObject::load(context, work, asked).await?;
 
     let mut proposed = Ok(None);
     // If the read found drift, the next pass plans the node anyway.
     if let Some(config) = config
         && !prior.found().is_some_and(ReadResult::is_drift)
     {
-        let wanted = Wanted {
+        let wanted = DesiredConfig {
             config,
             ignored: ignored(context, work),
             anew: false,
@@ -346,7 +346,7 @@ async fn read_only(
     prior.record(context, work, proposal, refreshed).await?;
     refreshed.plans_change = proposed?.is_some_and(|proposal| proposal.action != Action::NoOp);
 
-    Ok(Planned::Same {
+    Ok(PlannedNode::Same {
         reasons: Vec::new(),
         news: None,
     })
@@ -357,7 +357,10 @@ async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data
     let Some(index) = work.index else {
         return Ok(None);
     };
-    context.ephemerals.provide(Reader::Node(index)).await?;
+    context
+        .ephemerals
+        .provide(EphemeralReader::Node(index))
+        .await?;
 
     let question = EvaluateConfig(work.address.clone());
     let config = context.evaluator.ask(question).await??;
@@ -368,10 +371,10 @@ async fn config_of(context: &NodeContext, work: &PlanWork) -> Result<Option<Data
 /// known; a new resource is then planned from the schema alone.
 fn without_plugin(
     work: &PlanWork,
-    problem: Problem,
+    problem: PluginError,
     refreshed: &mut Refreshed,
     spelling: &Spelling,
-) -> Result<Planned, RunError> {
+) -> Result<PlannedNode, RunError> {
     let provider = work.aim.provider();
     let mut error = not_ready(&provider.key, problem, spelling);
     if !provider.is_known() {
@@ -383,7 +386,7 @@ fn without_plugin(
     }
 
     // Only a new resource whose provider waits for the apply can do without it.
-    let Aim::Declared(task) = &work.aim else {
+    let PlanGoal::Declared(task) = &work.aim else {
         return Err(error);
     };
     if provider.is_known() || work.record.is_some() {
@@ -397,18 +400,18 @@ fn without_plugin(
     ));
 
     let block = &work.typed.schema.block;
-    let proposal = Proposal {
+    let proposal = ProviderPlan {
         action: Action::Create,
         planned: proposed_new(block, &Data::Unknown, &task.config),
         ..no_change(&Object::default())
     };
     let reasons = task.causes.clone();
     let entry = entry(work, task, &Object::default(), proposal, reasons, None);
-    Ok(Planned::Entry(Box::new(entry)))
+    Ok(PlannedNode::Entry(Box::new(entry)))
 }
 
 /// Adds the node's address to a provider's errors. Warnings are emitted at once.
-fn error_of(context: &NodeContext, work: &PlanWork, problem: Problem) -> RunError {
+fn error_of(context: &NodeContext, work: &PlanWork, problem: PluginError) -> RunError {
     let (errors, warnings): (Vec<_>, Vec<_>) = problem
         .diagnostics()
         .into_iter()
@@ -445,7 +448,7 @@ async fn warn_of_terraform_references(context: &NodeContext, address: &Address, 
 }
 
 /// Returns the `id` of an object, if it is a string that may be shown.
-pub(crate) fn shown_id(typed: &Typed, object: &Data) -> Option<String> {
+pub(crate) fn shown_id(typed: &TypedSchema, object: &Data) -> Option<String> {
     let attribute = typed.schema.block.attribute("id")?;
     if attribute.sensitive {
         return None;
@@ -502,8 +505,8 @@ fn reasons(work: &PlanWork, causes: &[Reason], refreshed: &Refreshed) -> Vec<Rea
 }
 
 /// Returns the proposal to leave an object as it is.
-fn no_change(prior: &Object) -> Proposal {
-    Proposal {
+fn no_change(prior: &Object) -> ProviderPlan {
+    ProviderPlan {
         action: Action::NoOp,
         planned: prior.data.clone(),
         private: prior.private.clone(),
@@ -516,9 +519,9 @@ fn no_change(prior: &Object) -> Proposal {
 /// Makes the entry of a declared resource from what its provider has proposed.
 fn entry(
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     prior: &Object,
-    proposal: Proposal,
+    proposal: ProviderPlan,
     mut reasons: Vec<Reason>,
     found: Option<ReadResult>,
 ) -> Entry {

@@ -2,7 +2,7 @@
 
 use super::ask::{Object, kept_identity};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{Declared, ResourceGraph};
+use crate::graph::{DeclaredGraph, ResourceGraph};
 use pravo_model::record::{Attributes, Mode};
 use pravo_model::transaction::Commit;
 use pravo_model::{AttributePath, Name, PrivateData, Record, Time, TransactionId, json, sensitive};
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 /// Says how a write affects the generation of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Succession {
+pub(crate) enum GenerationChange {
     /// The record continues, or is created where there was none.
     Continues,
     /// A new object replaces the old one. The revision count continues, and the generation is new.
@@ -40,12 +40,12 @@ impl Writer<'_> {
     /// the apply did not finish it. `old` is the previous record, even for a replaced object.
     pub(crate) fn record(
         &self,
-        node: &Declared,
+        node: &DeclaredGraph,
         object: &Object,
         provider: &ProviderNow,
         hash: &str,
         old: Option<&Record>,
-        succession: Succession,
+        succession: GenerationChange,
     ) -> Result<Record, json::Error> {
         let decl = &node.decl;
         let resource_type = &decl.resource_type;
@@ -94,7 +94,7 @@ impl Writer<'_> {
             record.extras.configured = old.extras.configured.clone();
             record.extras.deposed = old.extras.deposed.clone();
             record.extras.is_imported =
-                old.extras.is_imported && succession == Succession::Continues;
+                old.extras.is_imported && succession == GenerationChange::Continues;
         }
         Ok(record)
     }
@@ -113,15 +113,20 @@ impl Writer<'_> {
     }
 
     /// Sets count, generation, time and transaction.
-    pub(crate) fn stamp(&self, record: &mut Record, old: Option<&Record>, succession: Succession) {
+    pub(crate) fn stamp(
+        &self,
+        record: &mut Record,
+        old: Option<&Record>,
+        succession: GenerationChange,
+    ) {
         record.revision = old.map_or(1, |old| old.revision + 1);
         let kept = match succession {
-            Succession::Continues => old.and_then(|old| old.generation.clone()),
-            Succession::Replaces => None,
+            GenerationChange::Continues => old.and_then(|old| old.generation.clone()),
+            GenerationChange::Replaces => None,
         };
         record.generation = kept.or_else(|| Some(self.txn.clone()));
         // Generations are told apart by time, so a slow clock must not make the new one look older.
-        let replaced = old.filter(|_| succession == Succession::Replaces);
+        let replaced = old.filter(|_| succession == GenerationChange::Replaces);
         record.updated_at = Some(self.now).max(replaced.and_then(|old| old.updated_at));
         record.txn = Some(self.txn.clone());
     }

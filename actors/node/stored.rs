@@ -10,14 +10,14 @@ use pravo_plan::{Path, Reason};
 
 /// Attributes in which a provider stored another value than the configured one.
 #[derive(Default)]
-pub(crate) struct Stored {
+pub(crate) struct StoredDifferences {
     /// One line for each attribute, with both values.
     pub(crate) lines: Vec<String>,
     /// The configured values by path, for the record. Secrets are not among them.
     pub(crate) configured: Option<Attributes>,
 }
 
-impl Stored {
+impl StoredDifferences {
     /// Compares the configuration with what was stored, at these paths. `sensitive` are the parts
     /// that are made from sensitive values.
     pub(crate) fn find(

@@ -7,10 +7,10 @@
 //!
 //! Read next: `actors/evaluator/state/diff.rs` compares the node, and `plan.rs` asks its provider.
 
-use super::plan::{self, Aim, NodeInput, PlanWork, Planned};
+use super::plan::{self, NodeInput, PlanGoal, PlanWork, PlannedNode};
 use crate::evaluator::state::{NodeDecision, PublishedValue};
 use crate::evaluator::{CheckAnswer, DiffNode, PublishPlanned};
-use crate::graph::ephemerals::Reader;
+use crate::graph::ephemerals::EphemeralReader;
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use pravo_model::Data;
@@ -29,14 +29,14 @@ pub(super) async fn declared(
     let finding = match compare_with_record(context, index).await {
         // Only the provider can say what has to happen.
         Ok(NodeDecision::Reach(task)) => {
-            let work = input.work(context, Aim::Declared(task));
+            let work = input.work(context, PlanGoal::Declared(task));
             let mut report = plan::run(context, work).await;
             excuse_failed_check(context, index, &mut report);
 
-            check_constraints(context, index, Finding::Asked(Box::new(report))).await
+            check_constraints(context, index, VisitOutcome::Asked(Box::new(report))).await
         }
-        Ok(decision) => Finding::Decided(decision),
-        Err(error) => Finding::Failed(error),
+        Ok(decision) => VisitOutcome::Decided(decision),
+        Err(error) => VisitOutcome::Failed(error),
     };
 
     // The evaluator answers with the attributes that have changed for the dependents.
@@ -54,7 +54,7 @@ pub(super) async fn declared(
 /// Reads a record or plans its delete.
 pub(super) async fn record(context: &NodeContext, work: PlanWork) -> VisitReport {
     VisitReport {
-        finding: Finding::Asked(Box::new(plan::run(context, work).await)),
+        finding: VisitOutcome::Asked(Box::new(plan::run(context, work).await)),
         outcome: NodeOutcome::Same,
     }
 }
@@ -69,7 +69,10 @@ async fn compare_with_record(
         match context.evaluator.ask(DiffNode(index)).await? {
             NodeDecision::Needs => {
                 let _permit = context.permits.acquire().await;
-                context.ephemerals.provide(Reader::Node(index)).await?;
+                context
+                    .ephemerals
+                    .provide(EphemeralReader::Node(index))
+                    .await?;
             }
             NodeDecision::Failed(errors) => return Err(errors.into()),
             decision => return Ok(decision),
@@ -86,7 +89,7 @@ fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::W
         context
             .progress
             .warn_of_failed_check(&report.address, error);
-        report.result = Ok(Planned::Same {
+        report.result = Ok(PlannedNode::Same {
             reasons: Vec::new(),
             news: Some(Data::Unknown.into()),
         });
@@ -94,7 +97,11 @@ fn excuse_failed_check(context: &NodeContext, index: usize, report: &mut plan::W
 }
 
 /// Fails a node whose provider picked a value that its constraints do not allow.
-async fn check_constraints(context: &NodeContext, index: usize, mut finding: Finding) -> Finding {
+async fn check_constraints(
+    context: &NodeContext,
+    index: usize,
+    mut finding: VisitOutcome,
+) -> VisitOutcome {
     let object = match finding.published() {
         PublishedValue::Planned { object, .. } => Some(object),
         PublishedValue::Same => None,
@@ -103,7 +110,7 @@ async fn check_constraints(context: &NodeContext, index: usize, mut finding: Fin
 
     let checked = context.evaluator.ask(CheckAnswer(index, object)).await;
     if let Err(error) = checked.and_then(|checked| checked.map_err(RunError::from))
-        && let Finding::Asked(report) = &mut finding
+        && let VisitOutcome::Asked(report) = &mut finding
     {
         report.result = Err(error);
     }
@@ -111,7 +118,7 @@ async fn check_constraints(context: &NodeContext, index: usize, mut finding: Fin
 }
 
 /// The result of visiting a node.
-pub(crate) enum Finding {
+pub(crate) enum VisitOutcome {
     /// Its provider was not needed.
     Decided(NodeDecision),
     /// Its provider was asked.
@@ -122,7 +129,7 @@ pub(crate) enum Finding {
 
 /// The report of a node.
 pub(crate) struct VisitReport {
-    pub(crate) finding: Finding,
+    pub(crate) finding: VisitOutcome,
     /// The outcome for its dependents.
     pub(crate) outcome: NodeOutcome,
 }
@@ -130,13 +137,13 @@ pub(crate) struct VisitReport {
 impl VisitReport {
     pub(crate) fn failed(error: RunError) -> Self {
         Self {
-            finding: Finding::Failed(error),
+            finding: VisitOutcome::Failed(error),
             outcome: NodeOutcome::Failed,
         }
     }
 }
 
-impl Finding {
+impl VisitOutcome {
     /// Returns the values that the node publishes to its dependents.
     fn published(&self) -> PublishedValue {
         // An object is pending if an apply still has to create or update it.
@@ -156,7 +163,7 @@ impl Finding {
                 _ => PublishedValue::Same,
             },
             Self::Asked(report) => match &report.result {
-                Ok(Planned::Entry(entry)) => match (entry.action, &entry.after) {
+                Ok(PlannedNode::Entry(entry)) => match (entry.action, &entry.after) {
                     (Action::Update | Action::Replace, Some(after)) => PublishedValue::Planned {
                         object: Arc::clone(after),
                         pending: true,
@@ -164,7 +171,7 @@ impl Finding {
                     },
                     (_, after) => planned(after.as_ref(), entry.is_pending()),
                 },
-                Ok(Planned::Same { news, .. }) => planned(news.as_ref(), false),
+                Ok(PlannedNode::Same { news, .. }) => planned(news.as_ref(), false),
                 Err(_) => PublishedValue::Failed,
             },
         }

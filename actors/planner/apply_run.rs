@@ -30,18 +30,18 @@ use crate::evaluator::rounds::BeginApply;
 use crate::evaluator::state::{PlanInput, PublishedValue};
 use crate::evaluator::{Load, Restore};
 use crate::graph::policy::PolicyChecker;
-use crate::loaded::Reading;
+use crate::loaded::StateParts;
 use crate::lock::Lock;
-use crate::node::apply::Outcome;
+use crate::node::apply::StepOutcome;
 use crate::node::messages::ActorId;
 use crate::options::{ApplyOptions, LastCheck};
 use crate::planner::context::RunContext;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::{Applied, RunError};
 use crate::transaction::{Begin, Close, Transaction};
 use actix::{Actor, Addr};
 use mark_for_refresh::Neighbours;
-use node_task::{Job, take_jobs};
+use node_task::{NodeTask, take_jobs};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{
     Address, Diagnostic, Event, OutputEdits, Outputs, Revision, Status, TransactionId,
@@ -55,7 +55,7 @@ use pravo_store::{ApplyIntent, Records, Versioned};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
-use turn::{Claim, Turn};
+use turn::{ApplyTurn, NewestClaim};
 
 /// Applies a plan, or the part of it that other jobs leave free.
 pub(super) async fn apply_plan(
@@ -86,7 +86,7 @@ pub(super) async fn apply_plan(
     }
     let turn = turn::take(context, &plan, later.as_deref(), lock_timeout).await?;
 
-    let is_last = matches!(turn, Turn::Whole) && later.as_ref().is_none_or(Vec::is_empty);
+    let is_last = matches!(turn, ApplyTurn::Whole) && later.as_ref().is_none_or(Vec::is_empty);
     let apply = |part: PlanPart| {
         let work = Work {
             part,
@@ -98,7 +98,7 @@ pub(super) async fn apply_plan(
         };
         apply_part(context, inbox, first_actor, work)
     };
-    let Turn::Again(awaited) = turn else {
+    let ApplyTurn::Again(awaited) = turn else {
         let later = later.unwrap_or_default();
         return apply(PlanPart { plan: *plan, later }).await;
     };
@@ -185,7 +185,7 @@ async fn apply_part(
         inbox,
         first_actor,
         intent: Arc::new(locks::intent(&context.graph, &plan)),
-        claim: Claim::of(context, &plan, renewal.as_ref()),
+        claim: NewestClaim::of(context, &plan, renewal.as_ref()),
         renewal,
         jobs: take_jobs(&mut plan),
         plan,
@@ -229,7 +229,7 @@ struct ApplyRun<'a> {
     later: Vec<Address>,
     /// True if no other part of the plan follows, and no job is awaited.
     is_last: bool,
-    jobs: Vec<Job>,
+    jobs: Vec<NodeTask>,
     /// The number of finished jobs.
     finished: usize,
     txn: TransactionId,
@@ -238,7 +238,7 @@ struct ApplyRun<'a> {
     intent: Arc<ApplyIntent>,
     /// The changes that it makes only because of `-replace`.
     renewal: Option<ForcedChanges>,
-    claim: Option<Claim<'a>>,
+    claim: Option<NewestClaim<'a>>,
     checker: Option<Arc<PolicyChecker>>,
     last_check: Option<LastCheck>,
     neighbours: Neighbours,
@@ -425,10 +425,10 @@ impl ApplyRun<'_> {
             applied.forgotten += usize::from(report.forgotten);
 
             match &report.outcome {
-                Outcome::Done => {}
-                Outcome::NotStarted => applied.not_started += 1,
-                Outcome::Postponed => has_postponed = true,
-                Outcome::Failed(error) => {
+                StepOutcome::Done => {}
+                StepOutcome::NotStarted => applied.not_started += 1,
+                StepOutcome::Postponed => has_postponed = true,
+                StepOutcome::Failed(error) => {
                     applied.failed += 1;
                     errors.push(error.clone());
                 }
@@ -526,7 +526,7 @@ impl ApplyRun<'_> {
 
     /// Returns the nodes whose changes were applied, with their revisions.
     fn applied_revisions(&self) -> BTreeMap<Address, Revision> {
-        let revision_of = |job: &Job| {
+        let revision_of = |job: &NodeTask| {
             let report = job.report.as_ref().filter(|report| report.is_done())?;
             let revision = report
                 .written
@@ -559,9 +559,9 @@ impl ApplyRun<'_> {
 
 /// Gives the evaluator the values that it had when a saved plan was made.
 async fn restore_planned_values(context: &RunContext, plan: &Plan) -> Result<(), RunError> {
-    let records = Known::new(
+    let records = RecordIndex::new(
         &context.graph,
-        context.records(Reading::Records).await?.records,
+        context.records(StateParts::Records).await?.records,
     );
     let input = PlanInput::of(records, context.nodes.clock.now());
     context.evaluator.ask(Load(input)).await?;

@@ -3,15 +3,15 @@
 use crate::cancellation::Cancellation;
 use crate::evaluator::client::EvaluatorClient;
 use crate::graph::current::CurrentGraph;
-use crate::loaded::{Loaded, Reading};
+use crate::loaded::{LoadedState, StateParts};
 use crate::lock::LockLost;
 use crate::node::context::NodeContext;
 use crate::node::messages::{ActorId, NodeReport};
 use crate::node::{Node, NodeState};
 use crate::progress::Progress;
-use crate::supervision::{EndGuard, Ended, Who};
+use crate::supervision::{ActorEnded, ActorKind, EndGuard};
 use crate::transaction::Transaction;
-use crate::trunk::{Rank, Trunk};
+use crate::trunk::{JobOrder, TrunkOptions};
 use actix::{Addr, Recipient};
 use pravo_model::{Address, TransactionId, TransactionKind};
 use pravo_store::Locker;
@@ -33,33 +33,39 @@ pub(crate) struct RunContext {
     /// The directory in which a recovery file is written.
     pub(crate) root: PathBuf,
     /// The records that the first plan starts from.
-    pub(crate) loaded: RefCell<Option<Loaded>>,
-    pub(crate) trunk: Option<Trunk>,
+    pub(crate) loaded: RefCell<Option<LoadedState>>,
+    pub(crate) trunk: Option<TrunkOptions>,
     /// The planner, as the actors that it starts know it.
     pub(crate) reports: Recipient<NodeReport>,
     pub(crate) lost_locks: Recipient<LockLost>,
-    pub(crate) supervisor: Recipient<Ended>,
+    pub(crate) supervisor: Recipient<ActorEnded>,
 }
 
 impl RunContext {
     /// Returns the state that a phase starts from: the loaded one for the first, and the present
     /// one for a later phase.
-    pub(super) async fn records(&self, reading: Reading) -> Result<Loaded, pravo_store::Error> {
+    pub(super) async fn records(
+        &self,
+        reading: StateParts,
+    ) -> Result<LoadedState, pravo_store::Error> {
         match self.loaded.take() {
             Some(loaded) => Ok(loaded),
-            None => Loaded::read(&self.locker, reading).await,
+            None => LoadedState::read(&self.locker, reading).await,
         }
     }
 
     /// Returns the place of this job among the others, unless that does not concern the run.
-    pub(super) fn rank(&self) -> Option<Rank<'_>> {
+    pub(super) fn rank(&self) -> Option<JobOrder<'_>> {
         let holder = self.locker.holder();
-        self.trunk.as_ref().map(|trunk| Rank { trunk, holder })
+        self.trunk.as_ref().map(|trunk| JobOrder { trunk, holder })
     }
 
     /// Starts the actor of a node.
     pub(super) fn spawn_node(&self, address: Address, id: ActorId, state: NodeState) -> Addr<Node> {
-        let guard = EndGuard::new(Who::Node(address.clone(), id), self.supervisor.clone());
+        let guard = EndGuard::new(
+            ActorKind::Node(address.clone(), id),
+            self.supervisor.clone(),
+        );
         Node::spawn(
             address,
             id,
@@ -72,7 +78,7 @@ impl RunContext {
 
     /// Returns a transaction that is not started yet.
     pub(super) fn transaction(&self, id: &TransactionId, kind: TransactionKind) -> Transaction {
-        let guard = EndGuard::new(Who::Transaction, self.supervisor.clone());
+        let guard = EndGuard::new(ActorKind::Transaction, self.supervisor.clone());
         let (locker, clock) = (self.locker.clone(), Arc::clone(&self.nodes.clock));
         let root = self.root.clone();
         let spelling = Arc::clone(&self.graph.spelling);

@@ -4,8 +4,8 @@ mod by_index;
 
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
-use crate::node::plan::{Entry, Planned, WorkReport};
-use crate::record_index::Known;
+use crate::node::plan::{Entry, PlannedNode, WorkReport};
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use by_index::ByIndex;
 use pravo_model::{Address, Data, Lock, Mode, Outputs, SparseBox, Time};
@@ -17,9 +17,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// The results of a plan.
-pub(super) struct Findings {
+pub(super) struct PlanResults {
     pub(super) now: Time,
-    pub(super) records: Known,
+    pub(super) records: RecordIndex,
     pub(super) locks: Vec<Versioned<Lock>>,
     pub(super) outputs: Option<Outputs>,
     /// The records that this plan refreshed, each with the reason and the result.
@@ -50,19 +50,19 @@ pub(super) struct Findings {
     /// Protected records that are forgotten, each with the record that takes over the protection.
     pub(super) protection_successors: Vec<(Address, Address)>,
     /// The old objects that are left where they are, by the addresses of their records.
-    pub(super) spared: HashMap<Address, Spared>,
+    pub(super) spared: HashMap<Address, ForgottenObjects>,
 }
 
 /// The objects that are removed from a record without being destroyed.
 #[derive(Default)]
-pub(super) struct Spared {
+pub(super) struct ForgottenObjects {
     /// True if the replaced object is kept.
     pub(super) object: bool,
     /// The keys of deposed ones.
     pub(super) deposed: Vec<String>,
 }
 
-impl Findings {
+impl PlanResults {
     /// Returns the nodes and records that the plan says nothing about.
     pub(super) fn unselected(&self) -> impl Iterator<Item = &Address> {
         self.left_out.difference(&self.as_recorded)
@@ -70,7 +70,7 @@ impl Findings {
 
     pub(super) fn new(
         now: Time,
-        records: Known,
+        records: RecordIndex,
         locks: Vec<Versioned<Lock>>,
         outputs: Option<Outputs>,
     ) -> Self {
@@ -118,7 +118,7 @@ impl Findings {
             let reasons = old.and_then(|old| same.remove(&old));
             self.same.extend(reasons.map(|reasons| (index, reasons)));
         }
-        self.records = Known::new(graph, self.records.all());
+        self.records = RecordIndex::new(graph, self.records.all());
         self.held.clear();
         self.dirty = Some((0..planned.len()).collect());
     }
@@ -199,8 +199,8 @@ impl Findings {
         }
     }
 
-    pub(super) fn removed(&mut self, address: &Address, planned: Planned) {
-        if let Planned::Entry(entry) = planned {
+    pub(super) fn removed(&mut self, address: &Address, planned: PlannedNode) {
+        if let PlannedNode::Entry(entry) = planned {
             self.gone.insert(address.clone(), *entry);
         }
     }

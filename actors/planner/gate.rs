@@ -1,7 +1,7 @@
 //! Collects the facts that may prevent destroying an object, and passes them to [`decide`].
 //!
-//! A plan makes a [`Gate`] for its deletes and replacements. The apply makes another from the
-//! records that it has read under its locks, and asks again.
+//! A plan makes a [`DestroyGate`] for its deletes and replacements. The apply makes another from
+//! the records that it has read under its locks, and asks again.
 //!
 //! The gate decides nothing itself. It has to find every way in which the specification or another
 //! record may still mean the same object. Most plans destroy nothing, so each index is built at its
@@ -11,7 +11,7 @@
 //! objects.
 
 use crate::graph::ResourceGraph;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Mode, Name, Record, Term};
@@ -27,9 +27,9 @@ use std::sync::Arc;
 type ByKey = HashMap<String, Vec<Address>>;
 
 /// The parts of the specification and the records that matter for deletes.
-pub(super) struct Gate {
+pub(super) struct DestroyGate {
     graph: Arc<ResourceGraph>,
-    records: Known,
+    records: RecordIndex,
     is_destroy: bool,
     /// The records that the plan removes.
     removed: BTreeSet<Address>,
@@ -44,10 +44,10 @@ pub(super) struct Gate {
     new_imports: OnceCell<ByKey>,
 }
 
-impl Gate {
+impl DestroyGate {
     pub(super) fn new(
         graph: &Arc<ResourceGraph>,
-        records: Known,
+        records: RecordIndex,
         is_destroy: bool,
         removed: BTreeSet<Address>,
     ) -> Self {
@@ -255,7 +255,7 @@ fn index_successors(graph: &ResourceGraph) -> HashMap<Address, Vec<usize>> {
     successors
 }
 
-fn index_alike(records: &Known) -> HashMap<Name, ByKey> {
+fn index_alike(records: &RecordIndex) -> HashMap<Name, ByKey> {
     let resources: Vec<&Record> = records
         .indexed()
         .map(|(_, stored)| &stored.value)
@@ -282,7 +282,7 @@ fn index_alike(records: &Known) -> HashMap<Name, ByKey> {
     by_type
 }
 
-fn index_new_imports(records: &Known) -> ByKey {
+fn index_new_imports(records: &RecordIndex) -> ByKey {
     let mut by_key = ByKey::new();
     for (index, record) in records.indexed() {
         let is_declared = index.is_some();

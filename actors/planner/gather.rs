@@ -1,7 +1,7 @@
 //! Assembles the plan from what the nodes have found.
 //!
 //! `plan_run.rs` calls [`gather`] once all nodes are done, compares that work with other jobs, and
-//! calls [`Work::into_plan`]. Each submodule returns one whole part of the plan.
+//! calls [`PlannedWork::into_plan`]. Each submodule returns one whole part of the plan.
 //!
 //! Nodes finish in any order, and the plan must not show which: everything here goes by the order
 //! of the specification, or by address. The plan also names the revision of every record that it
@@ -27,9 +27,9 @@ pub(super) use change::declared_change;
 pub(super) use outputs::recorded_outputs;
 pub(super) use sensitive::mark;
 
-use super::findings::Findings;
+use super::findings::PlanResults;
 use crate::graph::ResourceGraph;
-use crate::options::{Goal, Options};
+use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::{ClearLock, Transaction};
@@ -46,7 +46,7 @@ use recorded::RecordedEdges;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The work that a plan does or leaves, whatever other jobs do.
-pub(super) struct Work {
+pub(super) struct PlannedWork {
     pub(super) changes: Vec<Change>,
     pub(super) planned_states: BTreeMap<Address, Box<PlannedState>>,
     pub(super) expected: expected::Expected,
@@ -61,11 +61,11 @@ pub(super) struct Work {
 /// Takes the work out of the findings. Only a plan of `-refresh-only` has `drift`.
 pub(super) async fn gather(
     context: &RunContext,
-    findings: &mut Findings,
+    findings: &mut PlanResults,
     options: &Options,
     transaction: &Addr<Transaction>,
     drift: Vec<Change>,
-) -> Result<Work, RunError> {
+) -> Result<PlannedWork, RunError> {
     let graph = &*context.graph;
     clear_left_locks(context, findings, transaction).await?;
     if options.refresh == Refresh::Nothing {
@@ -84,7 +84,7 @@ pub(super) async fn gather(
     // These plans are never applied, so neither reservations nor provisioners concern them.
     let is_planned_test = graph.conventions.test.is_some() && !options.apply_follows;
     let mut command_warnings = Vec::new();
-    if options.goal != Goal::Drift && !is_planned_test {
+    if options.goal != RunGoal::Drift && !is_planned_test {
         refuse_reserved(context, findings, &entries.changes)?;
         command_warnings = commands::add(context, &findings.records, &mut entries).await?;
     }
@@ -95,7 +95,7 @@ pub(super) async fn gather(
     let mut warnings = postponed.open.clone();
     warnings.extend(match &options.branch {
         Some(branch) => branch.warning(),
-        None if options.goal == Goal::RefreshOnly
+        None if options.goal == RunGoal::RefreshOnly
             && matches!(options.selection, Selection::All) =>
         {
             None
@@ -103,7 +103,7 @@ pub(super) async fn gather(
         None => announce::partial(graph, findings),
     });
     warnings.extend(announce::nothing_declared(graph, &changes, options));
-    if options.goal == Goal::Drift {
+    if options.goal == RunGoal::Drift {
         warnings.extend(under_other_config(graph, findings));
     } else {
         warnings.extend(rename_warnings);
@@ -119,7 +119,7 @@ pub(super) async fn gather(
     warnings.extend(minimal_refresh::unseen_providers(graph, findings, &changes));
     if graph.conventions.explains_wide_refresh
         && options.refresh == Refresh::Age
-        && options.goal == Goal::Match
+        && options.goal == RunGoal::Match
         && !options.full
     {
         warnings.extend(minimal_refresh::wide_refresh(
@@ -129,7 +129,7 @@ pub(super) async fn gather(
         ));
     }
 
-    Ok(Work {
+    Ok(PlannedWork {
         changes,
         planned_states,
         expected,
@@ -142,7 +142,7 @@ pub(super) async fn gather(
     })
 }
 
-impl Work {
+impl PlannedWork {
     pub(super) fn has_changes(&self) -> bool {
         self.changes.iter().any(Change::needs_consent) || !self.outputs.changed.is_empty()
     }
@@ -151,7 +151,7 @@ impl Work {
     pub(super) fn into_plan(
         self,
         context: &RunContext,
-        findings: &Findings,
+        findings: &PlanResults,
         options: &Options,
         deciding_values: BTreeMap<Address, DecidingValue>,
         seen: ObservedJobs,
@@ -202,7 +202,7 @@ impl Work {
 /// none.
 async fn clear_left_locks(
     context: &RunContext,
-    findings: &mut Findings,
+    findings: &mut PlanResults,
     transaction: &Addr<Transaction>,
 ) -> Result<(), RunError> {
     let finished = announce::stopped_creates(context, findings).await;
@@ -255,7 +255,7 @@ impl Entries {
 }
 
 /// Takes the entries out of the findings, declared nodes first. Also returns their blast radius.
-fn take_entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usize) {
+fn take_entries(graph: &ResourceGraph, findings: &mut PlanResults) -> (Entries, usize) {
     let mut all = Entries::default();
     let count = findings.entries.indexes().count() + findings.gone.len();
     if count == 0 {
@@ -284,7 +284,7 @@ fn take_entries(graph: &ResourceGraph, findings: &mut Findings) -> (Entries, usi
     (all, blast_radius)
 }
 
-fn header(context: &RunContext, findings: &Findings, options: &Options) -> PlanHeader {
+fn header(context: &RunContext, findings: &PlanResults, options: &Options) -> PlanHeader {
     let holder = context.locker.holder();
     let lineage = context.locker.state().lineage().unwrap_or_default();
 
@@ -311,7 +311,11 @@ fn header(context: &RunContext, findings: &Findings, options: &Options) -> PlanH
 }
 
 /// Returns the instances that were started or that a change needs, declared or not.
-fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> Vec<PlanProvider> {
+fn providers(
+    context: &RunContext,
+    findings: &PlanResults,
+    changes: &[Change],
+) -> Vec<PlanProvider> {
     let graph = &context.graph;
     let mut sources = BTreeMap::new();
 
@@ -346,7 +350,7 @@ fn providers(context: &RunContext, findings: &Findings, changes: &[Change]) -> V
 /// Fails if the plan changes a node that another actor has reserved.
 fn refuse_reserved(
     context: &RunContext,
-    findings: &Findings,
+    findings: &PlanResults,
     changes: &[Change],
 ) -> Result<(), RunError> {
     if findings.locks.is_empty() {
@@ -378,7 +382,7 @@ fn refuse_reserved(
 /// Lists the nodes without a change, each with its reasons, for `pravo why`.
 fn left_alone(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     changed: &BTreeMap<Address, Revision>,
     awaiting_provider: &[Address],
 ) -> Vec<LeftAlone> {
@@ -421,7 +425,7 @@ fn left_alone(
 }
 
 /// Says of a skipped node why its record was read, or why not.
-fn skipped_reasons(graph: &ResourceGraph, findings: &Findings, index: usize) -> Vec<Reason> {
+fn skipped_reasons(graph: &ResourceGraph, findings: &PlanResults, index: usize) -> Vec<Reason> {
     let age = &graph.nodes[index].age;
     let address = graph.graph.address(index);
     match (findings.reads.get(address), findings.records.get(address)) {

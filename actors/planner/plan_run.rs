@@ -33,21 +33,21 @@ mod unused;
 pub(super) use import::import;
 pub(super) use refresh_expired::find_drift;
 
-use super::findings::Findings;
-use super::gather::Work;
+use super::findings::PlanResults;
+use super::gather::PlannedWork;
 use super::removed::{Removal, RemovalDecision};
 use super::{Inbox, gather, removed};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::PlanInput;
 use crate::evaluator::{Configure, Load};
-use crate::graph::ephemerals::Reader;
-use crate::loaded::{Loaded, LocksAndOutputs, Reading};
+use crate::graph::ephemerals::EphemeralReader;
+use crate::loaded::{LoadedState, LocksAndOutputs, StateParts};
 use crate::node::instance;
-use crate::node::plan::{NodeInput, Planned};
-use crate::node::visit::Finding;
-use crate::options::{Goal, Options};
+use crate::node::plan::{NodeInput, PlannedNode};
+use crate::node::visit::VisitOutcome;
+use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::{Close, Transaction};
 use active::{ActiveNodes, Role};
@@ -107,18 +107,18 @@ struct PlanRun<'a> {
     /// True if the mark was read before the locks, and those before the records.
     is_read_in_order: bool,
     /// The records, and all that the nodes have reported so far.
-    findings: Findings,
+    findings: PlanResults,
 }
 
 impl<'a> PlanRun<'a> {
     /// Goes through all steps of a plan.
     async fn plan_all(&mut self) -> Result<Plan, RunError> {
         let destroy = self.options.destroys();
-        let drift = self.options.goal == Goal::Drift;
+        let drift = self.options.goal == RunGoal::Drift;
         let refresh = self.options.refresh;
 
         self.refuse_if_superseded()?;
-        if self.options.goal == Goal::RefreshOnly {
+        if self.options.goal == RunGoal::RefreshOnly {
             return self.plan_refresh_only().await;
         }
 
@@ -166,7 +166,7 @@ impl<'a> PlanRun<'a> {
         let mut work = self.gather_work(Vec::new(), warnings).await?;
 
         // "No changes" needs a second evaluation too.
-        let is_drift = self.options.goal == Goal::Drift;
+        let is_drift = self.options.goal == RunGoal::Drift;
         if covers_all_nodes && !is_drift && !work.has_changes() && work.postponed.open.is_empty() {
             self.confirm_no_changes().await?;
         }
@@ -220,7 +220,7 @@ impl<'a> PlanRun<'a> {
         &mut self,
         drift: Vec<Change>,
         warnings: Vec<String>,
-    ) -> Result<Work, RunError> {
+    ) -> Result<PlannedWork, RunError> {
         let findings = &mut self.findings;
         let mut work = gather::gather(
             self.context,
@@ -246,8 +246,8 @@ impl<'a> PlanRun<'a> {
         kind: TransactionKind,
         mut options: Options,
     ) -> Result<Self, RunError> {
-        let reading = Reading::for_plan(&options, context.locker.holder());
-        let Loaded {
+        let reading = StateParts::for_plan(&options, context.locker.holder());
+        let LoadedState {
             records,
             rest,
             took,
@@ -286,9 +286,9 @@ impl<'a> PlanRun<'a> {
             running: rest.running,
             newest: rest.newest,
             is_read_in_order: rest.is_in_order,
-            findings: Findings::new(
+            findings: PlanResults::new(
                 context.nodes.clock.now(),
-                Known::new(&context.graph, records),
+                RecordIndex::new(&context.graph, records),
                 rest.locks,
                 rest.outputs,
             ),
@@ -321,7 +321,7 @@ impl<'a> PlanRun<'a> {
             error
         })?;
 
-        let is_saved = self.options.save && self.options.goal != Goal::Drift;
+        let is_saved = self.options.save && self.options.goal != RunGoal::Drift;
         plan.warnings
             .extend(self.context.nodes.unwritten.warnings(is_saved));
         plan.warnings.extend(log_warning);
@@ -410,7 +410,11 @@ impl<'a> PlanRun<'a> {
 
         let mut starting = Vec::new();
         for (key, instance) in &graph.instances {
-            if let Err(error) = nodes.ephemerals.provide(Reader::Instance(key)).await {
+            if let Err(error) = nodes
+                .ephemerals
+                .provide(EphemeralReader::Instance(key))
+                .await
+            {
                 self.errors.push((LAST, error));
                 continue;
             }
@@ -483,16 +487,17 @@ impl<'a> PlanRun<'a> {
             };
 
             match removed::plan(self.context, &gate, removal).await {
-                RemovalDecision::Entry(entry) => {
-                    self.findings.removed(&record.addr, Planned::Entry(entry))
-                }
+                RemovalDecision::Entry(entry) => self
+                    .findings
+                    .removed(&record.addr, PlannedNode::Entry(entry)),
                 // The record goes, and its object stays.
                 RemovalDecision::Left(entry, why) => {
                     self.warn_of_forgotten(record, &why);
                     if let Err(error) = self.pass_on_protection(&gate, record, &why) {
                         self.errors.push((LAST, error));
                     }
-                    self.findings.removed(&record.addr, Planned::Entry(entry));
+                    self.findings
+                        .removed(&record.addr, PlannedNode::Entry(entry));
                 }
                 // The provider has to be asked, which a node does.
                 RemovalDecision::Work(work) => {
@@ -535,11 +540,15 @@ impl<'a> PlanRun<'a> {
     }
 
     /// Notes a node's refresh and its errors. Returns what its provider planned.
-    fn take_answer(&mut self, rank: usize, finding: Finding) -> Option<(Address, Planned)> {
+    fn take_answer(
+        &mut self,
+        rank: usize,
+        finding: VisitOutcome,
+    ) -> Option<(Address, PlannedNode)> {
         let error = match finding {
-            Finding::Decided(_) => return None,
-            Finding::Failed(error) => error,
-            Finding::Asked(report) => {
+            VisitOutcome::Decided(_) => return None,
+            VisitOutcome::Failed(error) => error,
+            VisitOutcome::Asked(report) => {
                 self.findings.note_read(&report);
                 match report.result {
                     Ok(planned) => return Some((report.address, planned)),

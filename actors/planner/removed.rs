@@ -1,11 +1,11 @@
 //! Plans the records that are no longer declared.
 
 use super::findings::bare;
-use super::gate::Gate;
+use super::gate::DestroyGate;
 use crate::evaluator::state::ProviderNow;
-use crate::graph::Typed;
+use crate::graph::TypedSchema;
 use crate::node::instance::instance_of;
-use crate::node::plan::{Aim, Entry, PlanWork};
+use crate::node::plan::{Entry, PlanGoal, PlanWork};
 use crate::planner::context::RunContext;
 use crate::run::RunError;
 use crate::transaction::Transaction;
@@ -47,7 +47,7 @@ pub(super) struct Removal<'a> {
 /// Decides what to do with a record that is undeclared, or is part of a destroy.
 pub(super) async fn plan(
     context: &RunContext,
-    gate: &Gate,
+    gate: &DestroyGate,
     removal: Removal<'_>,
 ) -> RemovalDecision {
     let stored = removal.record;
@@ -90,7 +90,7 @@ pub(super) fn usable_type(
     context: &RunContext,
     record: &Record,
     provider: &ProviderNow,
-) -> Result<Arc<Typed>, RunError> {
+) -> Result<Arc<TypedSchema>, RunError> {
     let address = || context.graph.spell(&record.addr);
     if !provider.is_known() {
         return Err(RunError::failed(format!(
@@ -112,7 +112,7 @@ pub(super) fn usable_type(
 fn work(
     context: &RunContext,
     removal: Removal<'_>,
-    typed: Arc<Typed>,
+    typed: Arc<TypedSchema>,
     provider: ProviderNow,
     causes: Vec<Reason>,
 ) -> PlanWork {
@@ -155,7 +155,7 @@ fn work(
             .nodes
             .providers
             .of_instance(&provider, &stored.origin.provider),
-        aim: Aim::Delete {
+        aim: PlanGoal::Delete {
             read,
             causes,
             provider,

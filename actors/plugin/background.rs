@@ -9,12 +9,12 @@ use tokio::sync::{oneshot, watch};
 type Launched = Result<Arc<dyn Plugin>, String>;
 
 /// A plugin process that is starting or has started. Dropping this ends it.
-pub(super) struct Background {
+pub(super) struct BackgroundPlugin {
     launched: watch::Receiver<Option<Launched>>,
     thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
 
-impl Background {
+impl BackgroundPlugin {
     /// Starts the plugin of a provider, and does not wait for it.
     pub(super) fn launch(processes: Processes, source: String) -> Self {
         let (report, launched) = watch::channel(None);
@@ -59,7 +59,7 @@ impl Background {
     }
 }
 
-impl Drop for Background {
+impl Drop for BackgroundPlugin {
     fn drop(&mut self) {
         if let Some((stop, thread)) = self.thread.take() {
             drop(stop);

@@ -2,7 +2,7 @@
 //!
 //! Such a process is configured only when a node needs it, like any other.
 
-use super::{Background, Processes};
+use super::{BackgroundPlugin, Processes};
 use pravo_provider::{LaunchOptions, Located};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,7 +14,7 @@ pub struct EarlyPlugins(Mutex<BTreeMap<String, Early>>);
 struct Early {
     /// The plugin, until a provider instance has taken the process.
     free: Option<Located>,
-    process: Arc<Background>,
+    process: Arc<BackgroundPlugin>,
 }
 
 impl EarlyPlugins {
@@ -28,13 +28,13 @@ impl EarlyPlugins {
             );
             Early {
                 free: Some(located.clone()),
-                process: Background::launch(one, source.to_owned()).into(),
+                process: BackgroundPlugin::launch(one, source.to_owned()).into(),
             }
         });
     }
 
     /// Returns the process of a provider once, if it has the same files and knows the same types.
-    pub(super) fn take(&self, source: &str, wanted: &Located) -> Option<Arc<Background>> {
+    pub(super) fn take(&self, source: &str, wanted: &Located) -> Option<Arc<BackgroundPlugin>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let early = all.get_mut(source)?;
         early

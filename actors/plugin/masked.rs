@@ -1,8 +1,8 @@
 //! Wraps plugins so that their diagnostics contain no known secret.
 
-use super::{Answer, Plugin, Plugins};
+use super::{Plugin, PluginFuture, Plugins};
 use crate::evaluator::{Evaluator, KnownSecrets};
-use crate::graph::Installed;
+use crate::graph::PluginInfo;
 use crate::secrets::Secrets;
 use actix::Addr;
 use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
@@ -15,13 +15,13 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 /// Starts plugins whose diagnostics are masked.
-pub(crate) struct Masking {
+pub(crate) struct MaskingPlugins {
     pub(crate) plugins: Arc<dyn Plugins>,
-    pub(crate) installed: BTreeMap<String, Installed>,
+    pub(crate) installed: BTreeMap<String, PluginInfo>,
     pub(crate) evaluator: Addr<Evaluator>,
 }
 
-impl Masking {
+impl MaskingPlugins {
     fn wrap(&self, source: &str, plugin: Arc<dyn Plugin>) -> Arc<dyn Plugin> {
         let installed = self.installed.get(source);
         Arc::new(Masked {
@@ -32,8 +32,8 @@ impl Masking {
     }
 }
 
-impl Plugins for Masking {
-    fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+impl Plugins for MaskingPlugins {
+    fn launch<'a>(&'a self, source: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>> {
         Box::pin(async move { Ok(self.wrap(source, self.plugins.launch(source).await?)) })
     }
 
@@ -104,7 +104,7 @@ fn written<T>(
 }
 
 impl Plugin for Masked {
-    fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn configure<'a>(&'a self, config: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let answer = self.plugin.configure(config).await;
             self.mask(
@@ -130,7 +130,7 @@ impl Plugin for Masked {
         mode: Mode,
         type_name: &'a str,
         config: &'a Data,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let answer = self.plugin.validate(mode, type_name, config).await;
             let schema = self.schema.types(mode).get(type_name);
@@ -144,7 +144,7 @@ impl Plugin for Masked {
         type_name: &'a str,
         version: i64,
         recorded: &'a Attributes,
-    ) -> Answer<'a, Upgraded> {
+    ) -> PluginFuture<'a, Upgraded> {
         Box::pin(async move {
             let answer = self.plugin.upgrade(type_name, version, recorded).await;
             self.mask(self.resource(type_name), &[], answer, |a| &mut a.warnings)
@@ -152,21 +152,21 @@ impl Plugin for Masked {
         })
     }
 
-    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> PluginFuture<'a, Imported> {
         Box::pin(async move {
             let answer = self.plugin.import(type_name, key).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
         })
     }
 
-    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> Answer<'a, Read> {
+    fn move_state<'a>(&'a self, request: &'a MoveRequest) -> PluginFuture<'a, Read> {
         Box::pin(async move {
             let answer = self.plugin.move_state(request).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
         })
     }
 
-    fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {
+    fn read<'a>(&'a self, request: &'a ReadRequest) -> PluginFuture<'a, Read> {
         Box::pin(async move {
             let answer = self.plugin.read(request).await;
             let schema = self.resource(&request.type_name);
@@ -175,7 +175,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned> {
         Box::pin(async move {
             let answer = self.plugin.plan(request).await;
             let (schema, sent) = (
@@ -186,7 +186,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied> {
+    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied> {
         Box::pin(async move {
             let answer = self.plugin.apply(request).await;
             let schema = self.resource(&request.type_name);
@@ -203,7 +203,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
         Box::pin(async move {
             let answer = self.plugin.read_data(type_name, config).await;
             let schema = self.schema.data_sources.get(type_name);
@@ -212,7 +212,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, Opened> {
         Box::pin(async move {
             let answer = self.plugin.open(type_name, config).await;
             let schema = self.schema.ephemerals.get(type_name);
@@ -222,7 +222,11 @@ impl Plugin for Masked {
         })
     }
 
-    fn renew<'a>(&'a self, type_name: &'a str, private: Option<Vec<u8>>) -> Answer<'a, Renewed> {
+    fn renew<'a>(
+        &'a self,
+        type_name: &'a str,
+        private: Option<Vec<u8>>,
+    ) -> PluginFuture<'a, Renewed> {
         Box::pin(async move {
             let answer = self.plugin.renew(type_name, private).await;
             self.mask(None, &[], answer, |a| &mut a.warnings).await
@@ -233,7 +237,7 @@ impl Plugin for Masked {
         &'a self,
         type_name: &'a str,
         private: Option<Vec<u8>>,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let answer = self.plugin.close_open(type_name, private).await;
             self.mask(None, &[], answer, |warnings_of| warnings_of)
@@ -241,7 +245,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> Answer<'a, Data> {
+    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> PluginFuture<'a, Data> {
         Box::pin(async move {
             match self.plugin.call(name, arguments).await {
                 Ok(answer) => Ok(answer),
@@ -256,7 +260,7 @@ impl Plugin for Masked {
         })
     }
 
-    fn stop(&self) -> Answer<'_, ()> {
+    fn stop(&self) -> PluginFuture<'_, ()> {
         self.plugin.stop()
     }
 

@@ -8,8 +8,8 @@ mod values;
 
 pub use validator::Validator;
 
-use super::{Answer, Plugin, Plugins, Processes, unstarted};
-use crate::graph::Installed;
+use super::{Plugin, PluginFuture, Plugins, Processes, unstarted};
+use crate::graph::PluginInfo;
 use pravo_model::mock::{Mocks, Values};
 use pravo_model::{Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema};
 use pravo_provider::{
@@ -19,15 +19,15 @@ use pravo_provider::{
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
-use values::Filler;
+use values::MockValueFiller;
 
 /// The plugins of one run of a test.
 #[derive(Clone)]
-pub struct Mocking {
+pub struct MockPlugins {
     /// The real plugins.
     pub processes: Arc<Processes>,
     /// Their schemas.
-    pub installed: Arc<BTreeMap<String, Installed>>,
+    pub installed: Arc<BTreeMap<String, PluginInfo>>,
     /// The mocks of the run.
     pub mocks: Arc<Mocks>,
     /// The validator of the whole command.
@@ -36,8 +36,8 @@ pub struct Mocking {
     pub has_secrets: bool,
 }
 
-impl Plugins for Mocking {
-    fn launch<'a>(&'a self, source: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+impl Plugins for MockPlugins {
+    fn launch<'a>(&'a self, source: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>> {
         self.processes.launch(source)
     }
 
@@ -54,7 +54,7 @@ impl Plugins for Mocking {
 
 /// The mock of one node.
 struct Mocked {
-    run: Mocking,
+    run: MockPlugins,
     source: String,
     key: String,
     schema: Arc<ProviderSchema>,
@@ -66,12 +66,12 @@ impl Mocked {
     }
 
     /// Returns the filler for a type. Without a mode, only an override gives it values.
-    fn filler(&self, mode: Option<Mode>, type_name: &str) -> Filler<'_> {
+    fn filler(&self, mode: Option<Mode>, type_name: &str) -> MockValueFiller<'_> {
         let Some((mock, address)) = self.run.mocks.find(&self.key) else {
-            return Filler::new("", Values::default());
+            return MockValueFiller::new("", Values::default());
         };
         let own = mode.and_then(|mode| mock.by_type.get(&(mode, type_name.to_owned())));
-        Filler::new(address, own.unwrap_or(&mock.values).clone())
+        MockValueFiller::new(address, own.unwrap_or(&mock.values).clone())
     }
 }
 
@@ -82,7 +82,7 @@ fn find<'a>(types: &'a BTreeMap<String, Schema>, name: &str) -> Result<&'a Schem
 }
 
 impl Plugin for Mocked {
-    fn configure<'a>(&'a self, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn configure<'a>(&'a self, _: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 
@@ -95,7 +95,7 @@ impl Plugin for Mocked {
         mode: Mode,
         type_name: &'a str,
         config: &'a Data,
-    ) -> Answer<'a, Vec<Diagnostic>> {
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async move {
             let block = &self.schema(mode, type_name)?.block;
             let config = values::without_generated(config);
@@ -118,7 +118,7 @@ impl Plugin for Mocked {
         type_name: &'a str,
         _: i64,
         recorded: &'a Attributes,
-    ) -> Answer<'a, Upgraded> {
+    ) -> PluginFuture<'a, Upgraded> {
         Box::pin(async move {
             let schema = self.schema(Mode::Managed, type_name)?;
             let state = recorded
@@ -132,7 +132,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> Answer<'a, Imported> {
+    fn import<'a>(&'a self, type_name: &'a str, key: &'a ImportKey) -> PluginFuture<'a, Imported> {
         Box::pin(async move {
             let block = &self.schema(Mode::Managed, type_name)?.block;
             let config = Data::Map(
@@ -153,7 +153,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {
+    fn read<'a>(&'a self, request: &'a ReadRequest) -> PluginFuture<'a, Read> {
         let state = request.state.clone();
         Box::pin(async {
             Ok(Read {
@@ -165,7 +165,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned> {
         Box::pin(async move {
             let block = &self.schema(Mode::Managed, &request.type_name)?.block;
             let filler = self
@@ -183,7 +183,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied> {
+    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied> {
         Box::pin(async move {
             let mut state = request.planned.clone();
             if !state.is_wholly_known() {
@@ -201,7 +201,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
         Box::pin(async move {
             let block = &self.schema(Mode::Data, type_name)?.block;
             let (state, warnings) =
@@ -211,7 +211,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, Opened> {
+    fn open<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, Opened> {
         Box::pin(async move {
             let block = &find(&self.schema.ephemerals, type_name)?.block;
             let (result, warnings) =
@@ -226,11 +226,15 @@ impl Plugin for Mocked {
         })
     }
 
-    fn close_open<'a>(&'a self, _: &'a str, _: Option<Vec<u8>>) -> Answer<'a, Vec<Diagnostic>> {
+    fn close_open<'a>(
+        &'a self,
+        _: &'a str,
+        _: Option<Vec<u8>>,
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> Answer<'a, Data> {
+    fn call<'a>(&'a self, name: &'a str, arguments: &'a [Data]) -> PluginFuture<'a, Data> {
         Box::pin(async move {
             let plugin = self
                 .run
@@ -241,7 +245,7 @@ impl Plugin for Mocked {
         })
     }
 
-    fn stop(&self) -> Answer<'_, ()> {
+    fn stop(&self) -> PluginFuture<'_, ()> {
         Box::pin(async { Ok(()) })
     }
 

@@ -13,7 +13,7 @@
 
 use super::answers::SharedAnswers;
 use super::calls::Request;
-use crate::plugin::{Plugin, Plugins, Problem};
+use crate::plugin::{Plugin, PluginError, Plugins};
 use crate::supervision::{EndGuard, MAILBOX_CAPACITY};
 use actix::{
     Actor, ActorFutureExt, Addr, AsyncContext, Context, Handler, Message, Response,
@@ -51,7 +51,9 @@ pub(crate) struct ProviderRef {
 
 impl ProviderRef {
     /// Returns a handle of the running process. The request is sent before the future is polled.
-    pub(crate) fn acquire(&self) -> impl Future<Output = Result<ProviderHandle, Problem>> + use<> {
+    pub(crate) fn acquire(
+        &self,
+    ) -> impl Future<Output = Result<ProviderHandle, PluginError>> + use<> {
         let addr = self.addr.clone();
         let response = addr.send(Acquire(self.instance.clone()));
 
@@ -102,7 +104,7 @@ pub(super) struct Provider {
     events: Sender<Event>,
 
     /// The current process or why there is none; `None` before the first start has ended.
-    current: Option<Result<Process, Problem>>,
+    current: Option<Result<Process, PluginError>>,
     /// The processes that were replaced, but that nodes may still use.
     retired: Vec<Process>,
     /// The number of nodes that the current process has served since it was measured.
@@ -110,7 +112,7 @@ pub(super) struct Provider {
 
     is_starting: bool,
     /// The nodes that wait for the start that is under way.
-    waiting: Vec<oneshot::Sender<Result<Lease, Problem>>>,
+    waiting: Vec<oneshot::Sender<Result<Lease, PluginError>>>,
     _guard: EndGuard,
 }
 
@@ -125,11 +127,11 @@ impl Actor for Provider {
 /// Asks for the current process. The first request starts it, and the first one with an instance
 /// configures it.
 #[derive(Message)]
-#[rtype(result = "Result<Lease, Problem>")]
+#[rtype(result = "Result<Lease, PluginError>")]
 struct Acquire(Option<Instance>);
 
 impl Handler<Acquire> for Provider {
-    type Result = Response<Result<Lease, Problem>>;
+    type Result = Response<Result<Lease, PluginError>>;
 
     fn handle(&mut self, Acquire(instance): Acquire, ctx: &mut Self::Context) -> Self::Result {
         if self.instance.is_none() {
@@ -215,7 +217,7 @@ impl Handler<Stop> for Provider {
         };
 
         Box::pin(started.into_actor(self).then(|(), provider, _| {
-            let stopped = Err(Problem::refused("the provider is stopped"));
+            let stopped = Err(PluginError::refused("the provider is stopped"));
             let mut processes = std::mem::take(&mut provider.retired);
             processes.extend(provider.current.replace(stopped).and_then(Result::ok));
             close(processes).into_actor(provider)
@@ -256,7 +258,7 @@ impl Provider {
 
     /// Returns the response to [`Acquire`], or `None` while a process has to be started or
     /// configured.
-    fn ready(&self) -> Option<Result<Lease, Problem>> {
+    fn ready(&self) -> Option<Result<Lease, PluginError>> {
         match self.current.as_ref()? {
             Ok(process) if process.is_configured() != self.instance.is_some() => None,
             Ok(process) => Some(Ok(Arc::clone(&process.lease))),
@@ -293,7 +295,7 @@ impl Provider {
     }
 
     /// Makes a plugin that has started the current process, or remembers why it has not.
-    fn take_started(&mut self, started: Result<Started, Problem>) {
+    fn take_started(&mut self, started: Result<Started, PluginError>) {
         self.is_starting = false;
         self.served = 0;
         let is_replacement = self.running().is_some_and(Process::is_configured);
@@ -373,7 +375,7 @@ impl Provider {
     }
 
     /// Waits for the end of the start that is under way.
-    fn wait_for_start(&mut self) -> impl Future<Output = Result<Lease, Problem>> + use<> {
+    fn wait_for_start(&mut self) -> impl Future<Output = Result<Lease, PluginError>> + use<> {
         let (sender, receiver) = oneshot::channel();
         self.waiting.push(sender);
         async move { receiver.await.unwrap_or_else(|_| Err(ended_early())) }
@@ -446,15 +448,15 @@ struct Started {
 async fn configure(
     plugin: Arc<dyn Plugin>,
     instance: Option<Instance>,
-) -> Result<Started, Problem> {
+) -> Result<Started, PluginError> {
     let mut warnings = None;
     if let Some(instance) = instance {
         match plugin.configure(&instance.config).await {
             Ok(found) => warnings = Some(found),
             Err(error) => {
                 plugin.close().await;
-                let mut problem = Problem::from(error);
-                if let Problem::Refused(all) = &mut problem
+                let mut problem = PluginError::from(error);
+                if let PluginError::Refused(all) = &mut problem
                     && let Some(position) = &instance.position
                 {
                     all.iter_mut()
@@ -473,8 +475,8 @@ async fn close(processes: Vec<Process>) {
     }
 }
 
-fn ended_early() -> Problem {
-    Problem::refused("the provider ended before it was configured")
+fn ended_early() -> PluginError {
+    PluginError::refused("the provider ended before it was configured")
 }
 
 fn lost(lease: &Lease) -> CallError {

@@ -1,6 +1,6 @@
 //! The calls of a plugin, as requests that a provider actor receives.
 
-use crate::plugin::{Answer, Plugin};
+use crate::plugin::{Plugin, PluginFuture};
 use pravo_model::{Attributes, Data, Diagnostic, Mode};
 use pravo_provider::{
     Applied, ApplyRequest, ImportKey, Imported, MoveRequest, Opened, PlanRequest, Planned, Read,
@@ -11,13 +11,13 @@ use pravo_provider::{
 pub(crate) trait Request: Send + Sync + 'static {
     type Response: Send + 'static;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response>;
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response>;
 }
 
 impl Request for ReadRequest {
     type Response = Read;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.read(self)
     }
 }
@@ -25,7 +25,7 @@ impl Request for ReadRequest {
 impl Request for PlanRequest {
     type Response = Planned;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.plan(self)
     }
 }
@@ -33,7 +33,7 @@ impl Request for PlanRequest {
 impl Request for ApplyRequest {
     type Response = Applied;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.apply(self)
     }
 }
@@ -41,7 +41,7 @@ impl Request for ApplyRequest {
 impl Request for MoveRequest {
     type Response = Read;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.move_state(self)
     }
 }
@@ -56,7 +56,7 @@ pub(crate) struct Validate {
 impl Request for Validate {
     type Response = Vec<Diagnostic>;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.validate(self.mode, &self.type_name, &self.config)
     }
 }
@@ -71,7 +71,7 @@ pub(crate) struct Upgrade {
 impl Request for Upgrade {
     type Response = Upgraded;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.upgrade(&self.type_name, self.schema_version, &self.attributes)
     }
 }
@@ -85,7 +85,7 @@ pub(crate) struct Import {
 impl Request for Import {
     type Response = Imported;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.import(&self.type_name, &self.key)
     }
 }
@@ -99,7 +99,7 @@ pub(crate) struct ReadDataSource {
 impl Request for ReadDataSource {
     type Response = ReadData;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.read_data(&self.type_name, &self.config)
     }
 }
@@ -113,7 +113,7 @@ pub(crate) struct OpenEphemeral {
 impl Request for OpenEphemeral {
     type Response = Opened;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.open(&self.type_name, &self.config)
     }
 }
@@ -127,7 +127,7 @@ pub(crate) struct RenewEphemeral {
 impl Request for RenewEphemeral {
     type Response = Renewed;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.renew(&self.type_name, self.private.clone())
     }
 }
@@ -141,7 +141,7 @@ pub(crate) struct CloseEphemeral {
 impl Request for CloseEphemeral {
     type Response = Vec<Diagnostic>;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.close_open(&self.type_name, self.private.clone())
     }
 }
@@ -156,7 +156,7 @@ pub(crate) struct CallFunction {
 impl Request for CallFunction {
     type Response = Data;
 
-    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> Answer<'a, Self::Response> {
+    fn send_to<'a>(&'a self, plugin: &'a dyn Plugin) -> PluginFuture<'a, Self::Response> {
         plugin.call(&self.name, &self.arguments)
     }
 }

@@ -5,9 +5,9 @@ use super::actor::{Instance, Interrupt, Provider, ProviderHandle, ProviderRef, S
 use super::calls::CallFunction;
 use crate::evaluator::state::ProviderNow;
 use crate::graph::current::CurrentGraph;
-use crate::graph::ephemerals::{Reader, What};
-use crate::plugin::{Plugins, Problem};
-use crate::supervision::{EndGuard, Ended, Who, post};
+use crate::graph::ephemerals::{EphemeralKind, EphemeralReader};
+use crate::plugin::{PluginError, Plugins};
+use crate::supervision::{ActorEnded, ActorKind, EndGuard, post};
 use actix::{Actor, Recipient};
 use crossbeam_channel::Sender;
 use pravo_model::{Data, Event};
@@ -28,7 +28,7 @@ pub(crate) struct Providers {
     graph: CurrentGraph,
     plugins: Arc<dyn Plugins>,
     events: Sender<Event>,
-    supervisor: Recipient<Ended>,
+    supervisor: Recipient<ActorEnded>,
     running: RefCell<Vec<Running>>,
     /// The keys of the instances that were needed.
     used: RefCell<BTreeSet<String>>,
@@ -48,7 +48,7 @@ impl Providers {
         graph: CurrentGraph,
         plugins: Arc<dyn Plugins>,
         events: Sender<Event>,
-        supervisor: Recipient<Ended>,
+        supervisor: Recipient<ActorEnded>,
     ) -> Self {
         Self {
             graph,
@@ -78,8 +78,9 @@ impl Providers {
             return one.provider.clone();
         }
         let ephemerals = &self.graph.ephemerals;
-        let is_ephemeral = |at: &usize| matches!(ephemerals.list[*at].what, What::Ephemeral(..));
-        let read = ephemerals.of(Reader::Instance(&now.key));
+        let is_ephemeral =
+            |at: &usize| matches!(ephemerals.list[*at].what, EphemeralKind::Ephemeral(..));
+        let read = ephemerals.of(EphemeralReader::Instance(&now.key));
         // An actor that has served functions has a real plugin.
         let one = if pravo_model::mock::is_mock(&now.key) {
             self.start(&mut running, source)
@@ -109,7 +110,10 @@ impl Providers {
     }
 
     fn start<'a>(&self, running: &'a mut Vec<Running>, source: &str) -> &'a mut Running {
-        let guard = EndGuard::new(Who::Provider(source.to_owned()), self.supervisor.clone());
+        let guard = EndGuard::new(
+            ActorKind::Provider(source.to_owned()),
+            self.supervisor.clone(),
+        );
         let (plugins, events) = (Arc::clone(&self.plugins), self.events.clone());
         let addr =
             Provider::new(source, self.graph.version(source), plugins, events, guard).start();
@@ -124,7 +128,7 @@ impl Providers {
         running.last_mut().expect("one was just added")
     }
 
-    async fn acquire_unconfigured(&self, source: &str) -> Result<ProviderHandle, Problem> {
+    async fn acquire_unconfigured(&self, source: &str) -> Result<ProviderHandle, PluginError> {
         let handle = self
             .unconfigured(&mut self.running.borrow_mut(), source)
             .provider
@@ -133,7 +137,7 @@ impl Providers {
     }
 
     /// Returns a process of a provider for a call that needs no configuration.
-    pub(crate) async fn any(&self, source: &str) -> Result<ProviderHandle, Problem> {
+    pub(crate) async fn any(&self, source: &str) -> Result<ProviderHandle, PluginError> {
         let newest = {
             let running = self.running.borrow();
             let newest = running.iter().rfind(|one| one.source == source);
@@ -153,7 +157,7 @@ impl Providers {
         source: &str,
         call: CallFunction,
     ) -> Result<Data, CallError> {
-        let unstarted = |problem: Problem| CallError::Diagnostics(problem.diagnostics());
+        let unstarted = |problem: PluginError| CallError::Diagnostics(problem.diagnostics());
         let first = self.any(source).await.map_err(unstarted)?;
         let result = first.call(call.clone()).await;
         if !result.as_ref().is_err_and(CallError::is_outcome_unknown) {

@@ -1,10 +1,10 @@
 //! Reads the resources, moves, removals, imports and policies that one commit declares.
 
-use crate::evaluator::state::{Configured, EvalState, PlanInput};
+use crate::evaluator::state::{ConfiguredResource, EvalState, PlanInput};
 use crate::graph::ResourceGraph;
 use crate::graph::open::Deciders;
-use crate::graph::skipped::{Arguments, Course, Doubt, Trace};
-use crate::record_index::Known;
+use crate::graph::skipped::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
+use crate::record_index::RecordIndex;
 use pravo_model::policy::Rules;
 use pravo_model::{Address, Mode, Name, Record, Time};
 use pravo_spec::{FormerName, NodeDecl, Specified, Undeclared};
@@ -20,7 +20,7 @@ pub struct SkippedText {
     pub has_run: bool,
     pub(super) resources: BTreeMap<Address, Arc<NodeDecl>>,
     /// The configuration of each resource that has no errors.
-    pub(super) configs: HashMap<Address, Configured>,
+    pub(super) configs: HashMap<Address, ConfiguredResource>,
     /// The resources by the addresses in their `$from`.
     successors: HashMap<Address, Arc<NodeDecl>>,
     undeclared: Arc<Undeclared>,
@@ -70,7 +70,7 @@ impl SkippedText {
         records: Records,
     ) {
         let mut state = EvalState::new(spec, Arc::clone(graph), None);
-        state.load(PlanInput::of(Known::new(graph, records), Time::EPOCH));
+        state.load(PlanInput::of(RecordIndex::new(graph, records), Time::EPOCH));
 
         for &index in &graph.sorted {
             if let Some(config) = state.arguments_of(index) {
@@ -85,13 +85,18 @@ impl SkippedText {
     }
 
     /// Returns what the apply of this text, as that of `commit`, would have made of a record.
-    pub(super) fn follow(&self, commit: &Name, trace: &Trace, record: Option<&Record>) -> Trace {
+    pub(super) fn follow(
+        &self,
+        commit: &Name,
+        trace: &ReplayedRecord,
+        record: Option<&Record>,
+    ) -> ReplayedRecord {
         let mut next = self.apply_to(trace);
         if next.differs_from(trace) || next.course != trace.course {
             next.commit = commit.clone();
         }
         let is_absent =
-            next.course != Course::Recorded && !self.resources.contains_key(&next.address);
+            next.course != ReplayOutcome::Recorded && !self.resources.contains_key(&next.address);
         if is_absent || next.has_ended() || self.has_run {
             return next;
         }
@@ -102,15 +107,15 @@ impl SkippedText {
             Some(config) if record.is_some_and(|it| config.is_that_of(it) == Some(true)) => {}
             Some(config) => {
                 let arguments = config.arguments.clone();
-                next.doubt(Doubt::Edit { commit, arguments });
+                next.doubt(ReplayConflict::Edit { commit, arguments });
             }
-            None => next.doubt(Doubt::Unknown { commit }),
+            None => next.doubt(ReplayConflict::Unknown { commit }),
         }
         next
     }
 
     /// Applies the moves, removals and protections of this text to a record.
-    pub(super) fn apply_to(&self, trace: &Trace) -> Trace {
+    pub(super) fn apply_to(&self, trace: &ReplayedRecord) -> ReplayedRecord {
         let mut trace = trace.clone();
         if trace.has_ended() {
             return trace;
@@ -128,19 +133,19 @@ impl SkippedText {
             trace.address = node.address.clone();
             trace.type_name = node.resource_type.type_name.clone();
             trace.lifecycle = node.extras.lifecycle.over(trace.lifecycle);
-            if node.imports && trace.course == Course::Destroyed {
-                trace.course = Course::Supplanted;
+            if node.imports && trace.course == ReplayOutcome::Destroyed {
+                trace.course = ReplayOutcome::Supplanted;
             }
         } else if self.open.around(target.as_str()).next().is_some() {
             trace.address = target.clone();
         } else if self.former.iter().any(|it| it.may_be(&trace.address)) {
-            trace.course = Course::Undecided;
+            trace.course = ReplayOutcome::Undecided;
         } else {
             trace.lifecycle = fate.and_then(|it| it.lifecycle).unwrap_or(trace.lifecycle);
             if trace.lifecycle.forget {
-                trace.course = Course::Forgotten;
+                trace.course = ReplayOutcome::Forgotten;
             } else if !trace.lifecycle.prevent_destroy {
-                trace.course = Course::Destroyed;
+                trace.course = ReplayOutcome::Destroyed;
             }
         }
         trace

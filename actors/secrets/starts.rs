@@ -12,7 +12,7 @@ const SLOTS: usize = 4096;
 /// The first [`LONG`] bytes of each secret, or all of a shorter one. Few positions of a text begin
 /// with one, so masking costs little however many secrets there are.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Starts {
+pub(super) struct SecretPrefixes {
     all: FxHashSet<Box<[u8]>>,
     /// Marks the slot for the first two bytes of each long secret. This rules out most positions
     /// without hashing. The table is empty until there is a long secret.
@@ -20,7 +20,7 @@ pub(super) struct Starts {
     has_short: bool,
 }
 
-impl Starts {
+impl SecretPrefixes {
     /// Adds the start of a secret.
     pub(super) fn insert(&mut self, secret: &[u8]) {
         if secret.len() < LONG {
@@ -62,7 +62,7 @@ fn slot(text: &[u8]) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::{LONG, Starts};
+    use super::{LONG, SecretPrefixes};
     use proptest::collection::vec;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
@@ -80,7 +80,7 @@ mod tests {
 
         #[test]
         fn the_index_agrees_with_a_search(secrets in vec(bytes(), 0..8), text in bytes()) {
-            let mut halves = [Starts::default(), Starts::default()];
+            let mut halves = [SecretPrefixes::default(), SecretPrefixes::default()];
             for (n, secret) in secrets.iter().enumerate() {
                 halves[n % 2].insert(secret);
             }

@@ -3,7 +3,7 @@
 
 use super::estate::attribute;
 use super::mortal::Life;
-use crate::plugin::{Answer, Plugin, Plugins};
+use crate::plugin::{Plugin, PluginFuture, Plugins};
 use pravo_model::{
     AttributePath, Attributes, Block, Data, Diagnostic, Entries, Mode, ProviderSchema, Schema, Type,
 };
@@ -173,7 +173,7 @@ impl CloudPlugins {
 }
 
 impl Plugins for CloudPlugins {
-    fn launch<'a>(&'a self, _: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+    fn launch<'a>(&'a self, _: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>> {
         Box::pin(async move {
             self.cloud.lock().launched += 1;
             let plugin = CloudPlugin {
@@ -354,7 +354,7 @@ impl Plugin for CloudPlugin {
         Some((1 << 30) + inner.leak? * inner.things.len() as u64)
     }
 
-    fn configure<'a>(&'a self, config: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn configure<'a>(&'a self, config: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async {
             let endpoint = config.get("endpoint").cloned().unwrap_or_default();
             self.endpoint.set(endpoint).expect("it is configured once");
@@ -373,7 +373,12 @@ impl Plugin for CloudPlugin {
         true
     }
 
-    fn validate<'a>(&'a self, _: Mode, _: &'a str, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn validate<'a>(
+        &'a self,
+        _: Mode,
+        _: &'a str,
+        _: &'a Data,
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         Box::pin(async { Ok(Vec::new()) })
     }
 
@@ -382,7 +387,7 @@ impl Plugin for CloudPlugin {
         type_name: &'a str,
         version: i64,
         raw: &'a Attributes,
-    ) -> Answer<'a, Upgraded> {
+    ) -> PluginFuture<'a, Upgraded> {
         Box::pin(async move {
             let of: Type = schema().resources[type_name].block.implied_type();
             let state = raw.data(&of).unwrap();
@@ -398,7 +403,7 @@ impl Plugin for CloudPlugin {
         &'a self,
         type_name: &'a str,
         key: &'a pravo_provider::ImportKey,
-    ) -> Answer<'a, Imported> {
+    ) -> PluginFuture<'a, Imported> {
         Box::pin(async move {
             let id = key.to_string();
             let id = id.as_str();
@@ -414,7 +419,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn read<'a>(&'a self, request: &'a ReadRequest) -> Answer<'a, Read> {
+    fn read<'a>(&'a self, request: &'a ReadRequest) -> PluginFuture<'a, Read> {
         Box::pin(async move {
             let _work = self.begin("read", &request.state).await?;
             let inner = self.cloud.lock();
@@ -433,7 +438,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned> {
         Box::pin(async move {
             let about = if request.proposed.is_null() {
                 &request.prior
@@ -461,7 +466,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> Answer<'a, Applied> {
+    fn apply<'a>(&'a self, request: &'a ApplyRequest) -> PluginFuture<'a, Applied> {
         Box::pin(async move {
             let (call, about) = match (request.prior.is_null(), request.planned.is_null()) {
                 (true, _) => ("create", &request.planned),
@@ -526,7 +531,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, type_name: &'a str, config: &'a Data) -> PluginFuture<'a, ReadData> {
         Box::pin(async move {
             let key = config
                 .get("key")
@@ -554,7 +559,7 @@ impl Plugin for CloudPlugin {
         })
     }
 
-    fn stop(&self) -> Answer<'_, ()> {
+    fn stop(&self) -> PluginFuture<'_, ()> {
         Box::pin(async {
             self.cloud.lock().stopped = true;
             Ok(())

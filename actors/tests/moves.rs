@@ -1,7 +1,7 @@
 //! Moves that are killed or can't be written, and deletes that fail.
 
 use super::actions;
-use crate::Writes;
+use crate::WritePolicy;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
@@ -45,7 +45,7 @@ fn a_plan_that_may_not_write_moves_in_memory_and_says_so() {
     let before = world.objects.contents();
     world.refuses = Some(String::new());
     world.plan(&sketch("store")).unwrap_err();
-    world.writes = Writes::AllIfAllowed;
+    world.writes = WritePolicy::AllIfAllowed;
     let plan = world.plan(&sketch("store")).unwrap();
     assert_eq!(actions(&plan), ["no-op store"]);
     let warning = &plan.warnings[0];

@@ -11,7 +11,7 @@ mod queue;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::Sketch;
-use crate::writes::Writes;
+use crate::writes::WritePolicy;
 use commits::{Dice, Text};
 use job::{Ending, Job, Order, Setup};
 use pravo_plan::Refresh;
@@ -245,7 +245,7 @@ impl History {
         };
 
         let world = Arc::get_mut(&mut self.world).expect("no job runs");
-        (world.writes, world.refresh) = (Writes::Nothing, Refresh::All);
+        (world.writes, world.refresh) = (WritePolicy::Nothing, Refresh::All);
         let plan = world.plan(&self.commits[commit]).unwrap();
         world.cloud.calls();
         if !plan.has_changes() {

@@ -5,7 +5,7 @@
 
 use super::Transaction;
 use crate::run::RunError;
-use crate::trunk::{Rank, Trunk, is_ranked};
+use crate::trunk::{JobOrder, TrunkOptions, is_ranked};
 use actix::{
     ActorFutureExt, ActorTryFutureExt, Handler, Message, ResponseActFuture, ResponseFuture,
     WrapFuture,
@@ -156,10 +156,10 @@ impl Handler<Move> for Transaction {
 }
 
 /// Fails if a newer job has come.
-async fn check_turn(locker: &Locker, trunk: Option<&Trunk>) -> Result<(), RunError> {
+async fn check_turn(locker: &Locker, trunk: Option<&TrunkOptions>) -> Result<(), RunError> {
     let holder = locker.holder();
     match trunk.filter(|_| is_ranked(holder)) {
-        Some(trunk) => Rank { trunk, holder }.give_way(&locker.state().newest().await?),
+        Some(trunk) => JobOrder { trunk, holder }.give_way(&locker.state().newest().await?),
         None => Ok(()),
     }
 }
@@ -174,7 +174,7 @@ fn stale_if_conflict(error: Error, spelling: &Spelling) -> RunError {
 
 async fn write_new(
     locker: &Locker,
-    trunk: Option<&Trunk>,
+    trunk: Option<&TrunkOptions>,
     record: Record,
     spelling: &Spelling,
 ) -> Result<Versioned<Record>, RunError> {

@@ -1,6 +1,6 @@
 //! Tells which of the commits before a job's own may have had a job that has not run.
 
-use super::{Rank, Trunk};
+use super::{JobOrder, TrunkOptions};
 use pravo_model::newest::{FinishedJob, UnfinishedJob};
 use pravo_model::{Holder, NewestJobMark};
 
@@ -8,7 +8,7 @@ use pravo_model::{Holder, NewestJobMark};
 const KEPT_ATTEMPTS: usize = 64;
 
 /// The history between the last finished job and this one.
-pub struct Stretch {
+pub struct CommitRange {
     /// The last finished job. It has neither a commit nor a number if there is none.
     pub finished: FinishedJob,
     /// True if every job before this one has run.
@@ -20,7 +20,7 @@ pub struct Stretch {
 
 /// Says what a job has to make of an earlier commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub enum CommitRole {
     /// The commit may have a job that has not run.
     Skipped,
     /// Its job has run. Any move or forget that is left of it is followed, but it needs no proof.
@@ -29,9 +29,9 @@ pub enum Role {
     Ignored,
 }
 
-impl Stretch {
+impl CommitRange {
     /// Returns the role of each of these commits, which come after their parents.
-    pub fn roles(&self, commits: &[&str]) -> Vec<Role> {
+    pub fn roles(&self, commits: &[&str]) -> Vec<CommitRole> {
         let attempt = |commit: &str| {
             self.attempts
                 .iter()
@@ -42,19 +42,19 @@ impl Stretch {
             .rposition(|it| attempt(it).is_some_and(|it| it.is_next));
 
         let role = |(index, commit): (usize, &&str)| match attempt(commit) {
-            Some(attempt) if attempt.is_broken => Role::Ignored,
-            Some(_) => Role::Attempted,
-            None if self.is_next || Some(index) < last_in_turn => Role::Ignored,
-            None => Role::Skipped,
+            Some(attempt) if attempt.is_broken => CommitRole::Ignored,
+            Some(_) => CommitRole::Attempted,
+            None if self.is_next || Some(index) < last_in_turn => CommitRole::Ignored,
+            None => CommitRole::Skipped,
         };
         commits.iter().enumerate().map(role).collect()
     }
 }
 
-impl Trunk {
+impl TrunkOptions {
     /// Returns the history that the job of `holder` has to read, if there is any.
-    pub fn stretch(&self, holder: &Holder, newest: &NewestJobMark) -> Option<Stretch> {
-        let rank = Rank {
+    pub fn stretch(&self, holder: &Holder, newest: &NewestJobMark) -> Option<CommitRange> {
+        let rank = JobOrder {
             trunk: self,
             holder,
         };
@@ -76,7 +76,7 @@ impl Trunk {
         old: &NewestJobMark,
         has_plan_failed: bool,
     ) -> NewestJobMark {
-        let rank = Rank {
+        let rank = JobOrder {
             trunk: self,
             holder,
         };
@@ -110,8 +110,8 @@ impl Trunk {
     }
 }
 
-impl Rank<'_> {
-    fn stretch(self, newest: &NewestJobMark) -> Stretch {
+impl JobOrder<'_> {
+    fn stretch(self, newest: &NewestJobMark) -> CommitRange {
         let last = newest.last_finished().unwrap_or_default();
         let mut finished = last.clone();
         if self.has_number() {
@@ -131,7 +131,7 @@ impl Rank<'_> {
             .any(|(commit, number)| self.follows(*commit, *number, &parents));
         let merges_drafts =
             parents.len() > 1 && jobs.iter().any(|(commit, _)| *commit == first_parent);
-        Stretch {
+        CommitRange {
             finished,
             is_next,
             merges_drafts,

@@ -8,7 +8,7 @@ use crate::Result;
 use crate::chart::{Panel, Series, grouped};
 use crate::common::together::succeeded;
 use estate::{Estate, SHAPES, SOURCE};
-use pravo_actors::{Installed, Job, Loaded, Options, Session};
+use pravo_actors::{LoadedState, Options, PluginInfo, Session, SessionInputs};
 use pravo_model::{ClockAndRng, Event, Holder, HostId, Time};
 use pravo_plan::propagation::{DirtyReason, NodeOutcome, Propagation};
 use pravo_store::{Locker, MemoryStore, State, SystemProcesses, block_on};
@@ -113,17 +113,17 @@ fn one_message(estate: &Estate) -> Duration {
 /// Plans a change that reaches so many nodes. Returns the time and the number of messages.
 fn plan(estate: &Estate, reach: usize) -> (Duration, u64) {
     let (events, heard) = crossbeam_channel::unbounded();
-    let installed = Installed {
+    let installed = PluginInfo {
         version: estate::VERSION.to_owned(),
         schema: Arc::new(provider::schema()),
     };
     let replace = estate
         .sources(reach)
         .map(|place| estate.graph.address(place).clone());
-    let session = Session::start(Job {
+    let session = Session::start(SessionInputs {
         specification: Box::new(estate.clone()),
         locker: locker(),
-        loaded: Loaded {
+        loaded: LoadedState {
             records: estate.records(),
             rest: None,
             took: Duration::ZERO,

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::project::Project;
 use crate::run::Run;
-use pravo_actors::{Goal, Options, Writes};
+use pravo_actors::{Options, RunGoal, WritePolicy};
 use pravo_model::{Address, Event};
 use pravo_plan::Action;
 use pravo_plan::reason::{Wording, sentences};
@@ -64,11 +64,11 @@ impl Project {
     pub fn drift(&self, options: &DriftOptions) -> Result<Drift, Error> {
         let context = Context::begin(self);
         let session = Options {
-            goal: Goal::Drift,
+            goal: RunGoal::Drift,
             deciding_values: options.due.map(|_| Default::default()),
             save: true,
             must_last: false,
-            writes: Writes::Reads,
+            writes: WritePolicy::Reads,
             ..Options::default()
         };
         let run = Run::start(&context, session, &options.cancel)?;

@@ -28,7 +28,7 @@ use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::state::{publish_after, publish_after_apply};
 use crate::{search, stored};
-use pravo_actors::{ApplyOptions, Writes};
+use pravo_actors::{ApplyOptions, WritePolicy};
 use pravo_model::Event;
 use pravo_model::policy::GrantedApprovals;
 use pravo_plan::saved::SavedPlanData;
@@ -119,7 +119,7 @@ impl Planned {
             let mut session = options.for_session(time_left, context.storage.wants_seal());
             // Nothing will confirm the moves and imports of a plan that is only shown.
             if context.is_folder() && options.purpose == Purpose::Show && !options.read_only {
-                session.writes = Writes::Reads;
+                session.writes = WritePolicy::Reads;
             }
             session.trunk = options.trunk(&context);
             session.done = Arc::clone(&earlier.revisions);

@@ -33,7 +33,9 @@ use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
 use positions::BlockPositions;
 use pravo_actors::plugin::EarlyPlugins;
-use pravo_actors::{Applied, ApplyOptions, Job, LastCheck, Options, RunError, Session, Writes};
+use pravo_actors::{
+    Applied, ApplyOptions, LastCheck, Options, RunError, Session, SessionInputs, WritePolicy,
+};
 use pravo_model::policy::Policies;
 use pravo_model::{Address, Data, Event, Mode, Spelling, StateLocation};
 use pravo_plan::Plan;
@@ -192,7 +194,7 @@ impl Run {
         };
 
         let (sender, events) = crossbeam_channel::unbounded();
-        let job = Job {
+        let job = SessionInputs {
             specification: Box::new(specification),
             locker: locker.clone(),
             loaded,
@@ -515,7 +517,7 @@ pub(crate) fn open_state(
         ));
     }
 
-    let may_take_over = options.must_last && options.writes != Writes::Nothing;
+    let may_take_over = options.must_last && options.writes != WritePolicy::Nothing;
     let access = if may_take_over {
         Access::Write
     } else {
@@ -530,7 +532,8 @@ pub(crate) fn open_state(
     }
 
     // A bucket can get ready for writing while the records are read.
-    let will_write = options.writes == Writes::All && may_write(&opened) && !opened.is_temporary;
+    let will_write =
+        options.writes == WritePolicy::All && may_write(&opened) && !opened.is_temporary;
     if will_write
         && opened.state.meta().is_some()
         && let StateLocation::Bucket(location) = &settings.state

@@ -27,7 +27,7 @@ use crate::retry::{self, Attempt};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
 use crate::state::publish_after_apply;
-use pravo_actors::{Applied as Outcome, ErrorKind, Options, Trunk, codes};
+use pravo_actors::{Applied as Outcome, ErrorKind, Options, TrunkOptions, codes};
 use pravo_model::diagnostic::shell_word;
 use pravo_model::event::SavedPart;
 use pravo_model::policy::GrantedApprovals;
@@ -210,8 +210,8 @@ struct Request {
 }
 
 impl Request {
-    fn trunk(&self, context: &Context) -> Trunk {
-        Trunk {
+    fn trunk(&self, context: &Context) -> TrunkOptions {
+        TrunkOptions {
             ancestry: context.ancestry(),
             is_unattended: false,
             allows_older: self.options.allow_older,

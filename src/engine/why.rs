@@ -6,7 +6,7 @@ use crate::plan::{PlanOptions, Purpose};
 use crate::project::Project;
 use crate::retry::{self, Attempt};
 use crate::run::Run;
-use pravo_actors::{Session, Writes};
+use pravo_actors::{Session, WritePolicy};
 use pravo_model::Address;
 use pravo_plan::reason::sentences;
 use pravo_plan::{Action, Plan};
@@ -54,7 +54,7 @@ impl Project {
             |time_left| {
                 let mut session = options.for_session(time_left, false);
                 if !options.read_only {
-                    session.writes = Writes::Reads;
+                    session.writes = WritePolicy::Reads;
                 }
                 let base = options.base.as_deref();
                 Run::start_from(&context, base, session, &options.cancel)?.call(Session::plan)

@@ -7,7 +7,7 @@ use pravo_model::{Data, Mode, Record, hash};
 use pravo_plan::propose::proposed_new;
 
 /// The configuration of a resource in one commit.
-pub(crate) struct Configured {
+pub(crate) struct ConfiguredResource {
     pub(crate) arguments: Arguments,
     /// The hash that an apply would record, if the configuration is known.
     hash: Option<String>,
@@ -16,7 +16,7 @@ pub(crate) struct Configured {
     shows_in_record: bool,
 }
 
-impl Configured {
+impl ConfiguredResource {
     /// Says if a record was made from this configuration, or returns `None` if that is not known.
     pub(crate) fn is_that_of(&self, record: &Record) -> Option<bool> {
         if record.is_taken_over() {
@@ -35,7 +35,7 @@ impl Configured {
 
 impl EvalState {
     /// Returns `None` if the configuration has errors. The dependencies have to be asked first.
-    pub(crate) fn arguments_of(&mut self, index: usize) -> Option<Configured> {
+    pub(crate) fn arguments_of(&mut self, index: usize) -> Option<ConfiguredResource> {
         let config = self.config_at(index).ok()?;
         let hash = self.hash_of(index, &config).ok()?;
 
@@ -47,7 +47,7 @@ impl EvalState {
         let members = node.typed.schema.block.members();
         let shows_in_record = self.record(index).is_some_and(Record::is_taken_over)
             && matches!(self.recorded(index), Ok(Some(object)) if shows(members, &config, &object));
-        let configured = Configured {
+        let configured = ConfiguredResource {
             arguments: Arguments {
                 digest: digest.as_str().into(),
                 values: config,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// The result of comparing a text with a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Match {
+pub(crate) enum ConfigMatch {
     Same,
     Differs,
     /// The configuration is not known, or the record does not say which one made it.
@@ -17,10 +17,10 @@ pub(crate) enum Match {
 }
 
 /// The configuration of a node, evaluated with the values that its dependencies have so far.
-pub(crate) struct Description {
+pub(crate) struct NodeDescription {
     /// A digest of its configuration, with the unknown parts, and of all else that the text says.
     pub(crate) digest: String,
-    pub(crate) against_record: Match,
+    pub(crate) against_record: ConfigMatch,
     /// True if the record is of another version of its provider.
     pub(crate) has_other_version: bool,
     /// The configuration, or an unknown value if it has errors. The plan reports those.
@@ -28,7 +28,7 @@ pub(crate) struct Description {
 }
 
 impl EvalState {
-    pub(crate) fn describe(&mut self, index: usize) -> Description {
+    pub(crate) fn describe(&mut self, index: usize) -> NodeDescription {
         let graph = Arc::clone(&self.graph);
         let node = &graph.nodes[index];
         let resource_type = &node.decl.resource_type;
@@ -59,13 +59,13 @@ impl EvalState {
             .zip(provider.as_ref())
             .is_some_and(|(record, now)| reach::has_other_provider_config(record, now));
         let against_record = match record {
-            None if node.decl.mode == Mode::Data => Match::Unknown,
-            _ if is_elsewhere || causes.iter().any(is_difference) => Match::Differs,
-            _ if causes.iter().any(is_doubt) => Match::Unknown,
-            _ => Match::Same,
+            None if node.decl.mode == Mode::Data => ConfigMatch::Unknown,
+            _ if is_elsewhere || causes.iter().any(is_difference) => ConfigMatch::Differs,
+            _ if causes.iter().any(is_doubt) => ConfigMatch::Unknown,
+            _ => ConfigMatch::Same,
         };
 
-        Description {
+        NodeDescription {
             digest: hash::sha256_hex(format!("{facts:?}").as_bytes()),
             against_record,
             has_other_version: causes

@@ -1,8 +1,8 @@
 //! Compares a node with its record, once its dependencies are planned.
 
-use super::{EvalState, NodeDecision, NodeEvalState, ProviderNow, PublishedValue, Task};
+use super::{EvalState, NodeDecision, NodeEvalState, PassInputs, ProviderNow, PublishedValue};
 use crate::graph::ResourceGraph;
-use crate::graph::ephemerals::Reader;
+use crate::graph::ephemerals::EphemeralReader;
 use crate::graph::is_foreign;
 use crate::named_files;
 use pravo_model::{Address, Data, Groups, Mode, Name, ProviderConfig, Record, hash};
@@ -25,7 +25,7 @@ impl EvalState {
         if self.graph.open.holds(index) {
             return NodeDecision::Held;
         }
-        if self.lacks_call(Reader::Node(index)) {
+        if self.lacks_call(EphemeralReader::Node(index)) {
             return NodeDecision::Needs;
         }
 
@@ -34,7 +34,9 @@ impl EvalState {
                 NodeDecision::Skipped
             }
             // Ephemeral resources are opened only for nodes that are actually planned.
-            Ok(NodeDecision::Reach(_)) if self.lacks(Reader::Node(index)) => NodeDecision::Needs,
+            Ok(NodeDecision::Reach(_)) if self.lacks(EphemeralReader::Node(index)) => {
+                NodeDecision::Needs
+            }
             Ok(decision) => decision,
             Err(errors) => NodeDecision::Failed(errors),
         }
@@ -127,7 +129,7 @@ impl EvalState {
 
         let decision = untouched(&causes, read.as_ref()).filter(|_| !must_plan);
         Ok(decision.unwrap_or_else(|| {
-            NodeDecision::Reach(Box::new(Task {
+            NodeDecision::Reach(Box::new(PassInputs {
                 config,
                 hash,
                 causes,
@@ -189,7 +191,7 @@ impl EvalState {
 
         // Write-only values are not part of the hash.
         let is_known = config.is_wholly_known()
-            || self.lacks_value(Reader::Node(index))
+            || self.lacks_value(EphemeralReader::Node(index))
                 && without_write_only(block, Data::clone(&config))
                     .0
                     .is_wholly_known();
@@ -326,7 +328,7 @@ impl EvalState {
             read.get_or_insert(ReadCause::Forced(Reason::FilesChanged));
         }
         untouched(&causes, read.as_ref()).unwrap_or_else(|| {
-            NodeDecision::Reach(Box::new(Task {
+            NodeDecision::Reach(Box::new(PassInputs {
                 config,
                 hash: Some(hash),
                 causes,

@@ -1,7 +1,7 @@
 //! Decides when ephemeral values are needed, and keeps them out of messages.
 
 use super::{EvalState, ProviderNow};
-use crate::graph::ephemerals::{Reader, What};
+use crate::graph::ephemerals::{EphemeralKind, EphemeralReader};
 use pravo_model::{Address, Data};
 use pravo_spec::SpecErrors;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub(crate) struct EphemeralCall {
 
 /// The next step in getting the value of an ephemeral resource or a function call.
 #[derive(Clone, Debug)]
-pub(crate) enum Next {
+pub(crate) enum EphemeralStep {
     /// No provider call is needed, because the value is available or is already deferred.
     Nothing,
     /// The value is known only after an apply.
@@ -42,19 +42,19 @@ pub(crate) enum Next {
 
 impl EvalState {
     /// Returns true if the reader needs an ephemeral value that has not been requested yet.
-    pub(super) fn lacks(&self, reader: Reader<'_>) -> bool {
+    pub(super) fn lacks(&self, reader: EphemeralReader<'_>) -> bool {
         let mut indexes = self.graph.ephemerals.of(reader).iter();
         indexes.any(|index| self.ephemerals[*index] == EphemeralStatus::NotRequested)
     }
 
     /// Returns true if the reader needs an ephemeral value that is not available now.
-    pub(super) fn lacks_value(&self, reader: Reader<'_>) -> bool {
+    pub(super) fn lacks_value(&self, reader: EphemeralReader<'_>) -> bool {
         let mut indexes = self.graph.ephemerals.of(reader).iter();
         indexes.any(|index| self.ephemerals[*index] != EphemeralStatus::Available)
     }
 
     /// Returns true if the reader needs a function that has not been called yet.
-    pub(super) fn lacks_call(&self, reader: Reader<'_>) -> bool {
+    pub(super) fn lacks_call(&self, reader: EphemeralReader<'_>) -> bool {
         let ephemerals = &self.graph.ephemerals;
         let not_requested =
             |index: &usize| self.ephemerals[*index] == EphemeralStatus::NotRequested;
@@ -64,19 +64,25 @@ impl EvalState {
 
     /// Returns the next step for getting an ephemeral value. `for_delete` is true if it is needed
     /// to destroy an object, which may have to happen before its dependencies are replaced.
-    pub(crate) fn request(&mut self, index: usize, for_delete: bool) -> Result<Next, SpecErrors> {
+    pub(crate) fn request(
+        &mut self,
+        index: usize,
+        for_delete: bool,
+    ) -> Result<EphemeralStep, SpecErrors> {
         let status = self.ephemerals[index];
         if status == EphemeralStatus::Available
             || status == EphemeralStatus::Deferred && !for_delete
         {
-            return Ok(Next::Nothing);
+            return Ok(EphemeralStep::Nothing);
         }
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
         let (typed, key) = match &ephemeral.what {
-            What::Variable => return Ok(Next::Nothing),
-            What::Ephemeral(resource_type, typed) => (typed, Some(&resource_type.provider_key)),
-            What::Call(_, typed, _) => (typed, None),
+            EphemeralKind::Variable => return Ok(EphemeralStep::Nothing),
+            EphemeralKind::Ephemeral(resource_type, typed) => {
+                (typed, Some(&resource_type.provider_key))
+            }
+            EphemeralKind::Call(_, typed, _) => (typed, None),
         };
         self.fill_addresses(&ephemeral.decl.dependencies)?;
         let config = self
@@ -98,14 +104,14 @@ impl EvalState {
             || graph.ephemerals.configures_provider(index) && pending.iter().all(exists);
         if is_known && config.is_wholly_known() && may_open {
             let pending = pending.len();
-            return Ok(Next::Run(EphemeralCall {
+            return Ok(EphemeralStep::Run(EphemeralCall {
                 config,
                 provider,
                 pending,
             }));
         }
         self.set_ephemeral(index, EphemeralStatus::Deferred, &Data::Unknown)?;
-        Ok(Next::Defer)
+        Ok(EphemeralStep::Defer)
     }
 
     /// Returns true if the planned values of a node are those of its recorded object: the `id` is
@@ -140,7 +146,7 @@ impl EvalState {
     /// Fills an ephemeral value into the specification.
     pub(crate) fn give(&mut self, index: usize, value: &Data) -> Result<(), SpecErrors> {
         let graph = Arc::clone(&self.graph);
-        if let What::Ephemeral(_, typed) = &graph.ephemerals.list[index].what {
+        if let EphemeralKind::Ephemeral(_, typed) = &graph.ephemerals.list[index].what {
             self.learn_ephemeral(&typed.block, value);
         }
         self.set_ephemeral(index, EphemeralStatus::Available, value)
@@ -154,7 +160,9 @@ impl EvalState {
     ) -> Result<(), SpecErrors> {
         let graph = Arc::clone(&self.graph);
         let ephemeral = &graph.ephemerals.list[index];
-        if let What::Ephemeral(_, typed) | What::Call(_, typed, _) = &ephemeral.what {
+        if let EphemeralKind::Ephemeral(_, typed) | EphemeralKind::Call(_, typed, _) =
+            &ephemeral.what
+        {
             let filled = self
                 .spec
                 .language()?

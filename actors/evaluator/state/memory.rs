@@ -5,8 +5,8 @@
 //! it reveals nothing to someone without the state.
 
 use super::{EvalState, PublishedValue};
-use crate::graph::Typed;
-use crate::graph::ephemerals::Reader;
+use crate::graph::TypedSchema;
+use crate::graph::ephemerals::EphemeralReader;
 use pravo_plan::OutputValue;
 
 use pravo_model::{Address, ProviderConfig, Record, hash, json};
@@ -63,7 +63,10 @@ impl EvalState {
         let node = &self.graph.nodes[index];
         let mut upstream = self.graph.graph.upstream(index).iter();
         if !self.graph.conventions.caches_evaluation
-            || self.graph.ephemerals.is_volatile(Reader::Node(index))
+            || self
+                .graph
+                .ephemerals
+                .is_volatile(EphemeralReader::Node(index))
             || upstream.any(|up| self.nodes[*up].is_pending())
         {
             return None;
@@ -112,7 +115,7 @@ impl EvalState {
         })
     }
 
-    fn inputs_of(&self, typed: Option<&Typed>, addresses: &[Address]) -> Option<InputDigest> {
+    fn inputs_of(&self, typed: Option<&TypedSchema>, addresses: &[Address]) -> Option<InputDigest> {
         let indexes: Option<Vec<usize>> = addresses.iter().map(|a| self.graph.index(a)).collect();
         let mut tally = Tally::default();
         if let Some(typed) = typed {
@@ -139,7 +142,11 @@ impl EvalState {
 
     fn instance_inputs(&self, key: &str) -> Option<InputDigest> {
         let instance = self.graph.instances.get(key)?;
-        if self.graph.ephemerals.is_volatile(Reader::Instance(key)) {
+        if self
+            .graph
+            .ephemerals
+            .is_volatile(EphemeralReader::Instance(key))
+        {
             return None;
         }
         self.inputs_of(Some(&instance.config), &instance.dependencies)
@@ -169,7 +176,11 @@ impl EvalState {
         if !self.graph.ephemerals.list.is_empty() {
             let mut outputs = self.graph.outputs.iter();
             let index = outputs.position(|output| output.address == decl.address)?;
-            if self.graph.ephemerals.is_volatile(Reader::Output(index)) {
+            if self
+                .graph
+                .ephemerals
+                .is_volatile(EphemeralReader::Output(index))
+            {
                 return None;
             }
         }

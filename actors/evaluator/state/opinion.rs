@@ -1,7 +1,7 @@
 //! The second opinion: checks what a plan or an apply claims against a plain evaluation.
 
 use super::EvalState;
-use crate::graph::ephemerals::Reader;
+use crate::graph::ephemerals::EphemeralReader;
 use crate::run::RunError;
 use pravo_model::{Address, Data, hash};
 use pravo_plan::normal::{canonical, without_write_only};
@@ -14,7 +14,7 @@ const MAX_PASSES: usize = 12;
 
 /// The results of a plan or an apply that the second opinion has to check.
 #[derive(Default)]
-pub(crate) struct Claims {
+pub(crate) struct ResultsToVerify {
     /// Addresses at which the specification declares no node.
     pub(crate) absent: Vec<Address>,
     /// Node indexes, each with the hash of its configuration. `None` stands for the recorded hash.
@@ -27,7 +27,7 @@ pub(crate) struct Claims {
 
 /// The ways in which the plain evaluation can disagree with a plan or an apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Objection {
+pub(crate) enum VerifyMismatch {
     /// The specification declares a node that the plan takes to be absent.
     Declared,
     /// The specification declares that node if an undecided condition turns out to be true.
@@ -44,8 +44,8 @@ pub(crate) enum Objection {
 
 /// The result of a check.
 #[derive(Default)]
-pub(crate) struct Opinion {
-    pub(crate) objections: Vec<(Address, Objection)>,
+pub(crate) struct VerifyOutcome {
+    pub(crate) objections: Vec<(Address, VerifyMismatch)>,
     /// The nodes and outputs that it finds in open containers.
     pub(crate) in_open_containers: Vec<Address>,
     /// True if a claim could be neither confirmed nor contradicted.
@@ -54,7 +54,10 @@ pub(crate) struct Opinion {
 
 impl EvalState {
     /// Evaluates the specification plainly with the values that the nodes have now, and compares.
-    pub(crate) fn second_opinion(&mut self, claims: &Claims) -> Result<Opinion, RunError> {
+    pub(crate) fn second_opinion(
+        &mut self,
+        claims: &ResultsToVerify,
+    ) -> Result<VerifyOutcome, RunError> {
         if let Some(focus) = self.focus(claims) {
             let opinion = self.opinion_on(claims, Some(&focus))?;
             if opinion.objections.is_empty() && !opinion.has_doubts {
@@ -66,7 +69,7 @@ impl EvalState {
     }
 
     /// Returns the addresses of the claims, if it is worth evaluating them without the rest.
-    fn focus(&self, claims: &Claims) -> Option<Vec<Address>> {
+    fn focus(&self, claims: &ResultsToVerify) -> Option<Vec<Address>> {
         let graph = &self.graph;
         let is_about_all =
             claims.has_all_nodes || !claims.outputs.is_empty() || !graph.open.containers.is_empty();
@@ -83,13 +86,13 @@ impl EvalState {
 
     fn opinion_on(
         &mut self,
-        claims: &Claims,
+        claims: &ResultsToVerify,
         focus: Option<&[Address]>,
-    ) -> Result<Opinion, RunError> {
+    ) -> Result<VerifyOutcome, RunError> {
         let answers = (0..self.nodes.len()).filter_map(|index| self.answer(index));
         let plain = self.spec.plain_evaluation(answers.collect(), focus);
         let Some(mut plain) = self.redact_errors(plain)? else {
-            return Ok(Opinion::default());
+            return Ok(VerifyOutcome::default());
         };
         let mut opinion = self.compare(plain.as_mut(), claims);
         for _ in 1..MAX_PASSES {
@@ -101,7 +104,7 @@ impl EvalState {
         if opinion.objections.is_empty() && !claims.absent.is_empty() && plain.assume_conditions() {
             let nodes: FxHashSet<Address> = plain.nodes().into_iter().collect();
             let declared = claims.absent.iter().filter(|node| nodes.contains(*node));
-            let objection = |node: &Address| (node.clone(), Objection::MayBeDeclared);
+            let objection = |node: &Address| (node.clone(), VerifyMismatch::MayBeDeclared);
             opinion.objections = declared.map(objection).collect();
         }
         if !opinion.in_open_containers.is_empty() {
@@ -162,15 +165,15 @@ impl EvalState {
         })
     }
 
-    fn compare(&self, plain: &mut dyn SecondOpinion, claims: &Claims) -> Opinion {
+    fn compare(&self, plain: &mut dyn SecondOpinion, claims: &ResultsToVerify) -> VerifyOutcome {
         let (graph, found) = (&self.graph, plain.nodes());
         let nodes: FxHashSet<&Address> = found.iter().collect();
-        let mut opinion = Opinion::default();
+        let mut opinion = VerifyOutcome::default();
         for address in &claims.absent {
             if nodes.contains(address) {
-                opinion.note(address, Some(false), Objection::Declared);
+                opinion.note(address, Some(false), VerifyMismatch::Declared);
             } else if plain.may_appear(address) {
-                opinion.note(address, Some(false), Objection::Unproven);
+                opinion.note(address, Some(false), VerifyMismatch::Unproven);
             } else {
                 opinion.has_doubts |= plain.is_uncertain(address);
             }
@@ -180,10 +183,14 @@ impl EvalState {
             let address = graph.graph.address(*index);
             if !nodes.contains(address) {
                 let is_certain = !plain.is_uncertain(address);
-                opinion.note(address, is_certain.then_some(false), Objection::NotDeclared);
+                opinion.note(
+                    address,
+                    is_certain.then_some(false),
+                    VerifyMismatch::NotDeclared,
+                );
             } else if let Some(claimed) = claimed.as_ref().or(self.recorded_hash(*index)) {
                 let agrees = self.plain_hash(plain, *index).map(|hash| hash == *claimed);
-                opinion.note(address, agrees, Objection::Differs);
+                opinion.note(address, agrees, VerifyMismatch::Differs);
             }
         }
         for (at, output) in graph.outputs.iter().enumerate() {
@@ -192,19 +199,19 @@ impl EvalState {
                 .binary_search_by_key(&&output.address, |(address, _)| address);
             let mut read = output.dependencies.iter().filter_map(|a| graph.index(a));
             if let Ok(claimed) = claimed
-                && !self.reads_call(Reader::Output(at))
+                && !self.reads_call(EphemeralReader::Output(at))
                 && !read.any(|index| unchecked[index])
             {
                 let value = plain.output(&output.address);
                 let agrees = value.map(|value| value == claims.outputs[claimed].1);
-                opinion.note(&output.address, agrees, Objection::Differs);
+                opinion.note(&output.address, agrees, VerifyMismatch::Differs);
             }
         }
         for address in found.iter().filter(|node| graph.index(node).is_none()) {
             if graph.open.contains(address.as_str()) {
                 opinion.in_open_containers.push(address.clone());
             } else if claims.has_all_nodes {
-                opinion.note(address, Some(false), Objection::Missed);
+                opinion.note(address, Some(false), VerifyMismatch::Missed);
             }
         }
         let declared: FxHashSet<&Address> = graph.outputs.iter().map(|o| &o.address).collect();
@@ -232,20 +239,21 @@ impl EvalState {
     /// Returns, for each node, if it depends on a provider function. The plain evaluation asks no
     /// provider, so it can't check these nodes.
     fn reading_calls(&self) -> Vec<bool> {
-        let readers = (0..self.nodes.len()).filter(|at| self.reads_call(Reader::Node(*at)));
+        let readers =
+            (0..self.nodes.len()).filter(|at| self.reads_call(EphemeralReader::Node(*at)));
         self.graph.graph.reachable(readers)
     }
 
-    fn reads_call(&self, reader: Reader<'_>) -> bool {
+    fn reads_call(&self, reader: EphemeralReader<'_>) -> bool {
         let ephemerals = &self.graph.ephemerals;
         let mut read = ephemerals.of(reader).iter();
         read.any(|index| ephemerals.list[*index].is_call())
     }
 }
 
-impl Opinion {
+impl VerifyOutcome {
     /// Notes if the plain evaluation agrees with a claim. `None` means that it can't decide.
-    fn note(&mut self, address: &Address, agrees: Option<bool>, objection: Objection) {
+    fn note(&mut self, address: &Address, agrees: Option<bool>, objection: VerifyMismatch) {
         self.has_doubts |= agrees.is_none();
         if agrees == Some(false) {
             self.objections.push((address.clone(), objection));

@@ -2,7 +2,7 @@
 
 use super::EvalState;
 use crate::graph::Instance;
-use crate::graph::ephemerals::Reader;
+use crate::graph::ephemerals::EphemeralReader;
 use pravo_model::schema::ObjectSchema;
 use pravo_model::{
     Address, AttributePath, Block, Data, Nesting, PathStep, ProviderConfig, hash, sensitive,
@@ -133,8 +133,9 @@ impl EvalState {
         self.note_provider_config(key, &schema.block, &config)?;
 
         let summary = self.summary_of(key, &schema.block, &config)?;
-        let asleep =
-            summary.is_some() && !config.is_wholly_known() && self.lacks(Reader::Instance(key));
+        let asleep = summary.is_some()
+            && !config.is_wholly_known()
+            && self.lacks(EphemeralReader::Instance(key));
         Ok(ProviderNow {
             key: key.clone(),
             config: Arc::new(config),

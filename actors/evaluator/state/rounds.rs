@@ -2,12 +2,12 @@
 
 use super::{EphemeralStatus, EvalState, PublishedValue};
 use crate::graph::ResourceGraph;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use std::sync::Arc;
 
 /// The nodes that exist with the values of all rounds so far.
-pub(crate) struct Discovered {
+pub(crate) struct DiscoveredNodes {
     pub(crate) graph: Arc<ResourceGraph>,
     /// For each node whose plan still holds, its index in the previous graph.
     pub(crate) planned: Vec<Option<usize>>,
@@ -16,7 +16,7 @@ pub(crate) struct Discovered {
 impl EvalState {
     /// Fills in the values of the `planned` nodes, which include all their dependencies, and finds
     /// the nodes again.
-    pub(crate) fn discover(&mut self, planned: &[bool]) -> Result<Discovered, RunError> {
+    pub(crate) fn discover(&mut self, planned: &[bool]) -> Result<DiscoveredNodes, RunError> {
         let indexes: Vec<usize> = (0..planned.len()).filter(|at| planned[*at]).collect();
         self.fill(&indexes)?;
         // The results of calls stay in the specification: planned nodes are made of them.
@@ -56,18 +56,18 @@ impl EvalState {
                 None => changed_groups.extend(graph.graph.groups_around(index)),
             }
         }
-        Ok(Discovered {
+        Ok(DiscoveredNodes {
             graph,
             planned: kept,
         })
     }
 
     /// Goes back to the nodes that exist without any values.
-    pub(crate) fn start_over(&mut self) -> Result<Discovered, RunError> {
+    pub(crate) fn start_over(&mut self) -> Result<DiscoveredNodes, RunError> {
         let loaded = self.spec.reload();
         self.redact_errors(loaded)?;
         let graph = self.take_stock(false)?;
-        Ok(Discovered {
+        Ok(DiscoveredNodes {
             planned: vec![None; graph.nodes.len()],
             graph,
         })
@@ -98,7 +98,7 @@ impl EvalState {
         let mut graph = self.graph.again(self.spec.as_mut(), &records)?;
         graph.has_answers = has_answers;
         let graph = Arc::new(graph);
-        self.input.records = Known::new(&graph, records);
+        self.input.records = RecordIndex::new(&graph, records);
         self.use_graph(Arc::clone(&graph));
         Ok(graph)
     }

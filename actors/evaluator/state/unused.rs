@@ -6,7 +6,7 @@
 
 use super::diff::present;
 use super::{EvalState, PublishedValue};
-use crate::graph::ephemerals::What;
+use crate::graph::ephemerals::EphemeralKind;
 use crate::run::RunError;
 use pravo_model::{Address, Data, ProviderConfig};
 use pravo_plan::decide::differing;
@@ -206,7 +206,7 @@ impl EvalState {
             }
             Reader::Call(at) => {
                 let call = &graph.ephemerals.list[*at];
-                let What::Call(_, typed, _) = &call.what else {
+                let EphemeralKind::Call(_, typed, _) = &call.what else {
                     return None;
                 };
                 self.fill_addresses(&call.decl.dependencies).ok()?;

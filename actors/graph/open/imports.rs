@@ -1,6 +1,6 @@
 //! Finds the records whose objects an import may name, without asking a provider.
 
-use crate::graph::Types;
+use crate::graph::SchemaRegistry;
 use pravo_model::{Address, Block, Record};
 use pravo_store::Records;
 use std::collections::BTreeSet;
@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 pub(super) fn named_records(
     ids: &[Option<String>],
     records: &Records,
-    types: &Types,
+    types: &SchemaRegistry,
 ) -> BTreeSet<Address> {
     if ids.is_empty() {
         return BTreeSet::new();

@@ -3,13 +3,13 @@
 //! An update needs no proof. A create needs that no commit imports its object. To give up an object
 //! needs that every commit was evaluated, and that none of them edits or keeps that object.
 
-use super::trace::{Arguments, Course, Doubt, Trace};
-use super::{Gap, Skipped, Way};
+use super::trace::{Arguments, ReplayConflict, ReplayOutcome, ReplayedRecord};
+use super::{HistoryGap, ReplayPath, SkippedEffects};
 use crate::codes;
 use crate::graph::ResourceGraph;
 use crate::graph::successors::Successors;
 use crate::run::RunError;
-use crate::trunk::{Rank, job_order_error};
+use crate::trunk::{JobOrder, job_order_error};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Diagnostic, Mode};
 use pravo_plan::ignored::put_back;
@@ -27,7 +27,7 @@ impl ResourceGraph {
     pub(crate) fn check_skipped(
         &self,
         plan: &Plan,
-        rank: Option<Rank<'_>>,
+        rank: Option<JobOrder<'_>>,
     ) -> Result<Vec<String>, RunError> {
         let Some(skipped) = &self.skipped else {
             return Ok(Vec::new());
@@ -46,17 +46,20 @@ impl ResourceGraph {
         let mut objections = check.objections();
         let mut warnings = check.warnings_of_broken_commits();
         let is_allowed = rank.is_some_and(|it| it.trunk.allows_skipped);
-        if is_allowed || !rank.is_some_and(Rank::has_number) {
-            warnings.extend(objections.drain(..).map(|it| Skipped::allowed(&it)));
+        if is_allowed || !rank.is_some_and(JobOrder::has_number) {
+            warnings.extend(objections.drain(..).map(|it| SkippedEffects::allowed(&it)));
             objections.extend(check.objections_to_saved_plan().filter(|_| !is_allowed));
         }
 
-        let errors = objections.into_iter().take(MAX_NAMED).map(Skipped::refusal);
+        let errors = objections
+            .into_iter()
+            .take(MAX_NAMED)
+            .map(SkippedEffects::refusal);
         RunError::all(errors.collect()).map_or(Ok(warnings), Err)
     }
 }
 
-impl Skipped {
+impl SkippedEffects {
     /// Returns an error that names a skipped commit, and says how to get past it.
     pub fn objection(commit: &str, deed: &str) -> Diagnostic {
         let summary = format!("the skipped commit {} {deed}", short_hash(commit));
@@ -75,7 +78,7 @@ impl Skipped {
     }
 }
 
-impl Gap {
+impl HistoryGap {
     /// Returns the gap of a commit that can't be evaluated.
     pub fn of_commit(commit: &str, causes: &[Diagnostic], may_import: bool) -> Self {
         Self {
@@ -92,7 +95,7 @@ impl Gap {
 
 struct Check<'a> {
     graph: &'a ResourceGraph,
-    skipped: &'a Skipped,
+    skipped: &'a SkippedEffects,
     successors: Successors,
     /// The changes of resources, by the addresses at which applies have left their records.
     changes: BTreeMap<&'a Address, &'a Change>,
@@ -162,23 +165,25 @@ impl Check<'_> {
     }
 
     /// Objects if the plan leaves a record in another place than a queue does.
-    fn objection_to_way(&self, home: &Address, way: &Way) -> Option<Diagnostic> {
-        let Way { trace, end, .. } = way;
+    fn objection_to_way(&self, home: &Address, way: &ReplayPath) -> Option<Diagnostic> {
+        let ReplayPath { trace, end, .. } = way;
         let change = self.changes.get(home);
         let is_destroyed = change.is_some_and(|it| it.destroys_object());
         let is_in_use = change.map_or(self.is_whole, |it| !it.removed);
         let is_misused = is_destroyed || way.is_certain && is_in_use;
 
         let verb = match trace.course {
-            Course::Forgotten if is_misused => "forgets",
-            Course::Undecided if is_destroyed => "may move",
-            _ if end.course == Course::Supplanted && is_misused => {
+            ReplayOutcome::Forgotten if is_misused => "forgets",
+            ReplayOutcome::Undecided if is_destroyed => "may move",
+            _ if end.course == ReplayOutcome::Supplanted && is_misused => {
                 "lets an import take the place of"
             }
-            Course::Recorded if is_destroyed && end.is_protected() && !trace.commit.is_empty() => {
+            ReplayOutcome::Recorded
+                if is_destroyed && end.is_protected() && !trace.commit.is_empty() =>
+            {
                 "keeps"
             }
-            Course::Recorded if trace.address != *home => {
+            ReplayOutcome::Recorded if trace.address != *home => {
                 let to = self.destination(trace)?;
                 let is_missed = to != change.map_or(home, |it| &it.address);
                 let deed = format!(
@@ -187,7 +192,7 @@ impl Check<'_> {
                     self.graph.spell(&trace.address)
                 );
                 let does_harm = is_missed && (is_misused || self.creates(to));
-                return does_harm.then(|| Skipped::objection(&trace.commit, &deed));
+                return does_harm.then(|| SkippedEffects::objection(&trace.commit, &deed));
             }
             _ => return None,
         };
@@ -201,24 +206,27 @@ impl Check<'_> {
         let doubts = traces.flat_map(|trace| trace.doubts.iter().map(move |it| (trace, it)));
 
         let (commit, verb) = doubts.rev().find_map(|(trace, doubt)| match doubt {
-            Doubt::Edit { arguments, .. } if only_replaces(change, trace, arguments) => None,
-            Doubt::Edit { commit, .. } => Some((commit, "edits")),
-            Doubt::Unknown { commit } => Some((commit, "may edit")),
-            Doubt::Unprotected { commit } => Some((commit, "lifts the protection of")),
-            Doubt::Unread(_) => None,
+            ReplayConflict::Edit { arguments, .. } if only_replaces(change, trace, arguments) => {
+                None
+            }
+            ReplayConflict::Edit { commit, .. } => Some((commit, "edits")),
+            ReplayConflict::Unknown { commit } => Some((commit, "may edit")),
+            ReplayConflict::Unprotected { commit } => Some((commit, "lifts the protection of")),
+            ReplayConflict::Unread(_) => None,
         })?;
         Some(self.objection(commit, verb, home))
     }
 
     /// Objects if the plan creates what a queue would have imported.
-    fn objection_to_create(&self, import: &Trace) -> Option<Diagnostic> {
+    fn objection_to_create(&self, import: &ReplayedRecord) -> Option<Diagnostic> {
         let address = self.destination(import)?;
-        (import.course == Course::Recorded && self.creates(address))
+        (import.course == ReplayOutcome::Recorded && self.creates(address))
             .then(|| self.objection(&import.commit, "imports", address))
     }
 
-    fn objection_to_gap(&self, gap: &Gap) -> Option<Diagnostic> {
-        let is_gap = |doubt: &Doubt| matches!(doubt, Doubt::Unread(it) if **it == *gap);
+    fn objection_to_gap(&self, gap: &HistoryGap) -> Option<Diagnostic> {
+        let is_gap =
+            |doubt: &ReplayConflict| matches!(doubt, ReplayConflict::Unread(it) if **it == *gap);
         let lost = Vec::from_iter(self.given_up().filter(|it| self.doubts(it).any(is_gap)));
         let created = Vec::from_iter(self.created().filter(|_| gap.may_import));
 
@@ -254,10 +262,10 @@ impl Check<'_> {
             _ => "goes on using",
         };
         let node = self.graph.spell(node);
-        Skipped::objection(commit, &format!("{verb} {node}, which this plan {planned}"))
+        SkippedEffects::objection(commit, &format!("{verb} {node}, which this plan {planned}"))
     }
 
-    fn doubts(&self, home: &Address) -> impl Iterator<Item = &Doubt> {
+    fn doubts(&self, home: &Address) -> impl Iterator<Item = &ReplayConflict> {
         let ways = self.skipped.ways.get(home).into_iter().flatten();
         ways.flat_map(|it| &it.trace.doubts)
     }
@@ -277,7 +285,7 @@ impl Check<'_> {
     }
 
     /// Returns the address of the resource that takes a record after the skipped commits.
-    fn destination(&self, trace: &Trace) -> Option<&Address> {
+    fn destination(&self, trace: &ReplayedRecord) -> Option<&Address> {
         let address = &trace.fate(&self.graph.undeclared).address;
         let graph = &self.graph.graph;
         let index = graph.index(address).or(self.successors.get(address))?;
@@ -287,7 +295,7 @@ impl Check<'_> {
 
 /// Returns true if an edit touches only attributes that force this replacement. A queue then
 /// destroys the object as it is recorded too.
-fn only_replaces(change: &Change, trace: &Trace, edit: &Arguments) -> bool {
+fn only_replaces(change: &Change, trace: &ReplayedRecord, edit: &Arguments) -> bool {
     trace.applied.as_ref().is_some_and(|applied| {
         let rest = put_back(
             &change.schema,

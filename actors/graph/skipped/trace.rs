@@ -1,6 +1,6 @@
 //! Describes one record on its way through the skipped commits.
 
-use super::Gap;
+use super::HistoryGap;
 use pravo_model::{Address, Data, Name, Record, RecordedLifecycle};
 use pravo_spec::terraform::Fate;
 use pravo_spec::{NodeDecl, Undeclared};
@@ -9,19 +9,19 @@ use std::sync::Arc;
 
 /// A record as a queue would have it after some commits.
 #[derive(Clone, Debug)]
-pub(crate) struct Trace {
+pub(crate) struct ReplayedRecord {
     pub(crate) address: Address,
     pub(crate) type_name: Name,
     pub(crate) lifecycle: RecordedLifecycle,
-    pub(crate) course: Course,
+    pub(crate) course: ReplayOutcome,
     /// The last commit that has changed any of the above.
     pub(crate) commit: Name,
 
-    pub(crate) start: Start,
+    pub(crate) start: StartEvidence,
     /// The arguments in the commit that the record is taken to have.
     pub(crate) applied: Option<Arguments>,
     /// The reasons why the object can't be destroyed as it is, the oldest first.
-    pub(crate) doubts: Vec<Doubt>,
+    pub(crate) doubts: Vec<ReplayConflict>,
 }
 
 /// The configuration that a commit gives a resource.
@@ -47,7 +47,7 @@ impl fmt::Debug for Arguments {
 
 /// Says what a queue would have done with a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Course {
+pub(crate) enum ReplayOutcome {
     /// The commits have kept the record.
     Recorded,
     /// A commit has destroyed the object. A later commit may still need that object.
@@ -63,7 +63,7 @@ pub(crate) enum Course {
 /// The evidence that a record has had a commit already, the weakest first. Only the traces with
 /// the strongest evidence count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Start {
+pub(crate) enum StartEvidence {
     /// The commit is the oldest that is read.
     Oldest,
     /// The commit declares the record's address, or can't be read.
@@ -77,7 +77,7 @@ pub(crate) enum Start {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Doubt {
+pub(crate) enum ReplayConflict {
     /// A commit gives the resource another configuration.
     Edit {
         commit: Name,
@@ -91,16 +91,16 @@ pub(crate) enum Doubt {
     Unprotected {
         commit: Name,
     },
-    Unread(Arc<Gap>),
+    Unread(Arc<HistoryGap>),
 }
 
-impl Trace {
-    pub(crate) fn of_record(record: &Record, start: Start) -> Self {
+impl ReplayedRecord {
+    pub(crate) fn of_record(record: &Record, start: StartEvidence) -> Self {
         Self {
             address: record.addr.clone(),
             type_name: record.origin.type_name.clone(),
             lifecycle: record.recorded_lifecycle(),
-            course: Course::Recorded,
+            course: ReplayOutcome::Recorded,
             commit: Name::default(),
             start,
             applied: None,
@@ -114,9 +114,9 @@ impl Trace {
             address: decl.address.clone(),
             type_name: decl.resource_type.type_name.clone(),
             lifecycle: decl.extras.lifecycle.recorded_lifecycle(None),
-            course: Course::Recorded,
+            course: ReplayOutcome::Recorded,
             commit: commit.clone(),
-            start: Start::Named,
+            start: StartEvidence::Named,
             applied,
             doubts: Vec::new(),
         }
@@ -131,7 +131,10 @@ impl Trace {
     }
 
     pub(crate) fn has_ended(&self) -> bool {
-        matches!(self.course, Course::Forgotten | Course::Undecided)
+        matches!(
+            self.course,
+            ReplayOutcome::Forgotten | ReplayOutcome::Undecided
+        )
     }
 
     pub(crate) fn is_protected(&self) -> bool {
@@ -139,9 +142,12 @@ impl Trace {
     }
 
     /// Adds a doubt, unless the same edit has been noted for an older commit.
-    pub(crate) fn doubt(&mut self, new: Doubt) {
+    pub(crate) fn doubt(&mut self, new: ReplayConflict) {
         let is_noted = self.doubts.iter().any(|old| match (old, &new) {
-            (Doubt::Edit { arguments: old, .. }, Doubt::Edit { arguments: new, .. }) => old == new,
+            (
+                ReplayConflict::Edit { arguments: old, .. },
+                ReplayConflict::Edit { arguments: new, .. },
+            ) => old == new,
             (old, new) => old == new,
         });
         if !is_noted {

@@ -1,11 +1,11 @@
 //! Calls a provider to change an object, checks its answer, and words the errors of a step.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::diagnostics::about;
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::plan::shown_id;
 use crate::node::stored::shown_pair;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Attributes, Data, Diagnostic, Operation, Severity, json};
 use pravo_plan::Path;
@@ -32,7 +32,7 @@ impl Run<'_> {
         asked: &ResourceClient<'_>,
         request: &ApplyRequest,
         operation: Operation,
-    ) -> Result<Applied, Problem> {
+    ) -> Result<Applied, PluginError> {
         let id = match operation {
             Operation::Create | Operation::Replace => None,
             _ => shown_id(asked.typed, &request.prior),
@@ -50,7 +50,7 @@ impl Run<'_> {
             match asked.plugin.call(request.clone()).await {
                 Ok(answer) if failed(&answer) => Err(Ok(answer)),
                 Ok(answer) => Ok(answer),
-                Err(error) => Err(Err(Problem::from(error))),
+                Err(error) => Err(Err(PluginError::from(error))),
             }
         };
 
@@ -132,8 +132,8 @@ impl Run<'_> {
         self.context.graph.spelling.provider(key).to_owned()
     }
 
-    pub(super) fn fail(&self, text: impl std::fmt::Display) -> Stopped {
-        Stopped::Failed(RunError::failed(format!("{}: {text}", self.name())))
+    pub(super) fn fail(&self, text: impl std::fmt::Display) -> StepFailure {
+        StepFailure::Failed(RunError::failed(format!("{}: {text}", self.name())))
     }
 
     /// Adds the node's address to a provider's errors. Warnings are saved for the end.
@@ -151,14 +151,14 @@ impl Run<'_> {
         })
     }
 
-    pub(super) fn provider_failed(&mut self, problem: Problem) -> Stopped {
+    pub(super) fn provider_failed(&mut self, problem: PluginError) -> StepFailure {
         match self.annotate(problem.diagnostics()) {
-            Some(error) => Stopped::Failed(error),
+            Some(error) => StepFailure::Failed(error),
             None => self.fail("its provider failed without saying why"),
         }
     }
 
-    pub(super) fn unrecordable(&self, error: &json::Error) -> Stopped {
+    pub(super) fn unrecordable(&self, error: &json::Error) -> StepFailure {
         self.fail(format!("the object can't be kept: {error}"))
     }
 }

@@ -9,13 +9,13 @@
 //! Read next: `call.rs` for the call itself, and `keep.rs` for the write.
 
 use super::call::ApplyResult;
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{Declared, Wanted};
+use crate::graph::{DeclaredGraph, DesiredConfig};
 use crate::lock::NoteRecorded;
-use crate::node::ask::{Object, Proposal, ResourceClient, identity_of};
-use crate::node::record::Succession;
-use crate::node::stored::{Stored, shown_pair};
+use crate::node::ask::{Object, ProviderPlan, ResourceClient, identity_of};
+use crate::node::record::GenerationChange;
+use crate::node::stored::{StoredDifferences, shown_pair};
 use crate::transaction::Write;
 use pravo_model::command::ProvisionerPhase;
 use pravo_model::{Action as LoggedAction, Data, Diagnostic, Operation, Record};
@@ -46,7 +46,10 @@ enum Remaining {
 
 impl Run<'_> {
     /// Creates or updates an object, if the provider still plans what was approved.
-    pub(super) async fn create_or_update(&mut self, node: &Declared) -> Result<(), Stopped> {
+    pub(super) async fn create_or_update(
+        &mut self,
+        node: &DeclaredGraph,
+    ) -> Result<(), StepFailure> {
         let (config, hash) = self.evaluate_config(node).await?;
         let resource_type = &node.decl.resource_type;
         let provider = self.instance(&resource_type.provider_key).await?;
@@ -105,8 +108,8 @@ impl Run<'_> {
         client: &ResourceClient<'_>,
         approved: Action,
         prior: &Object,
-        wanted: Wanted<'_>,
-    ) -> Result<Proposal, Stopped> {
+        wanted: DesiredConfig<'_>,
+    ) -> Result<ProviderPlan, StepFailure> {
         let subject = &self.work.subject;
         let is_tainted = subject.planned_state.tainted && !subject.is_replaced();
         let operation = match approved {
@@ -129,9 +132,9 @@ impl Run<'_> {
     /// have been made with the credentials of another account.
     async fn check_still_gone(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         client: &ResourceClient<'_>,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let change = &self.work.subject.change;
         let needs_check = self.work.is_saved && change.gone && change.refreshed;
         let Some(record) = self.recorded().filter(|_| needs_check) else {
@@ -151,7 +154,7 @@ impl Run<'_> {
         }
 
         let difference = "the plan found its object gone, but it exists";
-        Err(Stopped::Differs(difference.to_owned()))
+        Err(StepFailure::Differs(difference.to_owned()))
     }
 
     /// Returns the object that the plan started from.
@@ -168,11 +171,11 @@ impl Run<'_> {
     /// Compares the provider's new plan with the approved one, and stops the apply if they differ.
     fn compare_plans(
         &self,
-        node: &Declared,
+        node: &DeclaredGraph,
         approved: Action,
         prior: &Object,
-        proposal: &Proposal,
-    ) -> Result<Remaining, Stopped> {
+        proposal: &ProviderPlan,
+    ) -> Result<Remaining, StepFailure> {
         let planned = &self.work.subject.planned_state.planned;
 
         if proposal.action == Action::NoOp && approved != Action::Create {
@@ -181,7 +184,7 @@ impl Run<'_> {
                 None => Ok(Remaining::Nothing),
                 // The plan promised values that only a new object gets, so it is replaced.
                 Some(_) if approved == Action::Replace => Ok(Remaining::Change),
-                Some(violation) => Err(Stopped::Differs(format!(
+                Some(violation) => Err(StepFailure::Differs(format!(
                     "nothing is left to do, but {violation}"
                 ))),
             };
@@ -193,7 +196,7 @@ impl Run<'_> {
             return Ok(Remaining::Change);
         }
         if approved != proposal.action {
-            return Err(Stopped::Differs(format!(
+            return Err(StepFailure::Differs(format!(
                 "the provider now plans {} instead of {}",
                 proposal.action.as_str(),
                 approved.as_str()
@@ -219,17 +222,17 @@ impl Run<'_> {
             }
             None => format!("in what the provider now plans, {violation}"),
         };
-        Err(Stopped::Differs(difference))
+        Err(StepFailure::Differs(difference))
     }
 
     /// Writes only the record, because the object is already as planned.
     async fn record_no_change(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         prior: &Object,
         provider: &ProviderNow,
         hash: &str,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let record = self.record_of_unchanged(node, prior, provider, hash)?;
         self.put_record(record, LoggedAction::Refresh).await?;
         self.publish(&prior.data).await
@@ -238,12 +241,12 @@ impl Run<'_> {
     /// Creates or updates the object, and records the result.
     async fn apply_proposal(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         client: &ResourceClient<'_>,
         prior: Object,
-        proposal: Proposal,
+        proposal: ProviderPlan,
         inputs: Inputs<'_>,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let Inputs {
             config, replaces, ..
         } = inputs;
@@ -289,14 +292,14 @@ impl Run<'_> {
             && self.cancellation().are_calls_stopped()
             && let Some(error) = result.error.take()
         {
-            let stopped = Stopped::Failed(error);
+            let stopped = StepFailure::Failed(error);
             return Err(self.outcome_unknown(is_create, replaces, stopped).await);
         }
 
         // Some providers store other values than the configured ones, which the record has to know.
         let sensitive = &self.work.subject.change.extras.sensitive;
         let block = &client.typed.schema.block;
-        let stored = Stored::find(
+        let stored = StoredDifferences::find(
             block,
             config,
             &result.object.data,
@@ -322,7 +325,7 @@ impl Run<'_> {
     async fn warn_of_stored_values(
         &mut self,
         client: &ResourceClient<'_>,
-        wanted: Wanted<'_>,
+        wanted: DesiredConfig<'_>,
         object: &Object,
         lines: &[String],
     ) {
@@ -346,18 +349,18 @@ impl Run<'_> {
     /// came back, the old record stays.
     async fn record_result(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         mut result: ApplyResult,
         prior: Object,
         inputs: Inputs<'_>,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let is_create = prior.data.is_null();
         if result.object.data.is_null() {
             if !is_create {
                 self.mark_due().await?;
             }
             return Err(match result.error {
-                Some(error) => Stopped::Failed(error),
+                Some(error) => StepFailure::Failed(error),
                 None => self.fail("the provider returned no object"),
             });
         }
@@ -384,7 +387,7 @@ impl Run<'_> {
         }
 
         if let Some(error) = result.error {
-            return Err(Stopped::Failed(error));
+            return Err(StepFailure::Failed(error));
         }
         if let Some(value) = tainted
             && let Some(version) = version
@@ -402,17 +405,17 @@ impl Run<'_> {
     /// failed, and until its provisioners have run.
     fn record_of_result(
         &self,
-        node: &Declared,
+        node: &DeclaredGraph,
         result: &ApplyResult,
         is_create: bool,
         inputs: Inputs<'_>,
-    ) -> Result<Record, Stopped> {
+    ) -> Result<Record, StepFailure> {
         let old = self.recorded();
         let has_failed = result.error.is_some();
         let succession = if inputs.replaces {
-            Succession::Replaces
+            GenerationChange::Replaces
         } else {
-            Succession::Continues
+            GenerationChange::Continues
         };
         // No configuration has the empty hash, so the next plan looks at the node again.
         let hash = if has_failed { "" } else { inputs.hash };
@@ -447,11 +450,11 @@ impl Run<'_> {
     /// checked if its configuration is fully known by now.
     pub(super) async fn needs_no_change(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         client: &ResourceClient<'_>,
         prior: &Object,
         provider: &ProviderNow,
-    ) -> Result<bool, Stopped> {
+    ) -> Result<bool, StepFailure> {
         let (config, Some(hash)) = self.configuration(node).await? else {
             return Ok(false);
         };

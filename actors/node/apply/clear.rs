@@ -1,12 +1,12 @@
 //! Destroys deposed objects.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::Typed;
+use crate::graph::TypedSchema;
 use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_deposed};
 use crate::node::plan::shown_id;
-use crate::node::record::Succession;
+use crate::node::record::GenerationChange;
 use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::transaction::Write;
@@ -33,7 +33,7 @@ enum DeposedOutcome {
 impl Run<'_> {
     /// Destroys the deposed objects of the record. Each stays in the record until it is gone, so
     /// that another run can continue.
-    pub(super) async fn destroy_deposed_objects(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn destroy_deposed_objects(&mut self) -> Result<(), StepFailure> {
         while let Some(stored) = self.work.subject.record.clone()
             && let Some(old) = stored.extras.deposed.first()
         {
@@ -48,7 +48,11 @@ impl Run<'_> {
             let own = !self.work.subject.is_replaced();
             if own {
                 let writer = self.writer();
-                writer.stamp(&mut record, Some(&stored.value), Succession::Continues);
+                writer.stamp(
+                    &mut record,
+                    Some(&stored.value),
+                    GenerationChange::Continues,
+                );
             }
             let done = if outcome == DeposedOutcome::Left {
                 LoggedAction::Forget
@@ -79,7 +83,7 @@ impl Run<'_> {
         &mut self,
         present: &Record,
         old: &Deposed,
-    ) -> Result<DeposedOutcome, Stopped> {
+    ) -> Result<DeposedOutcome, StepFailure> {
         let record = present.of_deposed(old);
         let instance = instance_of_deposed(self.context, present, old).await;
         let within = self.reach(&record, instance).await?;
@@ -134,13 +138,13 @@ impl Run<'_> {
         &mut self,
         record: &Record,
         instance: Result<ProviderNow, Option<RunError>>,
-    ) -> Result<Within, Stopped> {
+    ) -> Result<Within, StepFailure> {
         let Some(typed) = self.context.graph.type_of(record).cloned() else {
             return Err(self.fail(format!("its provider has no {}", record.origin.type_name)));
         };
         let provider = match instance {
             Ok(provider) if provider.is_known() => provider,
-            Err(Some(error)) => return Err(Stopped::Failed(error)),
+            Err(Some(error)) => return Err(StepFailure::Failed(error)),
             Ok(_) | Err(None) => {
                 let key = &record.origin.provider_key;
                 return Err(self.fail(format!(
@@ -158,7 +162,7 @@ impl Run<'_> {
     }
 
     /// Checks the successor of the object that was just destroyed, if that was created earlier.
-    pub(super) async fn check_successor(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn check_successor(&mut self) -> Result<(), StepFailure> {
         match self.work.subject.change.extras.successor.clone() {
             Some(successor) => self.check_survivor(&successor).await,
             None => Ok(()),
@@ -167,9 +171,9 @@ impl Run<'_> {
 
     /// Reads an object that may be the one that was destroyed just now. If it is gone, its record
     /// says so from now on, and the step fails.
-    async fn check_survivor(&mut self, successor: &Address) -> Result<(), Stopped> {
+    async fn check_survivor(&mut self, successor: &Address) -> Result<(), StepFailure> {
         let found = self.context.locker.state().record(successor).await;
-        let found = found.map_err(|error| Stopped::Failed(error.into()))?;
+        let found = found.map_err(|error| StepFailure::Failed(error.into()))?;
         let is_made = |versioned: &Versioned<Record>| {
             // An earlier part of a saved plan may have made it.
             let is_alike = |own: &Record| own.config_hash == versioned.config_hash;
@@ -221,7 +225,7 @@ impl Run<'_> {
         )))
     }
 
-    async fn end(&mut self, asked: &ResourceClient<'_>, object: Object) -> Result<(), Stopped> {
+    async fn end(&mut self, asked: &ResourceClient<'_>, object: Object) -> Result<(), StepFailure> {
         let proposed = asked.propose_delete(&object).await;
         let proposal = proposed.map_err(|problem| self.provider_failed(problem))?;
         self.annotate(proposal.warnings);
@@ -242,7 +246,7 @@ impl Run<'_> {
                     .context
                     .graph
                     .syntax_at(&self.work.subject.change.address);
-                Err(Stopped::Failed(error.with_advice(&syntax.advice(
+                Err(StepFailure::Failed(error.with_advice(&syntax.advice(
                     syntax::Problem::StuckDeposed,
                     &self.context.graph.spelling.commands,
                 ))))
@@ -256,7 +260,7 @@ impl Run<'_> {
 struct Within {
     plugin: ProviderHandle,
     named: String,
-    typed: Arc<Typed>,
+    typed: Arc<TypedSchema>,
     provider: ProviderNow,
 }
 

@@ -2,9 +2,9 @@
 //!
 //! The record is removed only after the provider has confirmed that the object is gone.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::Declared;
+use crate::graph::DeclaredGraph;
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::instance::instance_of;
 use crate::transaction::Write;
@@ -15,7 +15,10 @@ use std::sync::Arc;
 
 impl Run<'_> {
     /// Destroys an object. `successor` is the node that replaces it, if any.
-    pub(super) async fn delete(&mut self, successor: Option<&Declared>) -> Result<(), Stopped> {
+    pub(super) async fn delete(
+        &mut self,
+        successor: Option<&DeclaredGraph>,
+    ) -> Result<(), StepFailure> {
         let Some(stored) = self.work.subject.record.clone() else {
             return Ok(());
         };
@@ -82,7 +85,7 @@ impl Run<'_> {
         prior: &Object,
         private: Vec<u8>,
         operation: Operation,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let request = ApplyRequest {
             type_name: client.type_name.to_owned(),
             prior: prior.data.clone(),
@@ -115,19 +118,19 @@ impl Run<'_> {
             self.keep_rest(client, result.object).await?;
         } else if self.cancellation().are_calls_stopped() {
             self.mark_uncertain(LoggedAction::Delete).await?;
-            return Err(Stopped::Failed(error));
+            return Err(StepFailure::Failed(error));
         } else {
             self.mark_due().await?;
         }
         let error = error.with_way_to_forget(self.address, &self.context.graph.spelling);
-        Err(Stopped::Failed(error))
+        Err(StepFailure::Failed(error))
     }
 
     /// Returns the provider instance that manages a recorded object, as it is configured now.
-    async fn recorded_instance(&self, record: &Record) -> Result<ProviderNow, Stopped> {
+    async fn recorded_instance(&self, record: &Record) -> Result<ProviderNow, StepFailure> {
         let problem = match instance_of(self.context, record).await {
             Ok(provider) if provider.is_known() => return Ok(provider),
-            Err(Some(error)) => return Err(Stopped::Failed(error)),
+            Err(Some(error)) => return Err(StepFailure::Failed(error)),
             Ok(provider) => format!(
                 "the configuration of its provider {} is not known",
                 self.provider_name(&provider.key)

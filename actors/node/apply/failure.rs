@@ -1,9 +1,9 @@
 //! Records what a failed call left. It may have taken effect anyway, as after a timeout, so the
 //! next plan reads the record whatever its refresh age.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::node::ask::{Object, ResourceClient};
-use crate::node::record::Succession;
+use crate::node::record::GenerationChange;
 use crate::run::RunError;
 use crate::transaction::Write;
 use pravo_model::{Action as LoggedAction, Diagnostic, Record, TouchedNode};
@@ -16,8 +16,8 @@ impl Run<'_> {
         &mut self,
         create: bool,
         replaces: bool,
-        stopped: Stopped,
-    ) -> Stopped {
+        stopped: StepFailure,
+    ) -> StepFailure {
         let done = match (create, replaces) {
             (_, true) => LoggedAction::Replace,
             (true, false) => LoggedAction::Create,
@@ -38,8 +38,8 @@ impl Run<'_> {
         }
     }
 
-    fn orphan_hint(&self, stopped: Stopped) -> Stopped {
-        let Stopped::Failed(mut error) = stopped else {
+    fn orphan_hint(&self, stopped: StepFailure) -> StepFailure {
+        let StepFailure::Failed(mut error) = stopped else {
             return stopped;
         };
         error.join(RunError::of(
@@ -50,16 +50,16 @@ impl Run<'_> {
                 self.name()
             )),
         ));
-        Stopped::Failed(error)
+        StepFailure::Failed(error)
     }
 
     /// Logs that the outcome of a call is unknown, and raises the revision of its record.
-    pub(super) async fn mark_uncertain(&mut self, done: LoggedAction) -> Result<(), Stopped> {
+    pub(super) async fn mark_uncertain(&mut self, done: LoggedAction) -> Result<(), StepFailure> {
         let Some(mut record) = self.doubtful_record() else {
             return Ok(());
         };
         self.writer()
-            .stamp(&mut record, self.recorded(), Succession::Continues);
+            .stamp(&mut record, self.recorded(), GenerationChange::Continues);
         let mut touched = self.touched(done, record.revision);
         touched.unknown = true;
         self.append(Write::Put(record, self.version()), Some(touched))
@@ -68,7 +68,7 @@ impl Run<'_> {
     }
 
     /// Makes the next plan read the record. Its revision stays, so a saved plan can be tried again.
-    pub(super) async fn mark_due(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn mark_due(&mut self) -> Result<(), StepFailure> {
         if let Some(record) = self.doubtful_record() {
             self.append(Write::Put(record, self.version()), None)
                 .await?;
@@ -107,7 +107,7 @@ impl Run<'_> {
         &mut self,
         asked: &ResourceClient<'_>,
         object: Object,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let Some(stored) = self.work.subject.record.clone() else {
             return Ok(());
         };
@@ -120,7 +120,7 @@ impl Run<'_> {
         record.refreshed_at = None;
         let old = stored.value;
         self.writer()
-            .stamp(&mut record, Some(&old), Succession::Continues);
+            .stamp(&mut record, Some(&old), GenerationChange::Continues);
         let touched = self.touched(LoggedAction::Delete, record.revision);
         self.append(
             Write::Put(Box::new(record), Some(stored.version)),

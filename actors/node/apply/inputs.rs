@@ -1,11 +1,11 @@
 //! Gets the values and the plugin that a step needs, now that its dependencies are applied.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::diagnostics::not_ready;
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{Configure, EvaluateConfig, EvaluateTriggers, Evaluator};
-use crate::graph::Declared;
-use crate::graph::ephemerals::Reader;
+use crate::graph::DeclaredGraph;
+use crate::graph::ephemerals::EphemeralReader;
 use crate::node::ask::ResourceClient;
 use crate::provider::ProviderHandle;
 use actix::{Handler, Message};
@@ -16,23 +16,23 @@ use pravo_spec::SpecErrors;
 impl<'a> Run<'a> {
     /// Asks the evaluator. An error in the specification fails this step, while an evaluator that
     /// has ended stops the whole apply.
-    pub(super) async fn evaluate<M, T>(&self, message: M) -> Result<T, Stopped>
+    pub(super) async fn evaluate<M, T>(&self, message: M) -> Result<T, StepFailure>
     where
         M: Message<Result = Result<T, SpecErrors>> + Send + 'static,
         T: Send + 'static,
         Evaluator: Handler<M>,
     {
         match self.context.evaluator.ask(message).await {
-            Ok(evaluated) => evaluated.map_err(|errors| Stopped::Failed(errors.into())),
-            Err(error) => Err(Stopped::Fatal(error)),
+            Ok(evaluated) => evaluated.map_err(|errors| StepFailure::Failed(errors.into())),
+            Err(error) => Err(StepFailure::Fatal(error)),
         }
     }
 
     /// Returns the current configuration, and its hash if it is fully known.
     pub(super) async fn configuration(
         &self,
-        node: &Declared,
-    ) -> Result<(Data, Option<String>), Stopped> {
+        node: &DeclaredGraph,
+    ) -> Result<(Data, Option<String>), StepFailure> {
         self.provide_own_ephemerals().await?;
         let config = self.evaluate(EvaluateConfig(self.address.clone())).await?;
         if !config.is_wholly_known() {
@@ -45,10 +45,13 @@ impl<'a> Run<'a> {
     }
 
     /// Returns the configuration with known values, and its hash.
-    pub(super) async fn evaluate_config(&self, node: &Declared) -> Result<(Data, String), Stopped> {
+    pub(super) async fn evaluate_config(
+        &self,
+        node: &DeclaredGraph,
+    ) -> Result<(Data, String), StepFailure> {
         match self.configuration(node).await? {
             (config, Some(hash)) => Ok((config, hash)),
-            (_, None) if self.context.graph.open.has_waiting_data() => Err(Stopped::Postponed),
+            (_, None) if self.context.graph.open.has_waiting_data() => Err(StepFailure::Postponed),
             (_, None) => Err(self.fail(
                 "its configuration is still not known, although everything it reads is applied",
             )),
@@ -56,20 +59,23 @@ impl<'a> Run<'a> {
     }
 
     /// Hashes the files that a provider is about to be given.
-    pub(super) fn hash_files(&mut self, node: &Declared, config: &Data) {
+    pub(super) fn hash_files(&mut self, node: &DeclaredGraph, config: &Data) {
         if node.tracks_files {
             self.files = self.context.files.digest(config);
         }
     }
 
     /// Gives up that digest if the files have changed during the call.
-    pub(super) fn check_files(&mut self, node: &Declared, config: &Data) {
+    pub(super) fn check_files(&mut self, node: &DeclaredGraph, config: &Data) {
         if node.tracks_files {
             self.files = self.context.files.after_call(config, self.files.as_ref());
         }
     }
 
-    pub(super) async fn evaluate_triggers(&self, node: &Declared) -> Result<Triggers, Stopped> {
+    pub(super) async fn evaluate_triggers(
+        &self,
+        node: &DeclaredGraph,
+    ) -> Result<Triggers, StepFailure> {
         self.provide_own_ephemerals().await?;
         self.evaluate(EvaluateTriggers(node.decl.address.clone()))
             .await
@@ -87,8 +93,9 @@ impl<'a> Run<'a> {
     }
 
     /// Returns a provider instance, as it is configured now.
-    pub(super) async fn instance(&self, key: &str) -> Result<ProviderNow, Stopped> {
-        self.provide_ephemerals(Reader::Instance(key)).await?;
+    pub(super) async fn instance(&self, key: &str) -> Result<ProviderNow, StepFailure> {
+        self.provide_ephemerals(EphemeralReader::Instance(key))
+            .await?;
 
         let provider = self.evaluate(Configure(key.to_owned())).await?;
         if !provider.is_known() {
@@ -105,13 +112,13 @@ impl<'a> Run<'a> {
         &mut self,
         provider: &ProviderNow,
         source: &str,
-    ) -> Result<ProviderHandle, Stopped> {
+    ) -> Result<ProviderHandle, StepFailure> {
         self.applying = None;
         let providers = &self.context.providers;
         let handle = providers.of_instance(provider, source).acquire().await;
         let spelling = &self.context.graph.spelling;
         let handle = handle
-            .map_err(|problem| Stopped::Failed(not_ready(&provider.key, problem, spelling)))?;
+            .map_err(|problem| StepFailure::Failed(not_ready(&provider.key, problem, spelling)))?;
         self.applying = Some(providers.allow_apply(&provider.key, &handle).await);
         Ok(handle)
     }
@@ -119,7 +126,7 @@ impl<'a> Run<'a> {
     /// Returns a client for calls about the resource type of a node.
     pub(super) fn client_for<'b>(
         &self,
-        node: &'b Declared,
+        node: &'b DeclaredGraph,
         plugin: &'b ProviderHandle,
     ) -> ResourceClient<'b>
     where
@@ -134,19 +141,19 @@ impl<'a> Run<'a> {
         }
     }
 
-    async fn provide_own_ephemerals(&self) -> Result<(), Stopped> {
+    async fn provide_own_ephemerals(&self) -> Result<(), StepFailure> {
         match self.context.graph.index(self.address) {
-            Some(index) => self.provide_ephemerals(Reader::Node(index)).await,
+            Some(index) => self.provide_ephemerals(EphemeralReader::Node(index)).await,
             None => Ok(()),
         }
     }
 
     /// Opens the ephemeral resources that a reader needs.
-    async fn provide_ephemerals(&self, reader: Reader<'_>) -> Result<(), Stopped> {
+    async fn provide_ephemerals(&self, reader: EphemeralReader<'_>) -> Result<(), StepFailure> {
         self.context
             .ephemerals
             .provide(reader)
             .await
-            .map_err(Stopped::Failed)
+            .map_err(StepFailure::Failed)
     }
 }

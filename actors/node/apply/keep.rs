@@ -8,13 +8,13 @@
 //!
 //! Read next: `transaction.rs`, the actor that makes the writes.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
 use crate::evaluator::{CheckAnswer, PublishValue};
-use crate::graph::Declared;
+use crate::graph::DeclaredGraph;
 use crate::node::ask::{Object, identity_of};
 use crate::node::plan::shown_id;
-use crate::node::record::{Succession, Writer};
+use crate::node::record::{GenerationChange, Writer};
 use crate::run::RunError;
 use crate::transaction::{Append, Write};
 use pravo_model::{
@@ -32,7 +32,7 @@ impl Run<'_> {
         &mut self,
         mut write: Write,
         touched: Option<TouchedNode>,
-    ) -> Result<Option<Version>, Stopped> {
+    ) -> Result<Option<Version>, StepFailure> {
         if let Write::Put(record, _) = &mut write {
             self.context.evaluator.note_secrets(record).await;
             self.report.config_hash = Some(record.config_hash.clone());
@@ -75,7 +75,7 @@ impl Run<'_> {
             Ok(version) => version,
             Err(error) => {
                 self.report.keep_lock = true;
-                return Err(Stopped::Fatal(error));
+                return Err(StepFailure::Fatal(error));
             }
         };
 
@@ -91,7 +91,7 @@ impl Run<'_> {
         &mut self,
         record: Record,
         action: LoggedAction,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let touched = self.touched(action, record.revision);
         let write = Write::Put(Box::new(record), self.version());
         self.append(write, Some(touched)).await?;
@@ -99,7 +99,7 @@ impl Run<'_> {
     }
 
     /// Gives the evaluator the values, so that dependents can read them.
-    pub(super) async fn publish(&self, object: &Data) -> Result<(), Stopped> {
+    pub(super) async fn publish(&self, object: &Data) -> Result<(), StepFailure> {
         let object = Arc::new(object.clone());
         if let Some(index) = self.context.graph.index(self.address) {
             let check = CheckAnswer(index, Some(Arc::clone(&object)));
@@ -115,10 +115,10 @@ impl Run<'_> {
             .evaluator
             .ask(publish)
             .await
-            .map_err(Stopped::Fatal)
+            .map_err(StepFailure::Fatal)
     }
 
-    async fn remove_record(&mut self, action: LoggedAction) -> Result<(), Stopped> {
+    async fn remove_record(&mut self, action: LoggedAction) -> Result<(), StepFailure> {
         let Some(version) = self.version() else {
             return Ok(());
         };
@@ -130,20 +130,20 @@ impl Run<'_> {
     }
 
     /// Drops the record and leaves the object.
-    pub(super) async fn forget(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn forget(&mut self) -> Result<(), StepFailure> {
         self.remove_record(LoggedAction::Forget).await?;
         self.report.forgotten = true;
         Ok(())
     }
 
     /// Drops a record that has no object: that of a data source, or of an object that is gone.
-    pub(super) async fn drop_record(&mut self) -> Result<(), Stopped> {
+    pub(super) async fn drop_record(&mut self) -> Result<(), StepFailure> {
         self.remove_record(LoggedAction::Delete).await
     }
 
     /// Rewrites a record whose object is unchanged, to update its hash, dependencies, versions or
     /// drift mark.
-    pub(super) async fn rewrite_record(&mut self, node: &Declared) -> Result<(), Stopped> {
+    pub(super) async fn rewrite_record(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
         let planned_state = Arc::clone(&self.work.subject.planned_state);
         let hash = match &planned_state.config_hash {
@@ -202,11 +202,11 @@ impl Run<'_> {
     /// next plan reads it.
     async fn refresh_taken_over(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         provider: &ProviderNow,
         object: &Object,
         record: &mut Record,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let plugin = self
             .plugin(provider, &node.decl.resource_type.source)
             .await?;
@@ -235,7 +235,7 @@ impl Run<'_> {
     }
 
     /// Records the result of a data source, reading it now if the plan deferred that.
-    pub(super) async fn read(&mut self, node: &Declared) -> Result<(), Stopped> {
+    pub(super) async fn read(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
         let provider = self.instance(&node.decl.resource_type.provider_key).await?;
         let planned_state = Arc::clone(&self.work.subject.planned_state);
         let is_deferred = self.work.subject.change.read == Some(ReadKind::Deferred);
@@ -251,7 +251,14 @@ impl Run<'_> {
         let old = self.recorded();
         let mut record = self
             .writer()
-            .record(node, &object, &provider, &hash, old, Succession::Continues)
+            .record(
+                node,
+                &object,
+                &provider,
+                &hash,
+                old,
+                GenerationChange::Continues,
+            )
             .map_err(|error| self.unrecordable(&error))?;
 
         // An unchanged answer is written only if its age counts, and then keeps its revision.
@@ -278,9 +285,9 @@ impl Run<'_> {
     /// configuration.
     async fn look_up(
         &mut self,
-        node: &Declared,
+        node: &DeclaredGraph,
         provider: &ProviderNow,
-    ) -> Result<(Data, String), Stopped> {
+    ) -> Result<(Data, String), StepFailure> {
         let (config, hash) = self.evaluate_config(node).await?;
         let plugin = self
             .plugin(provider, &node.decl.resource_type.source)
@@ -305,15 +312,22 @@ impl Run<'_> {
     /// Builds the next record of an object that this apply has neither changed nor read.
     pub(super) fn record_of_unchanged(
         &self,
-        node: &Declared,
+        node: &DeclaredGraph,
         object: &Object,
         provider: &ProviderNow,
         hash: &str,
-    ) -> Result<Record, Stopped> {
+    ) -> Result<Record, StepFailure> {
         let old = self.recorded();
         let mut record = self
             .writer()
-            .record(node, object, provider, hash, old, Succession::Continues)
+            .record(
+                node,
+                object,
+                provider,
+                hash,
+                old,
+                GenerationChange::Continues,
+            )
             .map_err(|error| self.unrecordable(&error))?;
 
         record.applied_at = old.and_then(|old| old.applied_at);

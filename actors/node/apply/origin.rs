@@ -3,9 +3,9 @@
 //!
 //! The record is updated in memory only. The first write of the step saves it to the state.
 
-use super::{ChangePart, Run, Stopped};
+use super::{ChangePart, Run, StepFailure};
 use crate::evaluator::state::ProviderNow;
-use crate::graph::{Declared, is_foreign};
+use crate::graph::{DeclaredGraph, is_foreign};
 use crate::node::ask::{Object, ResourceClient, kept_identity};
 use crate::node::instance::{instance_of, instance_of_replaced};
 use crate::run::RunError;
@@ -14,7 +14,7 @@ use pravo_plan::Reason;
 use pravo_plan::reach::has_other_provider_config;
 
 impl Run<'_> {
-    pub(super) async fn update_origin(&mut self, node: &Declared) -> Result<(), Stopped> {
+    pub(super) async fn update_origin(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
         let (subject, resource_type) = (&self.work.subject, &node.decl.resource_type);
         let Some(stored) = subject.record.as_ref().filter(|_| !subject.change.removed) else {
             return Ok(());
@@ -44,7 +44,7 @@ impl Run<'_> {
         asked: &ResourceClient<'_>,
         provider: &ProviderNow,
         prior: &Object,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         if prior.data.is_null() || !self.is_unplanned_config(provider) {
             return Ok(());
         }
@@ -67,7 +67,7 @@ impl Run<'_> {
             "the object was left alone; run {} to see what is to be done now",
             self.context.graph.command("plan")
         );
-        Err(Stopped::Failed(error.with_advice(&advice)))
+        Err(StepFailure::Failed(error.with_advice(&advice)))
     }
 
     /// Gives the objects that are to be destroyed the present key of their instance. If there is
@@ -96,7 +96,7 @@ impl Run<'_> {
     }
 
     /// Replaces a foreign record with one that holds the object which the plan started from.
-    async fn convert_record(&mut self, node: &Declared) -> Result<(), Stopped> {
+    async fn convert_record(&mut self, node: &DeclaredGraph) -> Result<(), StepFailure> {
         let subject = &self.work.subject;
         let is_destroyed = subject.ends_first() && self.part == ChangePart::Make;
         let has_object = !subject.planned_state.prior.is_null() && !is_destroyed;

@@ -3,9 +3,9 @@
 //! A new object is recorded as tainted before its first command starts. So the next plan replaces
 //! it if a command fails, or if the apply is killed.
 
-use super::{Run, Stopped};
+use super::{Run, StepFailure};
 use crate::evaluator::{EvaluateCommands, KnownSecrets};
-use crate::node::record::Succession;
+use crate::node::record::GenerationChange;
 use crate::run::{ErrorKind, RunError};
 use crate::transaction::Write;
 use pravo_model::command::ProvisionerPhase;
@@ -34,15 +34,18 @@ impl Run<'_> {
         &mut self,
         tainted: Versioned<Record>,
         object: &Data,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         self.run_commands(ProvisionerPhase::Create, object).await?;
 
         let mut record = Record {
             tainted: false,
             ..tainted.value.clone()
         };
-        self.writer()
-            .stamp(&mut record, Some(&tainted.value), Succession::Continues);
+        self.writer().stamp(
+            &mut record,
+            Some(&tainted.value),
+            GenerationChange::Continues,
+        );
         self.work.subject.record = Some(tainted.into());
         let touched = self.touched(LoggedAction::Untaint, record.revision);
         self.append(Write::Put(record.into(), self.version()), Some(touched))
@@ -54,7 +57,7 @@ impl Run<'_> {
         &mut self,
         when: ProvisionerPhase,
         object: &Data,
-    ) -> Result<(), Stopped> {
+    ) -> Result<(), StepFailure> {
         let change = Arc::clone(&self.work.subject.change);
         let asked = EvaluateCommands {
             change: Arc::clone(&change),
@@ -78,7 +81,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    async fn run_command(&mut self, command: &Command) -> Result<(), Stopped> {
+    async fn run_command(&mut self, command: &Command) -> Result<(), StepFailure> {
         let context = self.context;
         let local_exec = context
             .local_exec
@@ -92,7 +95,7 @@ impl Run<'_> {
             .evaluator
             .ask(KnownSecrets)
             .await
-            .map_err(Stopped::Fatal)?;
+            .map_err(StepFailure::Fatal)?;
         // Without a secret the plan has shown the command, with all that came by `nonsensitive`.
         let shown = if command.has_secret {
             &[][..]
@@ -141,7 +144,10 @@ impl Run<'_> {
         failure.detail = Vec::from_iter(last_lines.into_iter().rev()).join("\n");
         failure.add_position(command.position.clone());
         if !command.may_fail || self.cancellation().are_calls_stopped() {
-            return Err(Stopped::Failed(RunError::of(ErrorKind::Failed, failure)));
+            return Err(StepFailure::Failed(RunError::of(
+                ErrorKind::Failed,
+                failure,
+            )));
         }
         failure.severity = Severity::Warning;
         self.report.warnings.push(failure);

@@ -5,7 +5,7 @@ use pravo_model::{Diagnostic, Revision};
 
 /// The result of a step.
 #[derive(Clone, Debug)]
-pub(crate) enum Outcome {
+pub(crate) enum StepOutcome {
     /// The step succeeded, and its result was written to the state.
     Done,
     /// The step failed. Any partial result was written to the state.
@@ -19,7 +19,7 @@ pub(crate) enum Outcome {
 
 /// The report of a step.
 pub(crate) struct StepReport {
-    pub(crate) outcome: Outcome,
+    pub(crate) outcome: StepOutcome,
     /// True if an object was created.
     pub(crate) added: bool,
     pub(crate) changed: bool,
@@ -46,7 +46,7 @@ pub(crate) struct StepReport {
 }
 
 impl StepReport {
-    pub(crate) fn new(outcome: Outcome) -> Self {
+    pub(crate) fn new(outcome: StepOutcome) -> Self {
         Self {
             outcome,
             added: false,
@@ -66,12 +66,15 @@ impl StepReport {
     }
 
     pub(crate) fn is_done(&self) -> bool {
-        matches!(self.outcome, Outcome::Done)
+        matches!(self.outcome, StepOutcome::Done)
     }
 
     /// Merges the report of the second part into this one.
     pub(crate) fn join(&mut self, second: Self) {
-        if !matches!(self.outcome, Outcome::Failed(_) | Outcome::Postponed) {
+        if !matches!(
+            self.outcome,
+            StepOutcome::Failed(_) | StepOutcome::Postponed
+        ) {
             self.outcome = second.outcome;
         }
         self.written = second.written.or(self.written.take());

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// The planned change and the record of a node.
 #[derive(Clone)]
-pub(crate) struct Subject {
+pub(crate) struct ApplyTarget {
     pub(crate) change: Arc<Change>,
     pub(crate) planned_state: Arc<PlannedState>,
     /// The record, as it was found under the lock.
@@ -19,7 +19,7 @@ pub(crate) struct Subject {
     pub(crate) is_confirmed: bool,
 }
 
-impl Subject {
+impl ApplyTarget {
     pub(crate) fn is_replaced(&self) -> bool {
         self.change.action == Action::Replace
     }
@@ -64,7 +64,7 @@ pub(crate) enum ChangePart {
 /// The change of one node, with the actors that it needs to apply it.
 #[derive(Clone)]
 pub(crate) struct ApplyWork {
-    pub(crate) subject: Subject,
+    pub(crate) subject: ApplyTarget,
     /// True if the plan comes from a file.
     pub(crate) is_saved: bool,
     /// The policies, if there are any.

@@ -2,11 +2,11 @@
 
 mod generate;
 
-use super::{Aim, PlanWork, Refreshed, error_of};
+use super::{PlanGoal, PlanWork, Refreshed, error_of};
 use crate::node::ask::{Object, ResourceClient};
 use crate::node::context::NodeContext;
-use crate::node::record::{Succession, Writer};
-use crate::plugin::Problem;
+use crate::node::record::{GenerationChange, Writer};
+use crate::plugin::PluginError;
 use crate::provider::ProviderHandle;
 use crate::run::RunError;
 use crate::secrets::Secrets;
@@ -25,7 +25,7 @@ pub(super) async fn import(
     plugin: &ProviderHandle,
     refreshed: &mut Refreshed,
 ) -> Result<(), RunError> {
-    let (Aim::Declared(task), Some(index)) = (&work.aim, work.index) else {
+    let (PlanGoal::Declared(task), Some(index)) = (&work.aim, work.index) else {
         return Ok(());
     };
     let Some(key) = task.import.clone() else {
@@ -67,7 +67,7 @@ pub(super) async fn import(
         &task.provider,
         "",
         None,
-        Succession::Continues,
+        GenerationChange::Continues,
     );
     let mut record = made.map_err(|problem| {
         RunError::failed(format!(
@@ -102,7 +102,7 @@ pub(super) async fn import(
         }
         refreshed.written = Some(config);
     }
-    if let Aim::Declared(task) = &mut work.aim {
+    if let PlanGoal::Declared(task) = &mut work.aim {
         task.causes = vec![Reason::Imported(shown)];
         task.config = refreshed
             .written
@@ -142,7 +142,7 @@ async fn find(
     work: &PlanWork,
     asked: &ResourceClient<'_>,
     key: &ImportKey,
-) -> Result<Object, Problem> {
+) -> Result<Object, PluginError> {
     let imported = context.progress.observed(
         &work.address,
         Operation::Import,
@@ -155,7 +155,7 @@ async fn find(
     let (object, warnings) = imported.map_err(|problem| in_context(problem, id))?;
     context.progress.warn(&work.address, warnings);
     if object.data.is_null() {
-        return Err(Problem::refused(format!(
+        return Err(PluginError::refused(format!(
             "there is no {} with the ID {id:?} to import",
             work.type_name
         )));
@@ -164,12 +164,12 @@ async fn find(
 }
 
 /// Adds the import id to each error of a provider.
-fn in_context(problem: Problem, id: &str) -> Problem {
+fn in_context(problem: PluginError, id: &str) -> PluginError {
     let mut diagnostics = problem.diagnostics();
     for diagnostic in &mut diagnostics {
         if diagnostic.severity == Severity::Error {
             diagnostic.summary = format!("can't import {id:?}: {}", diagnostic.summary);
         }
     }
-    Problem::Refused(diagnostics)
+    PluginError::Refused(diagnostics)
 }

@@ -1,12 +1,12 @@
 //! Reads a data source during a plan, and compares the result with its record.
 
-use super::{Entry, PlanWork, Planned, Refreshed, shown_id};
-use crate::evaluator::state::Task;
+use super::{Entry, PlanWork, PlannedNode, Refreshed, shown_id};
+use crate::evaluator::state::PassInputs;
 use crate::node::ask::ResourceClient;
 use crate::node::context::NodeContext;
 use crate::node::convert::refusal;
-use crate::plugin::Problem;
-use crate::provider::Question;
+use crate::plugin::PluginError;
+use crate::provider::ReadKey;
 use crate::transaction::ClearLock;
 use pravo_model::{Action as Done, Data, Diagnostic, Mode, Operation, SparseBox};
 use pravo_plan::drift::ReadResult;
@@ -19,15 +19,15 @@ use std::sync::Arc;
 pub(super) async fn look_up(
     context: &NodeContext,
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     asked: &ResourceClient<'_>,
     refreshed: &mut Refreshed,
-) -> Result<Planned, Problem> {
+) -> Result<PlannedNode, PluginError> {
     let foreign = work.foreign_record(context);
     if let Some((record, decl)) = foreign.filter(|(record, _)| record.mode == Mode::Managed) {
         let why = "a data source would replace its object";
         let error = refusal(record, decl, why, &context.graph.spelling);
-        return Err(Problem::Refused(vec![error]));
+        return Err(PluginError::Refused(vec![error]));
     }
     let id_of = |(answer, _): &(Data, Vec<Diagnostic>)| shown_id(&work.typed, answer);
     let (answer, warnings) = context
@@ -50,7 +50,7 @@ pub(super) async fn look_up(
             work.typed
                 .object(record)
                 .map(|object| canonical(block, normalise(block, object)))
-                .map_err(|error| Problem::refused(format!("its record: {error}")))?,
+                .map_err(|error| PluginError::refused(format!("its record: {error}")))?,
         ),
         None => None,
     };
@@ -68,7 +68,7 @@ pub(super) async fn look_up(
             _ => Reason::Refreshed(false),
         };
         reasons.extend([read, Reason::Skipped]);
-        return Ok(Planned::Same {
+        return Ok(PlannedNode::Same {
             reasons,
             news: None,
         });
@@ -87,21 +87,21 @@ pub(super) async fn look_up(
     reasons.sort();
     let mut entry = answered(work, task, recorded, answer, reasons, read);
     entry.planned_state.files = work.files_seen(context, task);
-    Ok(Planned::Entry(Box::new(entry)))
+    Ok(PlannedNode::Entry(Box::new(entry)))
 }
 
 /// Asks the provider, unless it has had the same question in this plan and would answer the same.
 async fn answer_of(
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     asked: &ResourceClient<'_>,
-) -> Result<(Data, Vec<Diagnostic>), Problem> {
+) -> Result<(Data, Vec<Diagnostic>), PluginError> {
     let read = asked.look_up(&task.config);
     let Some(hash) = task.hash.as_ref().filter(|_| task.shares_answer) else {
         return read.await;
     };
 
-    let question = Question {
+    let question = ReadKey {
         plan: work.txn.clone(),
         type_name: work.type_name.to_string(),
         config_hash: hash.clone(),
@@ -114,18 +114,18 @@ async fn answer_of(
 }
 
 /// Removes the lock that a dead process left, if that lock was the reason for the read.
-async fn clear_stale_lock(work: &PlanWork, task: &Task) -> Result<(), Problem> {
+async fn clear_stale_lock(work: &PlanWork, task: &PassInputs) -> Result<(), PluginError> {
     if let Some(ReadCause::Forced(Reason::LockLeft(..))) = &task.read {
         let cleared = work.transaction.send(ClearLock(work.address.clone(), None));
         if cleared.await.is_err() {
-            return Err(Problem::refused("the transaction ended"));
+            return Err(PluginError::refused("the transaction ended"));
         }
     }
     Ok(())
 }
 
 /// Updates the record of an unchanged data source, if that can spare a later plan the read.
-fn note_read(context: &NodeContext, work: &PlanWork, task: &Task, refreshed: &mut Refreshed) {
+fn note_read(context: &NodeContext, work: &PlanWork, task: &PassInputs, refreshed: &mut Refreshed) {
     if let Some(stored) = &work.record
         && (matches!(*work.age, Age::Every(..))
             || work.has_other_provider_config()
@@ -143,7 +143,7 @@ fn note_read(context: &NodeContext, work: &PlanWork, task: &Task, refreshed: &mu
 
 fn answered(
     work: &PlanWork,
-    task: &Task,
+    task: &PassInputs,
     recorded: Option<Data>,
     answer: Data,
     reasons: Vec<Reason>,

@@ -1,9 +1,9 @@
 //! Reads the object of a record during a plan, and records what that found.
 
-use super::{Aim, PlanWork, Refreshed, ignored, shown_id};
-use crate::node::ask::{Object, Proposal, ResourceClient, kept_identity};
+use super::{PlanGoal, PlanWork, Refreshed, ignored, shown_id};
+use crate::node::ask::{Object, ProviderPlan, ResourceClient, kept_identity};
 use crate::node::context::NodeContext;
-use crate::plugin::Problem;
+use crate::plugin::PluginError;
 use pravo_model::{Action as Done, Data, Operation, Record, Spelling};
 use pravo_plan::Action;
 use pravo_plan::drift::{ReadBack, ReadResult, is_put_back, note_attributes, read_back};
@@ -12,26 +12,26 @@ use pravo_plan::reach::ReadCause;
 
 /// The object that the plan of a resource starts from.
 #[derive(Default)]
-pub(super) struct Prior {
+pub(super) struct PriorObject {
     /// Its data is null if there is no object.
     pub(super) object: Object,
     /// The recorded values and how the object compares with them, if it was read just now.
     read: Option<(Data, ReadResult)>,
 }
 
-impl From<Object> for Prior {
+impl From<Object> for PriorObject {
     fn from(object: Object) -> Self {
         Self { object, read: None }
     }
 }
 
-impl Prior {
+impl PriorObject {
     /// Takes the object from the record, and reads it from the provider if that is due.
     pub(super) async fn load(
         context: &NodeContext,
         work: &PlanWork,
         asked: &ResourceClient<'_>,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, PluginError> {
         let Some(kept) = &work.record else {
             return Ok(Self::default());
         };
@@ -60,7 +60,7 @@ impl Prior {
         asked: &ResourceClient<'_>,
         record: &Record,
         stored: Object,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, PluginError> {
         let id = shown_id(&work.typed, &stored.data);
         let call = context.progress.observed(
             &work.address,
@@ -75,8 +75,8 @@ impl Prior {
             object = Object::default();
         }
         let config = match &work.aim {
-            Aim::Declared(task) => Some(&task.config),
-            Aim::Read(_) | Aim::Input(_) | Aim::Delete { .. } => None,
+            PlanGoal::Declared(task) => Some(&task.config),
+            PlanGoal::Read(_) | PlanGoal::Input(_) | PlanGoal::Delete { .. } => None,
         };
         let block = &work.typed.schema.block;
         let found = match ReadResult::classify(record, &stored.data, &object.data) {
@@ -117,9 +117,9 @@ impl Prior {
         &self,
         context: &NodeContext,
         work: &PlanWork,
-        proposal: Option<&Proposal>,
+        proposal: Option<&ProviderPlan>,
         refreshed: &mut Refreshed,
-    ) -> Result<(), Problem> {
+    ) -> Result<(), PluginError> {
         let (Some((recorded, found)), Some(stored)) = (&self.read, &work.record) else {
             return Ok(());
         };
@@ -146,7 +146,7 @@ impl Prior {
         }
         if work.has_other_provider_config() {
             let is_no_op = proposal.is_some_and(|proposal| proposal.action == Action::NoOp);
-            if found == ReadResult::Same && matches!(work.aim, Aim::Read(_)) {
+            if found == ReadResult::Same && matches!(work.aim, PlanGoal::Read(_)) {
                 provider_config = stored.extras.provider_config.clone();
             } else if found != ReadResult::Same || !is_no_op || work.has_other_secret_origins() {
                 refreshed.found = Some(found);
@@ -173,14 +173,14 @@ impl Prior {
             txn: &work.txn,
         };
         let mut next = read_back(stored, &work.typed.schema, &read).map_err(|error| {
-            Problem::refused(format!(
+            PluginError::refused(format!(
                 "could not record the object that was read: {error}"
             ))
         })?;
         if found == ReadResult::Differs {
             note_attributes(&mut next, recorded, &object.data);
         }
-        if let Aim::Declared(task) = &work.aim
+        if let PlanGoal::Declared(task) = &work.aim
             && work.has_other_files()
             && task.causes.is_empty()
             && proposal.is_some_and(|it| it.action == Action::NoOp)

@@ -1,7 +1,7 @@
 //! The input and the report of a node's provider calls in a plan.
 
-use crate::evaluator::state::{ProviderNow, Task};
-use crate::graph::Typed;
+use crate::evaluator::state::{PassInputs, ProviderNow};
+use crate::graph::TypedSchema;
 use crate::named_files::are_unchanged;
 use crate::node::context::NodeContext;
 use crate::provider::ProviderRef;
@@ -24,12 +24,12 @@ pub(crate) struct PlanWork {
     pub(crate) mode: Mode,
     pub(crate) type_name: Name,
     pub(crate) source: Name,
-    pub(crate) typed: Arc<Typed>,
+    pub(crate) typed: Arc<TypedSchema>,
     pub(crate) age: Arc<Age>,
     pub(crate) record: Option<Arc<Versioned<Record>>>,
     /// The reason and the result, if an earlier pass of this plan has read the record.
     pub(crate) earlier: Option<(ReadCause, ReadResult)>,
-    pub(crate) aim: Aim,
+    pub(crate) aim: PlanGoal,
     pub(crate) provider: ProviderRef,
     pub(crate) transaction: Addr<Transaction>,
     pub(crate) txn: TransactionId,
@@ -47,21 +47,21 @@ impl PlanWork {
     /// Returns true if the node is planned only because its record comes from Terraform's file.
     pub(super) fn only_lacks_hash(&self) -> bool {
         match (&self.aim, &self.record) {
-            (Aim::Declared(task), Some(record)) => only_lacks_hash(record, &task.causes),
+            (PlanGoal::Declared(task), Some(record)) => only_lacks_hash(record, &task.causes),
             _ => false,
         }
     }
 
     /// Returns true if the files that the configuration names may differ from the recorded ones.
     pub(super) fn has_other_files(&self) -> bool {
-        let (Aim::Declared(task), Some(record)) = (&self.aim, &self.record) else {
+        let (PlanGoal::Declared(task), Some(record)) = (&self.aim, &self.record) else {
             return false;
         };
         !are_unchanged(record.extras.files.as_ref(), task.files.as_ref())
     }
 
     /// Returns the digest of the files that the provider has just seen, if the record keeps one.
-    pub(super) fn files_seen(&self, context: &NodeContext, task: &Task) -> Option<Name> {
+    pub(super) fn files_seen(&self, context: &NodeContext, task: &PassInputs) -> Option<Name> {
         if !context.graph.nodes[self.index?].tracks_files {
             return None;
         }
@@ -110,7 +110,7 @@ pub(crate) struct NodeInput {
 
 impl NodeInput {
     /// Builds the work for the node, given its aim.
-    pub(crate) fn work(self, context: &NodeContext, aim: Aim) -> PlanWork {
+    pub(crate) fn work(self, context: &NodeContext, aim: PlanGoal) -> PlanWork {
         let node = &context.graph.nodes[self.index];
         PlanWork {
             address: node.decl.address.clone(),
@@ -134,9 +134,9 @@ impl NodeInput {
 }
 
 /// The purpose of the work.
-pub(crate) enum Aim {
+pub(crate) enum PlanGoal {
     /// A declared node: its record is read if the task says so, and it is planned if it has to be.
-    Declared(Box<Task>),
+    Declared(Box<PassInputs>),
     /// Only its record is read.
     Read(ProviderNow),
     /// A planned node depends on it, so its record is read and its provider is asked whether it
@@ -150,7 +150,7 @@ pub(crate) enum Aim {
     },
 }
 
-impl Aim {
+impl PlanGoal {
     /// Returns why the record is read, or `None` if it is not.
     pub(super) fn read_cause(&self) -> Option<&ReadCause> {
         match self {
@@ -188,11 +188,11 @@ pub(crate) struct WorkReport {
     pub(crate) unrecorded: Option<String>,
     /// The plugin broke down, so the error says nothing about the node.
     pub(crate) is_lost: bool,
-    pub(crate) result: Result<Planned, RunError>,
+    pub(crate) result: Result<PlannedNode, RunError>,
 }
 
 /// The result of planning the node.
-pub(crate) enum Planned {
+pub(crate) enum PlannedNode {
     /// Its record is up to date.
     Same {
         reasons: Vec<Reason>,

@@ -1,6 +1,6 @@
 //! Writes what a plan read to the state, once the node has released its permit.
 
-use super::{Aim, PlanWork, Planned, Refreshed};
+use super::{PlanGoal, PlanWork, PlannedNode, Refreshed};
 use crate::node::context::NodeContext;
 use crate::run::RunError;
 use crate::transaction::{WriteBack, WriteBackOutcome};
@@ -27,7 +27,7 @@ impl Refreshed {
         &mut self,
         context: &NodeContext,
         work: &PlanWork,
-        planned: Option<&Planned>,
+        planned: Option<&PlannedNode>,
     ) -> Result<(), RunError> {
         let (Some(done), Some(read), Some(next)) =
             (self.unwritten.take(), &work.record, &self.kept)
@@ -73,16 +73,16 @@ impl Refreshed {
 
 /// Returns true if the time of this read can spare a later plan from reading again. It can't if
 /// the resource is read by every plan anyway, or if the apply writes its record.
-fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&Planned>) -> bool {
+fn is_time_needed(context: &NodeContext, work: &PlanWork, planned: Option<&PlannedNode>) -> bool {
     let is_forced = work.aim.read_cause() != Some(&ReadCause::Older);
-    let is_changed = matches!(planned, Some(Planned::Entry(entry)) if entry.action.is_change());
+    let is_changed = matches!(planned, Some(PlannedNode::Entry(entry)) if entry.action.is_change());
     let has_age = matches!(*work.age, Age::Every(..));
     if context.apply_follows {
         return is_forced || has_age && !is_changed;
     }
 
     // `drift -limit` goes by the time, to read other records in its next run.
-    let is_only_read = matches!(work.aim, Aim::Read(_));
+    let is_only_read = matches!(work.aim, PlanGoal::Read(_));
     is_forced || has_age || is_only_read || context.graph.conventions.records_every_read
 }
 

@@ -6,7 +6,7 @@
 
 use crate::planner::context::RunContext;
 use crate::planner::others;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use pravo_model::transaction::ApplyScope;
 use pravo_model::{Address, Event, Mode};
@@ -40,7 +40,7 @@ pub(super) async fn part(
         scopes.push(scope);
     }
 
-    let records = Known::new(&context.graph, context.locker.state().records().await?);
+    let records = RecordIndex::new(&context.graph, context.locker.state().records().await?);
     let outdated = stale(plan, |address| Some(&records.get(address)?.value));
 
     let mut blocked = BTreeSet::from_iter(awaited.iter().flat_map(|it| &it.nodes));
@@ -89,7 +89,7 @@ pub(super) async fn part(
 fn may_end_in_destroy(
     context: &RunContext,
     plan: &Plan,
-    records: &Known,
+    records: &RecordIndex,
     apply: &RunningApply,
     scope: &ApplyScope,
 ) -> bool {

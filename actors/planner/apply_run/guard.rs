@@ -1,10 +1,11 @@
-//! Takes every delete of an apply through the [`Gate`] again, with the records as they are now.
+//! Takes every delete of an apply through the [`DestroyGate`] again, with the records as they are
+//! now.
 
 use super::ApplyRun;
 use super::mark_for_refresh::loses_object;
-use crate::node::apply::Subject;
-use crate::planner::gate::Gate;
-use crate::record_index::Known;
+use crate::node::apply::ApplyTarget;
+use crate::planner::gate::DestroyGate;
+use crate::record_index::RecordIndex;
 use pravo_model::{Address, Mode, Record};
 use pravo_plan::Change;
 use pravo_plan::stale::new_dependents;
@@ -14,7 +15,7 @@ use std::collections::{BTreeMap, HashSet};
 impl ApplyRun<'_> {
     pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
         let subjects = self.jobs.iter().filter_map(|job| job.subject.as_ref());
-        subjects.map(|subject: &Subject| &*subject.change)
+        subjects.map(|subject: &ApplyTarget| &*subject.change)
     }
 
     /// Lists the records that the plan does not name, if any object is destroyed or gone: one of
@@ -61,28 +62,28 @@ impl ApplyRun<'_> {
         lines
     }
 
-    fn gate(&self, records: &Records) -> Gate {
+    fn gate(&self, records: &Records) -> DestroyGate {
         let (graph, is_destroy) = (&self.context.graph, self.plan.is_destroy());
         let removed = self.changes().filter(|change| change.removed);
         let is_removed = |address: &&Address| is_destroy || graph.index(address).is_none();
         let going = removed
             .map(|change| &change.address)
             .chain(self.later.iter().filter(is_removed));
-        let known = Known::new(graph, records.clone());
+        let known = RecordIndex::new(graph, records.clone());
         let mut users = self.new_indirect_users(&known);
 
         let all = records.values().map(|stored| &stored.value);
         let direct = new_dependents(&self.plan, self.changes(), &self.later, all).into_iter();
         users.extend(direct.map(|(used, by)| (used.clone(), by.clone())));
 
-        let mut gate = Gate::new(graph, known, is_destroy, going.cloned().collect());
+        let mut gate = DestroyGate::new(graph, known, is_destroy, going.cloned().collect());
         gate.new_dependents = users;
         gate
     }
 
     /// Returns, for each object that is destroyed, a resource that another text has made its user
     /// since the plan, through any others.
-    fn new_indirect_users(&self, records: &Known) -> BTreeMap<Address, Address> {
+    fn new_indirect_users(&self, records: &RecordIndex) -> BTreeMap<Address, Address> {
         let (graph, plan) = (&self.context.graph, &self.plan);
         let lists = [
             &self.later,

@@ -7,7 +7,7 @@
 //! This happens before the first step, because the apply may be killed, and again after the last,
 //! because a plan may have read them in between.
 
-use super::{ApplyRun, Job, actor_ended};
+use super::{ApplyRun, NodeTask, actor_ended};
 use crate::graph::ResourceGraph;
 use crate::run::RunError;
 use crate::transaction::{Append, Write, WriteBack, WriteBackOutcome};
@@ -52,7 +52,7 @@ pub(super) fn loses_object(change: &Change) -> bool {
 
 impl Neighbours {
     /// Finds the neighbours among all records of the state.
-    pub(super) fn find(graph: &ResourceGraph, jobs: &[Job], records: &Records) -> Self {
+    pub(super) fn find(graph: &ResourceGraph, jobs: &[NodeTask], records: &Records) -> Self {
         let subjects = jobs.iter().filter_map(|job| job.subject.as_ref());
         let changes = Vec::from_iter(subjects.map(|subject| &*subject.change));
 

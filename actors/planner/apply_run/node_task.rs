@@ -1,17 +1,17 @@
 //! Keeps track of one node of an apply.
 
 use crate::node::Node;
-use crate::node::apply::{ChangePart, StepReport, Subject};
+use crate::node::apply::{ApplyTarget, ChangePart, StepReport};
 use actix::Addr;
 use pravo_model::Address;
 use pravo_plan::Plan;
 use std::sync::Arc;
 
 /// The work and the result for one node of an apply.
-pub(super) struct Job {
+pub(super) struct NodeTask {
     pub(super) address: Address,
     /// The change and the record, until the node's actor takes them.
-    pub(super) subject: Option<Subject>,
+    pub(super) subject: Option<ApplyTarget>,
     /// The first part of a change that has two.
     pub(super) first_part: Option<ChangePart>,
     /// The actor, between the two parts.
@@ -23,7 +23,7 @@ pub(super) struct Job {
     pub(super) lost_at: Option<usize>,
 }
 
-impl Job {
+impl NodeTask {
     pub(super) fn is_done(&self) -> bool {
         self.report.as_ref().is_some_and(StepReport::is_done)
     }
@@ -43,21 +43,21 @@ impl Job {
 }
 
 /// Moves each change of a plan into a job, in the order of the plan.
-pub(super) fn take_jobs(plan: &mut Plan) -> Vec<Job> {
+pub(super) fn take_jobs(plan: &mut Plan) -> Vec<NodeTask> {
     let mut jobs = Vec::with_capacity(plan.changes.len());
     for change in std::mem::take(&mut plan.changes) {
         let planned_state = plan
             .planned_states
             .remove(&change.address)
             .unwrap_or_default();
-        let subject = Subject {
+        let subject = ApplyTarget {
             is_confirmed: false,
             planned_state: Arc::from(planned_state),
             change: Arc::new(change),
             record: None,
         };
 
-        jobs.push(Job {
+        jobs.push(NodeTask {
             address: subject.change.address.clone(),
             first_part: subject.first_of_two_parts(),
             made_at: 0,

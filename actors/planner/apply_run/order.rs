@@ -1,7 +1,7 @@
 //! Collects the edges that order the steps of an apply, and passes them to [`apply_order`].
 
 use super::ApplyRun;
-use crate::node::apply::Subject;
+use crate::node::apply::ApplyTarget;
 use crate::run::RunError;
 use pravo_model::Address;
 use pravo_plan::Action;
@@ -40,7 +40,7 @@ impl ApplyRun<'_> {
         })
     }
 
-    fn edges_of(&self, subject: &Subject) -> Edges {
+    fn edges_of(&self, subject: &ApplyTarget) -> Edges {
         let mut edges = Edges::default();
         if let Some(record) = &subject.record {
             edges.deposed.extend(record.deposed_dependencies().cloned());
@@ -56,7 +56,7 @@ impl ApplyRun<'_> {
     }
 }
 
-fn task<'a>(subject: &'a Subject, edges: &'a Edges) -> Task<'a> {
+fn task<'a>(subject: &'a ApplyTarget, edges: &'a Edges) -> Task<'a> {
     let change = &subject.change;
     let record = subject.record.as_ref();
     Task {
@@ -76,7 +76,7 @@ fn task<'a>(subject: &'a Subject, edges: &'a Edges) -> Task<'a> {
     }
 }
 
-fn step_kind(subject: &Subject) -> StepKind {
+fn step_kind(subject: &ApplyTarget) -> StepKind {
     let change = &subject.change;
     match change.action {
         _ if change.removed => StepKind::Gone,

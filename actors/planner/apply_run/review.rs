@@ -3,7 +3,7 @@
 use super::ApplyRun;
 use crate::evaluator::FindReconfigured;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
-use crate::evaluator::state::{Claims, Objection};
+use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
 use crate::planner::gather::recorded_outputs;
 use crate::run::{Applied, RunError};
 use pravo_model::{Address, Data, Diagnostic, Event, Spelling};
@@ -57,7 +57,7 @@ impl ApplyRun<'_> {
             .ask(AskSecondOpinion(claims))
             .await??;
         // Other applies may have run since a saved plan was made.
-        let is_of_others = |(address, _): &mut (Address, Objection)| {
+        let is_of_others = |(address, _): &mut (Address, VerifyMismatch)| {
             self.is_saved && graph.index(address).is_some_and(|index| !reached[index])
         };
         let outdated = Vec::from_iter(opinion.objections.extract_if(.., is_of_others));
@@ -119,7 +119,7 @@ impl ApplyRun<'_> {
     }
 
     /// Returns what this apply claims about the state, for the second opinion to check.
-    fn claims(&self, applied: &Applied, reached: &[bool]) -> Result<Claims, RunError> {
+    fn claims(&self, applied: &Applied, reached: &[bool]) -> Result<ResultsToVerify, RunError> {
         let checked = self.checked_nodes();
         let written: HashMap<&Address, &String> = self
             .jobs
@@ -131,7 +131,7 @@ impl ApplyRun<'_> {
             (index, hash.map(|hash| (*hash).clone()))
         };
         let indexes = (0..checked.len()).filter(|index| checked[*index]);
-        Ok(Claims {
+        Ok(ResultsToVerify {
             absent: Vec::new(),
             hashes: indexes.map(claim).collect(),
             outputs: self.checked_outputs(applied, reached)?,
@@ -185,14 +185,14 @@ impl ApplyRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, Objection), spelling: &Spelling) -> String {
+fn line((address, objection): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
     let text = match objection {
-        Objection::Declared
-        | Objection::MayBeDeclared
-        | Objection::Unproven
-        | Objection::Missed => "is declared, but was not planned",
-        Objection::NotDeclared => "is recorded, but no longer declared",
-        Objection::Differs => &format!(
+        VerifyMismatch::Declared
+        | VerifyMismatch::MayBeDeclared
+        | VerifyMismatch::Unproven
+        | VerifyMismatch::Missed => "is declared, but was not planned",
+        VerifyMismatch::NotDeclared => "is recorded, but no longer declared",
+        VerifyMismatch::Differs => &format!(
             "is recorded with another value than the {} gives it",
             spelling.syntax.noun()
         ),

@@ -4,12 +4,12 @@
 //! and a step that has started is always waited for, also after an interrupt.
 
 use super::{ApplyRun, actor_ended};
-use crate::node::apply::{ApplyWork, ChangePart, Outcome, StepReport};
+use crate::node::apply::{ApplyWork, ChangePart, StepOutcome, StepReport};
 use crate::node::messages::{ApplyStep, NodeReport};
 use crate::node::{Node, NodeState};
 use crate::planner::PhaseMessage;
 use crate::run::RunError;
-use crate::supervision::{Who, post};
+use crate::supervision::{ActorKind, post};
 use crate::transaction::{Advance, Note};
 use actix::Addr;
 use pravo_model::{Action, Event, TouchedNode};
@@ -78,7 +78,7 @@ impl ApplyRun<'_> {
             return None;
         }
         if is_blocked {
-            self.add_report(index, StepReport::new(Outcome::NotStarted))
+            self.add_report(index, StepReport::new(StepOutcome::NotStarted))
                 .await;
             return None;
         }
@@ -122,13 +122,13 @@ impl ApplyRun<'_> {
                 PhaseMessage::Report(NodeReport::Applied(id, report)) => (id, Some(*report)),
                 PhaseMessage::Report(NodeReport::Planned(..)) => continue,
                 PhaseMessage::Ended(end) => match end.who {
-                    Who::Node(_, id) => (id, None),
-                    Who::Provider(_) => continue,
-                    Who::Transaction => {
+                    ActorKind::Node(_, id) => (id, None),
+                    ActorKind::Provider(_) => continue,
+                    ActorKind::Transaction => {
                         cancellation.stop(actor_ended("the transaction"));
                         continue;
                     }
-                    Who::Evaluator => {
+                    ActorKind::Evaluator => {
                         cancellation.stop(actor_ended("the evaluator"));
                         continue;
                     }
@@ -146,7 +146,7 @@ impl ApplyRun<'_> {
     fn announce_end(&mut self, index: usize, report: &StepReport) {
         let job = &self.jobs[index];
         let advance = match report.outcome {
-            Outcome::Failed(_) => Advance::Failed(job.address.clone()),
+            StepOutcome::Failed(_) => Advance::Failed(job.address.clone()),
             _ => Advance::Ended(job.address.clone()),
         };
         post(&self.transaction, advance);
@@ -196,7 +196,7 @@ impl ApplyRun<'_> {
 /// Returns the report for a node that ended without one, so that its outcome is unknown.
 fn missing_report(address: &str) -> StepReport {
     let text = format!("{address}: its work ended without a result; this is a bug");
-    let mut report = StepReport::new(Outcome::Failed(RunError::failed(text)));
+    let mut report = StepReport::new(StepOutcome::Failed(RunError::failed(text)));
     report.keep_lock = true;
     report
 }

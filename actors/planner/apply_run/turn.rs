@@ -11,7 +11,7 @@ pub use preview::PreviewedTurn;
 use crate::planner::context::RunContext;
 use crate::planner::others;
 use crate::run::RunError;
-use crate::trunk::{Rank, Relation, is_ranked, older_commit};
+use crate::trunk::{CommitRelation, JobOrder, is_ranked, older_commit};
 use pravo_model::policy::{PolicyChange, Rules};
 use pravo_model::transaction::ForcedChanges;
 use pravo_model::{Address, NewestJobMark, Time};
@@ -20,7 +20,7 @@ use pravo_store::{LockListing, Locker, RunningApply};
 use std::time::Duration;
 
 /// Says if an apply can run its whole plan now, or has to plan again because of other jobs.
-pub(super) enum Turn {
+pub(super) enum ApplyTurn {
     /// The plan is all that there is to do.
     Whole,
     /// Another plan has to follow, once one of these applies has ended.
@@ -28,8 +28,8 @@ pub(super) enum Turn {
 }
 
 /// The claim of an apply to be no older than the others.
-pub(super) struct Claim<'a> {
-    rank: Rank<'a>,
+pub(super) struct NewestClaim<'a> {
+    rank: JobOrder<'a>,
     /// True if the plan changes more than `-replace` asks for.
     has_edits: bool,
     /// The mark that a reader of the plan was warned of.
@@ -38,7 +38,7 @@ pub(super) struct Claim<'a> {
     is_whole: bool,
 }
 
-impl<'a> Claim<'a> {
+impl<'a> NewestClaim<'a> {
     /// Returns `None` if this job can't be compared with any other.
     pub(super) fn of(
         context: &'a RunContext,
@@ -48,7 +48,7 @@ impl<'a> Claim<'a> {
         Self::new(context.rank()?, plan, renewal)
     }
 
-    fn new(rank: Rank<'a>, plan: &Plan, renewal: Option<&ForcedChanges>) -> Option<Self> {
+    fn new(rank: JobOrder<'a>, plan: &Plan, renewal: Option<&ForcedChanges>) -> Option<Self> {
         is_ranked(rank.holder).then(|| Self {
             rank,
             has_edits: others::has_edits(plan, renewal),
@@ -81,7 +81,7 @@ impl<'a> Claim<'a> {
         // Without `-sequence`, a job takes over only if it is unattended and its commit descends
         // from the marked one. Any other plan is applied unchanged.
         let rank = self.rank;
-        let follows = || rank.relation(old.commit.as_deref()) == Relation::Older;
+        let follows = || rank.relation(old.commit.as_deref()) == CommitRelation::Older;
         Ok(rank.has_number() || rank.trunk.is_unattended && follows())
     }
 
@@ -108,9 +108,9 @@ pub(super) async fn take(
     plan: &Plan,
     later: Option<&[Address]>,
     lock_timeout: Duration,
-) -> Result<Turn, RunError> {
+) -> Result<ApplyTurn, RunError> {
     let Some(rank) = context.rank() else {
-        return Ok(Turn::Whole);
+        return Ok(ApplyTurn::Whole);
     };
     if let Some(sentence) = &plan.seen.undone {
         return Err(older_commit(sentence.clone()));
@@ -121,7 +121,7 @@ pub(super) async fn take(
     let may_have_missed = is_whole && claim_root(context, plan).await? && !plan.seen.is_settled;
     let applies_in_parts = rank.applies_in_parts(lock_timeout);
     if !may_have_missed && !applies_in_parts {
-        return Ok(Turn::Whole);
+        return Ok(ApplyTurn::Whole);
     }
 
     // The locks come first, so that an apply which ends in between shows in the records.
@@ -140,7 +140,7 @@ pub(super) async fn take(
         "looked for other jobs"
     );
     if !is_overtaken && awaited.is_empty() {
-        return Ok(Turn::Whole);
+        return Ok(ApplyTurn::Whole);
     }
 
     if !applies_in_parts && let Some(first) = awaited.first() {
@@ -158,7 +158,7 @@ pub(super) async fn take(
         ));
     }
 
-    Ok(Turn::Again(awaited))
+    Ok(ApplyTurn::Again(awaited))
 }
 
 /// Notes in the mark that this job has its turn, so that its commit is not skipped if it fails.
@@ -186,7 +186,7 @@ pub(super) async fn finish(context: &RunContext, plan: &Plan) -> Result<(), RunE
     }
 }
 
-async fn note_finished(rank: Rank<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
+async fn note_finished(rank: JobOrder<'_>, locker: &Locker, plan: &Plan) -> Result<(), RunError> {
     let seen = &plan.seen;
     let is_complete = seen.is_whole
         && !plan.is_destroy()
@@ -209,7 +209,7 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
         &plan.changes,
         &plan.planned_states,
     );
-    match Claim::of(context, plan, renewal.as_ref()) {
+    match NewestClaim::of(context, plan, renewal.as_ref()) {
         Some(claim) => claim.mark(&context.locker, context.nodes.clock.now()).await,
         None => Ok(false),
     }
@@ -219,7 +219,7 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
 /// for.
 fn find_awaited(
     context: &RunContext,
-    rank: Rank<'_>,
+    rank: JobOrder<'_>,
     plan: &Plan,
     mut running: Vec<RunningApply>,
     applies_in_parts: bool,

@@ -3,7 +3,7 @@
 use crate::graph::ResourceGraph;
 use crate::options::Options;
 use crate::planner::context::RunContext;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_model::{Address, Lock, Term};
 use pravo_plan::drift::ReadResult;
 use pravo_plan::{Action, Change, ReplaceOrder, reach};
@@ -13,7 +13,7 @@ use std::collections::{HashMap, HashSet};
 /// locks of stopped applies that no record needs.
 pub(in crate::planner) async fn stopped_creates(
     context: &RunContext,
-    findings: &mut Findings,
+    findings: &mut PlanResults,
 ) -> Vec<Lock> {
     let mut finished = Vec::new();
     for lock in &findings.locks {
@@ -43,7 +43,7 @@ pub(in crate::planner) async fn stopped_creates(
 }
 
 /// Warns of records that can't be trusted without a refresh, when refreshing is off.
-pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
+pub(super) fn unread(context: &RunContext, findings: &mut PlanResults) {
     let left: HashMap<&Address, &Lock> = findings
         .locks
         .iter()
@@ -63,7 +63,7 @@ pub(super) fn unread(context: &RunContext, findings: &mut Findings) {
 }
 
 /// Returns the warnings that were collected, without duplicates.
-pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
+pub(in crate::planner) fn warnings(findings: &PlanResults) -> Vec<String> {
     let mut reported = HashSet::new();
     let mut all: Vec<String> = Vec::new();
     let about_nodes = findings.warnings.values().flatten();
@@ -75,7 +75,7 @@ pub(in crate::planner) fn warnings(findings: &Findings) -> Vec<String> {
 /// Names the resources whose differences a search for drift can't report as drift.
 pub(in crate::planner) fn under_other_config(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
 ) -> Option<String> {
     let reads = findings.reads.iter();
     let differing = reads.filter(|(_, (_, found))| *found == ReadResult::UnderOtherConfig);
@@ -92,7 +92,7 @@ pub(in crate::planner) fn under_other_config(
 }
 
 /// Returns a warning if refreshed records could not be written.
-fn unrecorded(findings: &Findings) -> Option<String> {
+fn unrecorded(findings: &PlanResults) -> Option<String> {
     let (count, error) = findings.unrecorded.as_ref()?;
     let records = match count {
         1 => "1 record was".to_owned(),
@@ -122,7 +122,7 @@ pub(super) fn awaiting_provider(graph: &ResourceGraph, awaiting: &[Address]) -> 
 }
 
 /// Returns a warning if `-only` or `-except` left something out.
-pub(super) fn partial(graph: &ResourceGraph, findings: &Findings) -> Option<String> {
+pub(super) fn partial(graph: &ResourceGraph, findings: &PlanResults) -> Option<String> {
     let names = Vec::from_iter(findings.unselected());
     (!names.is_empty()).then(|| {
         format!(

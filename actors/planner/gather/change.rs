@@ -4,7 +4,7 @@ use super::recorded::RecordedEdges;
 use super::sensitive;
 use crate::graph::ResourceGraph;
 use crate::node::plan::{Entry, shown_id};
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_model::{Address, Record};
 use pravo_plan::{Action, Change, ChangeExtras, PlannedState, Reason, ReplaceOrder};
 use std::cell::LazyCell;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// Returns the change of a declared node.
 pub(crate) fn declared_change(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     index: usize,
     entry: Entry,
 ) -> (Change, Box<PlannedState>) {
@@ -82,7 +82,7 @@ pub(crate) fn declared_change(
 /// Returns the change that removes a record. Its edges are the recorded ones.
 pub(super) fn removed_change(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     edges: &RecordedEdges<'_>,
     index: Option<usize>,
     address: Address,
@@ -171,7 +171,7 @@ pub(super) fn explain_removals(graph: &ResourceGraph, changes: &mut [Change]) {
 /// Lists the deposed objects of a node that are destroyed, each by its `id`.
 fn deposed(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     record: Option<&Record>,
 ) -> Vec<Option<String>> {
     let Some(record) = record.filter(|record| !record.extras.deposed.is_empty()) else {
@@ -192,7 +192,12 @@ fn deposed(
 }
 
 /// Chooses what happens to the old object of a replaced node.
-fn order(graph: &ResourceGraph, findings: &Findings, index: usize, action: Action) -> ReplaceOrder {
+fn order(
+    graph: &ResourceGraph,
+    findings: &PlanResults,
+    index: usize,
+    action: Action,
+) -> ReplaceOrder {
     match findings.spared.get(graph.graph.address(index)) {
         _ if action != Action::Replace => ReplaceOrder::DeleteFirst,
         Some(spared) if spared.object => ReplaceOrder::LeaveOld,

@@ -4,7 +4,7 @@
 use super::Entries;
 use crate::evaluator::EvaluateCommands;
 use crate::planner::context::RunContext;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::{ErrorKind, RunError};
 use pravo_model::command::{ActionTrigger, ProvisionerPhase};
 use pravo_model::{Diagnostic, Spelling};
@@ -16,7 +16,7 @@ const HOW_TO_ALLOW: &str = "-allow-local-exec or PRAVO_ALLOW_LOCAL_EXEC=1";
 /// Returns warnings about commands that are not allowed, or are no longer there to run.
 pub(super) async fn add(
     context: &RunContext,
-    records: &Known,
+    records: &RecordIndex,
     entries: &mut Entries,
 ) -> Result<Vec<String>, RunError> {
     let graph = &context.graph;

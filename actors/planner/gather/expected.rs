@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use crate::options::Options;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_model::{Address, Revision};
 use std::collections::BTreeMap;
 
@@ -16,7 +16,11 @@ pub(in crate::planner) struct Expected {
 }
 
 /// Makes the lists. The findings must still have their entries.
-pub(super) fn list(resources: &ResourceGraph, findings: &Findings, options: &Options) -> Expected {
+pub(super) fn list(
+    resources: &ResourceGraph,
+    findings: &PlanResults,
+    options: &Options,
+) -> Expected {
     let graph = &resources.graph;
     let staying: Vec<usize> = findings.entries.indexes().collect();
     let revision = |(index, address): (Option<usize>, &Address)| {

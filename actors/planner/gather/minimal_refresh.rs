@@ -2,7 +2,7 @@
 
 use crate::graph::ResourceGraph;
 use crate::node::instance::is_configurable;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_model::{Mode, Record};
 use pravo_plan::reach::ReadCause;
 use pravo_plan::{Change, Reason};
@@ -14,7 +14,7 @@ const MIN_EXPLAINED: usize = 5;
 /// Warns that an edit of a provider's configuration can't be seen in records of Terraform's file.
 pub(super) fn unseen_providers(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     changes: &[Change],
 ) -> Option<String> {
     let mut unread = changes
@@ -35,7 +35,7 @@ pub(super) fn unseen_providers(
 /// Names the causes if most resources were refreshed although no edit of their own asked for it.
 pub(super) fn wide_refresh(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     apply_follows: bool,
 ) -> Option<String> {
     let records = findings.records.indexed().map(|(_, it)| &it.value);

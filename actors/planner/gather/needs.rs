@@ -1,9 +1,9 @@
 //! Finds the changes of a saved plan that must be applied together.
 
-use super::Work;
+use super::PlannedWork;
 use super::renamed::may_be_one_object;
 use crate::graph::ResourceGraph;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_model::Address;
 use pravo_plan::ReplaceOrder;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 /// part.
 pub(super) fn find(
     graph: &ResourceGraph,
-    findings: &Findings,
-    work: &Work,
+    findings: &PlanResults,
+    work: &PlannedWork,
 ) -> BTreeMap<Address, Vec<Address>> {
     let mut needs = BTreeMap::<Address, Vec<Address>>::new();
     let mut add =

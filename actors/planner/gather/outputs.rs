@@ -3,10 +3,10 @@
 use crate::branch::Branch;
 use crate::evaluator::EvaluateOutputs;
 use crate::graph::ResourceGraph;
-use crate::graph::ephemerals::Reader;
+use crate::graph::ephemerals::EphemeralReader;
 use crate::options::Options;
 use crate::planner::context::RunContext;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use crate::run::RunError;
 use pravo_model::{Address, Outputs, Type, json};
 use pravo_plan::outputs::output_changes;
@@ -27,7 +27,7 @@ struct Differences {
 /// Returns the changes, and the outputs that are held because they wait for an undecided part.
 pub(super) async fn find(
     context: &RunContext,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
 ) -> Result<(OutputChanges, Vec<Address>), RunError> {
     let graph = &context.graph;
@@ -50,7 +50,7 @@ pub(super) async fn find(
 /// Compares the recorded outputs with those that the plan leads to.
 async fn compare(
     context: &RunContext,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
 ) -> Result<Differences, RunError> {
     let graph = &context.graph;
@@ -96,7 +96,7 @@ async fn compare(
         context
             .nodes
             .ephemerals
-            .provide(Reader::Output(index))
+            .provide(EphemeralReader::Output(index))
             .await?;
 
         let name = output.address.as_str();
@@ -154,14 +154,14 @@ fn is_of_branch(
     output: &OutputDecl,
     branch: &Branch,
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
 ) -> bool {
     let mut read = output.dependencies.iter().filter_map(|it| graph.index(it));
     branch.outputs.contains(output.address.as_str())
         || read.any(|index| findings.entries.get(index).is_some())
 }
 
-fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {
+fn reads_left_out(output: &OutputDecl, findings: &PlanResults) -> bool {
     output
         .dependencies
         .iter()
@@ -172,7 +172,7 @@ fn reads_left_out(output: &OutputDecl, findings: &Findings) -> bool {
 /// that are recorded, or declared and selected.
 fn hold(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     outputs: &mut BTreeMap<String, OutputChange>,
 ) -> Vec<Address> {
     let waiting = &graph.open.outputs;
@@ -197,7 +197,7 @@ fn hold(
 /// Describes the outputs that are changed or held.
 fn facts(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     changed: &BTreeMap<String, OutputChange>,
     held: &[Address],
     types: BTreeMap<String, Type>,

@@ -3,9 +3,9 @@
 use crate::evaluator::Configure;
 use crate::evaluator::rounds::HasPlannedOutputs;
 use crate::graph::{ResourceGraph, open};
-use crate::options::{Goal, Options};
+use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
 use pravo_plan::DeferredWork;
@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 pub(super) async fn find(
     context: &RunContext,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
     held_outputs: Vec<Address>,
 ) -> Result<DeferredWork, RunError> {
@@ -31,7 +31,7 @@ pub(super) async fn find(
         undecided: graph.open.paths(),
         held,
         awaiting_provider: match options.goal {
-            Goal::Match => awaiting_provider(context, findings).await?,
+            RunGoal::Match => awaiting_provider(context, findings).await?,
             _ => Vec::new(),
         },
         left_out: findings.left_out.iter().cloned().collect(),
@@ -41,7 +41,7 @@ pub(super) async fn find(
 /// Returns the undecided parts that may have work for the next plan.
 pub(super) fn open_containers<'a>(
     graph: &'a ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
     held: &[Address],
 ) -> Vec<&'a OpenContainer> {
@@ -56,7 +56,7 @@ pub(super) fn open_containers<'a>(
 /// is configured from, as a namespace goes with its cluster.
 async fn awaiting_provider(
     context: &RunContext,
-    findings: &Findings,
+    findings: &PlanResults,
 ) -> Result<Vec<Address>, RunError> {
     let graph = &context.graph;
     let is_pending = |index: &usize| {

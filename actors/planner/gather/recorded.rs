@@ -1,18 +1,18 @@
 //! The edges that the state records. Most are the declared ones, so only the others are collected.
 
 use crate::graph::ResourceGraph;
-use crate::planner::findings::Findings;
-use crate::record_index::Known;
+use crate::planner::findings::PlanResults;
+use crate::record_index::RecordIndex;
 use pravo_model::{Address, Groups};
 use pravo_plan::Change;
 use std::collections::{HashMap, HashSet};
 
 /// A node or record: its index if it is declared, and its address.
-pub(super) type Indexed<'a> = (Option<usize>, &'a Address);
+pub(super) type IndexedAddress<'a> = (Option<usize>, &'a Address);
 
 pub(super) struct RecordedEdges<'a> {
     graph: &'a ResourceGraph,
-    records: &'a Known,
+    records: &'a RecordIndex,
     /// For each node, true if it has no record, or its recorded dependencies differ from the
     /// declared ones.
     differs: Vec<bool>,
@@ -21,7 +21,7 @@ pub(super) struct RecordedEdges<'a> {
 }
 
 impl<'a> RecordedEdges<'a> {
-    pub(super) fn new(graph: &'a ResourceGraph, findings: &'a Findings) -> Self {
+    pub(super) fn new(graph: &'a ResourceGraph, findings: &'a PlanResults) -> Self {
         let records = &findings.records;
         // A node with a missing record or other dependencies is always dirty.
         let mut indexes = findings
@@ -56,7 +56,10 @@ impl<'a> RecordedEdges<'a> {
     }
 
     /// Returns the records that depend directly on a record.
-    pub(super) fn dependents(&self, node: Indexed<'_>) -> impl Iterator<Item = Indexed<'a>> {
+    pub(super) fn dependents(
+        &self,
+        node: IndexedAddress<'_>,
+    ) -> impl Iterator<Item = IndexedAddress<'a>> {
         let (index, address) = node;
         let graph = &self.graph.graph;
         let below = index.map_or(&[][..], |index| graph.downstream(index));
@@ -69,7 +72,7 @@ impl<'a> RecordedEdges<'a> {
     }
 
     /// Returns the records that depend on each group.
-    fn group_users(&self) -> HashMap<&'a Address, Vec<Indexed<'a>>> {
+    fn group_users(&self) -> HashMap<&'a Address, Vec<IndexedAddress<'a>>> {
         let mut users = HashMap::<_, Vec<_>>::new();
         for (index, record) in self.records.indexed() {
             for group in record.dependencies.iter().filter(|it| it.is_group()) {
@@ -80,9 +83,9 @@ impl<'a> RecordedEdges<'a> {
     }
 
     /// Counts these nodes and every record that depends on theirs, directly or not.
-    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = Indexed<'a>>) -> usize {
+    pub(super) fn blast_radius(&self, changed: impl Iterator<Item = IndexedAddress<'a>>) -> usize {
         let (mut declared, mut undeclared) = (vec![false; self.differs.len()], HashSet::new());
-        let mut is_new = |(index, address): &Indexed<'a>| match index {
+        let mut is_new = |(index, address): &IndexedAddress<'a>| match index {
             Some(index) => !std::mem::replace(&mut declared[*index], true),
             None => undeclared.insert(*address),
         };
@@ -111,7 +114,7 @@ impl<'a> RecordedEdges<'a> {
 }
 
 /// Notes the indirect users of each object that is destroyed, so that the apply can tell a new one.
-pub(super) fn note_indirect_users(records: &Known, changes: &mut [Change]) {
+pub(super) fn note_indirect_users(records: &RecordIndex, changes: &mut [Change]) {
     let destroying = changes.iter_mut().filter(|change| change.destroys_object());
     let mut destroying: HashMap<_, _> = destroying
         .map(|change| (change.address.clone(), change))

@@ -3,8 +3,8 @@
 mod namesakes;
 
 use super::Entries;
-use crate::graph::{Declared, ResourceGraph};
-use crate::planner::findings::Findings;
+use crate::graph::{DeclaredGraph, ResourceGraph};
+use crate::planner::findings::PlanResults;
 use pravo_model::{Address, Spelling};
 use pravo_plan::decide::same::is_named;
 use pravo_plan::order::{ObjectChange, ObjectSpec, Successor, successors};
@@ -18,7 +18,7 @@ const MAX_NAMED: usize = 5;
 /// would keep.
 pub(super) fn note(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     entries: &mut Entries,
 ) -> Vec<String> {
     if !entries.changes.iter().any(Change::destroys_object) {
@@ -92,7 +92,7 @@ fn makes(change: &Change) -> bool {
 
 /// Describes the object that a change destroys: its provider, type and configuration.
 fn old<'a>(
-    findings: &'a Findings,
+    findings: &'a PlanResults,
     index: Option<usize>,
     change: &Change,
 ) -> Option<ObjectSpec<'a>> {
@@ -108,7 +108,7 @@ fn old<'a>(
 
 /// Describes the object that a change makes, where its configuration is wholly known.
 fn new<'a>(
-    node: &'a Declared,
+    node: &'a DeclaredGraph,
     planned_states: &'a PlannedState,
     change: &Change,
 ) -> Option<ObjectSpec<'a>> {
@@ -129,7 +129,7 @@ struct Moves<'a> {
 }
 
 impl<'a> Moves<'a> {
-    fn new(findings: &'a Findings, changes: &'a [Change]) -> Self {
+    fn new(findings: &'a PlanResults, changes: &'a [Change]) -> Self {
         let with = |action: Action| {
             let found = changes.iter().filter(move |change| change.action == action);
             found.map(|change| (&change.address, change.type_name.as_str()))

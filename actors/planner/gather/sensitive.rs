@@ -2,7 +2,7 @@
 
 use crate::evaluator::{CheckLabels, FindSecrets, KnownSecrets};
 use crate::planner::context::RunContext;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use crate::secrets::{NodeSecrets, Secrets, recorded_paths};
 use pravo_model::Record;
@@ -16,7 +16,7 @@ pub(super) fn recorded(record: Option<&Record>) -> Vec<Path> {
 /// Marks what is made from sensitive values, in the objects as they are and as they will be.
 pub(in crate::planner) async fn mark(
     context: &RunContext,
-    records: &Known,
+    records: &RecordIndex,
     changes: &mut [Change],
 ) -> Result<(), RunError> {
     let declared = changes.iter().filter(|change| !change.removed);

@@ -1,11 +1,11 @@
 //! The counts of a plan.
 
-use super::{Work, postponed};
+use super::{PlannedWork, postponed};
 use crate::graph::ResourceGraph;
 use crate::graph::open::{name_of, path_of, prefixes};
-use crate::options::{Goal, Options};
+use crate::options::{Options, RunGoal};
 use crate::planner::context::RunContext;
-use crate::planner::findings::Findings;
+use crate::planner::findings::PlanResults;
 use pravo_plan::drift::ReadResult;
 use pravo_plan::reach::Age;
 use pravo_plan::{Change, DeferredWork, Refresh, Summary};
@@ -20,8 +20,8 @@ const NOTABLE_AGE: Duration = Duration::from_secs(3600);
 
 pub(super) fn count(
     context: &RunContext,
-    findings: &Findings,
-    work: &Work,
+    findings: &PlanResults,
+    work: &PlannedWork,
     in_flight: usize,
     input: &Options,
 ) -> Summary {
@@ -37,7 +37,7 @@ pub(super) fn count(
         open: !work.postponed.open.is_empty(),
         left: left(graph, findings, input, &work.postponed),
         refresh_off: input.refresh == Refresh::Nothing,
-        refresh_only: input.goal == Goal::RefreshOnly,
+        refresh_only: input.goal == RunGoal::RefreshOnly,
         lacks_refresh_age: graph.conventions.hides_default_age
             && *graph.default_age == Age::Always
             && graph.nodes.iter().all(|node| *node.age == Age::Always),
@@ -115,11 +115,11 @@ pub(super) fn count(
 /// too. The findings must still have their entries.
 pub(super) fn scoped_reads(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
 ) -> Option<usize> {
     if options.refresh != Refresh::Expired
-        || matches!(options.goal, Goal::Destroy | Goal::RefreshOnly)
+        || matches!(options.goal, RunGoal::Destroy | RunGoal::RefreshOnly)
     {
         return None;
     }
@@ -152,7 +152,7 @@ pub(super) fn scoped_reads(
 /// Names the work that is left for the next apply: what is held, and the other open containers.
 fn left(
     graph: &ResourceGraph,
-    findings: &Findings,
+    findings: &PlanResults,
     options: &Options,
     work: &DeferredWork,
 ) -> Vec<String> {

@@ -7,7 +7,7 @@ use crate::node::{Node, NodeState};
 use crate::planner::context::RunContext;
 use crate::planner::{Inbox, PhaseMessage};
 use crate::run::RunError;
-use crate::supervision::{Who, post};
+use crate::supervision::{ActorKind, post};
 use actix::Addr;
 use pravo_model::Address;
 use pravo_plan::propagation::Message;
@@ -138,16 +138,18 @@ impl<'a> ActiveNodes<'a> {
             let (id, report) = match self.inbox.recv().await {
                 Some(PhaseMessage::Report(NodeReport::Planned(id, report))) => (id, *report),
                 Some(PhaseMessage::Ended(ended)) => match ended.who {
-                    Who::Node(address, id) => {
+                    ActorKind::Node(address, id) => {
                         let text = format!(
                             "{}: its work ended without a result; this is a bug",
                             self.context.graph.spell(&address)
                         );
                         (id, VisitReport::failed(RunError::failed(text)))
                     }
-                    Who::Evaluator => return Err(RunError::failed("the evaluator ended")),
-                    Who::Transaction => return Err(RunError::failed("the transaction ended")),
-                    Who::Provider(_) => continue,
+                    ActorKind::Evaluator => return Err(RunError::failed("the evaluator ended")),
+                    ActorKind::Transaction => {
+                        return Err(RunError::failed("the transaction ended"));
+                    }
+                    ActorKind::Provider(_) => continue,
                 },
                 Some(PhaseMessage::Report(NodeReport::Applied(..))) => continue,
                 None => return Err(RunError::failed("the planner ended")),

@@ -1,12 +1,12 @@
 //! Compares a plan with the work of other commits, and with the saved plan of its job.
 
 use super::PlanRun;
-use super::others::Running;
-use crate::options::Goal;
-use crate::planner::gather::Work;
+use super::others::ConcurrentApplies;
+use crate::options::RunGoal;
+use crate::planner::gather::PlannedWork;
 use crate::planner::others::{self, MAX_NAMED};
 use crate::run::RunError;
-use crate::trunk::{Rank, Relation, beyond_saved_plan, is_ranked};
+use crate::trunk::{CommitRelation, JobOrder, beyond_saved_plan, is_ranked};
 use pravo_model::transaction::short_hash;
 use pravo_model::{Address, Spelling};
 use pravo_plan::{ObservedJobs, Plan, cover};
@@ -76,8 +76,8 @@ impl PlanRun<'_> {
     /// Returns what the apply has to compare, and warnings of changes to the work of other commits.
     pub(super) fn compare_with_commits(
         &self,
-        work: &Work,
-        running: &Running,
+        work: &PlannedWork,
+        running: &ConcurrentApplies,
         is_whole: bool,
     ) -> (ObservedJobs, Vec<String>) {
         let alone = ObservedJobs {
@@ -88,7 +88,7 @@ impl PlanRun<'_> {
         let Some(rank) = self
             .context
             .rank()
-            .filter(|_| self.options.goal != Goal::Drift)
+            .filter(|_| self.options.goal != RunGoal::Drift)
         else {
             return (alone, Vec::new());
         };
@@ -123,19 +123,19 @@ impl PlanRun<'_> {
     }
 
     /// Returns a sentence on the newer work for which an apply is refused, and the warnings.
-    fn undone_work(&self, rank: Rank<'_>, own: &Work) -> (Option<String>, Vec<String>) {
+    fn undone_work(&self, rank: JobOrder<'_>, own: &PlannedWork) -> (Option<String>, Vec<String>) {
         let spelling = &self.context.graph.spelling;
         let mut undone = None;
         let mut warnings = Vec::new();
         for (relation, work) in self.work_of_others(rank, own) {
             match relation {
-                Relation::Newer => {
+                CommitRelation::Newer => {
                     undone = Some(work.sentence("which is newer than this one", spelling))
                 }
-                Relation::Unrelated if !rank.has_number() => {
+                CommitRelation::Unrelated if !rank.has_number() => {
                     warnings.push(work.sentence("which this checkout does not contain", spelling));
                 }
-                Relation::Unknown if !rank.has_number() => {
+                CommitRelation::Unknown if !rank.has_number() => {
                     warnings.push(work.sentence(
                         "and git can't tell if this checkout contains that",
                         spelling,
@@ -161,7 +161,11 @@ impl PlanRun<'_> {
         (undone, warnings)
     }
 
-    fn work_of_others<'a>(&'a self, rank: Rank<'_>, own: &Work) -> BTreeMap<Relation, Touched<'a>> {
+    fn work_of_others<'a>(
+        &'a self,
+        rank: JobOrder<'_>,
+        own: &PlannedWork,
+    ) -> BTreeMap<CommitRelation, Touched<'a>> {
         let changes = own.changes.iter().filter(|it| it.needs_consent());
         let branch = self.options.branch.as_ref();
         let is_proven = |node| branch.is_some_and(|it| it.proven.contains(node));
@@ -171,7 +175,7 @@ impl PlanRun<'_> {
         let stamped = Vec::from_iter(stamped);
         let relations = rank.relations(stamped.iter().map(|(_, commit)| *commit).collect());
 
-        let mut by_relation = BTreeMap::<Relation, Touched<'_>>::new();
+        let mut by_relation = BTreeMap::<CommitRelation, Touched<'_>>::new();
         for (node, commit) in stamped {
             let work = by_relation.entry(relations[commit]).or_default();
             work.nodes.push(node);

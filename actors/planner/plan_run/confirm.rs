@@ -2,7 +2,7 @@
 
 use super::PlanRun;
 use crate::evaluator::rounds::{AskSecondOpinion, CheckConditions};
-use crate::evaluator::state::{Claims, Objection};
+use crate::evaluator::state::{ResultsToVerify, VerifyMismatch};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::{Address, Diagnostic, Mode, Spelling};
 use pravo_plan::Action;
@@ -41,10 +41,10 @@ impl PlanRun<'_> {
             let hash = hash.filter(|_| entry.action == Action::Replace)?;
             Some((index, Some(hash.to_owned())))
         };
-        let claims = Claims {
+        let claims = ResultsToVerify {
             absent: findings.gone.keys().filter(is_resource).cloned().collect(),
             hashes: findings.entries.indexes().filter_map(replaced).collect(),
-            ..Claims::default()
+            ..ResultsToVerify::default()
         };
         if claims.absent.is_empty() && claims.hashes.is_empty() {
             return Ok(());
@@ -59,14 +59,14 @@ impl PlanRun<'_> {
         if !graph.has_answers && graph.open.containers.is_empty() && graph.open.stuck.is_empty() {
             return Ok(());
         }
-        let claims = Claims {
+        let claims = ResultsToVerify {
             has_all_nodes: true,
-            ..Claims::default()
+            ..ResultsToVerify::default()
         };
         self.confirm(claims).await
     }
 
-    async fn confirm(&self, claims: Claims) -> Result<(), RunError> {
+    async fn confirm(&self, claims: ResultsToVerify) -> Result<(), RunError> {
         let opinion = self
             .context
             .evaluator
@@ -93,14 +93,18 @@ impl PlanRun<'_> {
     }
 }
 
-fn line((address, objection): &(Address, Objection), spelling: &Spelling) -> String {
+fn line((address, objection): &(Address, VerifyMismatch), spelling: &Spelling) -> String {
     let text = match objection {
-        Objection::Declared => "destroyed, but a plain evaluation declares it",
-        Objection::MayBeDeclared => "destroyed, but an undecided condition may declare it",
-        Objection::Unproven => "destroyed, but a plain evaluation can't prove that it is absent",
-        Objection::Missed => "left out, but a plain evaluation declares it",
-        Objection::NotDeclared => "replaced, but a plain evaluation does not declare it",
-        Objection::Differs => "replaced, but a plain evaluation gives it another configuration",
+        VerifyMismatch::Declared => "destroyed, but a plain evaluation declares it",
+        VerifyMismatch::MayBeDeclared => "destroyed, but an undecided condition may declare it",
+        VerifyMismatch::Unproven => {
+            "destroyed, but a plain evaluation can't prove that it is absent"
+        }
+        VerifyMismatch::Missed => "left out, but a plain evaluation declares it",
+        VerifyMismatch::NotDeclared => "replaced, but a plain evaluation does not declare it",
+        VerifyMismatch::Differs => {
+            "replaced, but a plain evaluation gives it another configuration"
+        }
     };
     format!("  {} would be {text}\n", spelling.of(address))
 }

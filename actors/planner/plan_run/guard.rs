@@ -1,10 +1,10 @@
-//! Passes the replacements and deposed objects of a plan through the [`Gate`].
+//! Passes the replacements and deposed objects of a plan through the [`DestroyGate`].
 
 use super::{LAST, PlanRun};
 use crate::node::instance::{instance_of_deposed, missing};
 use crate::node::plan::Entry;
-use crate::planner::findings::Spared;
-use crate::planner::gate::{Gate, advice};
+use crate::planner::findings::ForgottenObjects;
+use crate::planner::gate::{DestroyGate, advice};
 use crate::run::{ErrorKind, RunError};
 use pravo_model::syntax::Problem;
 use pravo_model::{Address, Deposed, Diagnostic, Record};
@@ -14,13 +14,13 @@ use std::collections::BTreeSet;
 
 impl PlanRun<'_> {
     /// Returns the gate of a plan that removes these records.
-    pub(super) fn gate(&self, going: BTreeSet<Address>) -> Gate {
+    pub(super) fn gate(&self, going: BTreeSet<Address>) -> DestroyGate {
         let records = self.findings.records.clone();
-        Gate::new(&self.context.graph, records, self.options.destroys(), going)
+        DestroyGate::new(&self.context.graph, records, self.options.destroys(), going)
     }
 
     /// Notes which old objects are spared, and which must not be destroyed.
-    pub(super) async fn guard_old_objects(&mut self, gate: &Gate) {
+    pub(super) async fn guard_old_objects(&mut self, gate: &DestroyGate) {
         let records = self.findings.records.clone();
         for index in Vec::from_iter(self.findings.entries.indexes()) {
             let (Some(record), Some(entry)) = (records.at(index), self.findings.entries.get(index))
@@ -46,7 +46,7 @@ impl PlanRun<'_> {
     /// Returns true if an entry replaces an object that is left where it is.
     pub(super) async fn guard_replacement(
         &self,
-        gate: &Gate,
+        gate: &DestroyGate,
         record: &Record,
         entry: &Entry,
     ) -> Result<bool, RunError> {
@@ -62,7 +62,7 @@ impl PlanRun<'_> {
         }
     }
 
-    async fn guard_deposed(&mut self, gate: &Gate, record: &Record) {
+    async fn guard_deposed(&mut self, gate: &DestroyGate, record: &Record) {
         let address = &record.addr;
         for old in &record.extras.deposed {
             match gate.deposed(record, old) {
@@ -106,7 +106,7 @@ impl PlanRun<'_> {
     /// Passes the protection of a forgotten record on to the record that keeps its object.
     pub(super) fn pass_on_protection(
         &mut self,
-        gate: &Gate,
+        gate: &DestroyGate,
         record: &Record,
         why: &DestroyRefusal,
     ) -> Result<(), RunError> {
@@ -157,7 +157,7 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    pub(super) fn spared(&mut self, record: &Record) -> &mut Spared {
+    pub(super) fn spared(&mut self, record: &Record) -> &mut ForgottenObjects {
         self.findings.spared.entry(record.addr.clone()).or_default()
     }
 
@@ -189,7 +189,7 @@ impl PlanRun<'_> {
     }
 
     /// Warns of an imported object that another record holds, unless the plan removes that one.
-    pub(super) fn warn_of_twins(&mut self, gate: &Gate, record: &Record) {
+    pub(super) fn warn_of_twins(&mut self, gate: &DestroyGate, record: &Record) {
         if record.extras.imported.is_none() {
             return;
         }

@@ -1,7 +1,7 @@
 //! Keeps the objects that a record uses while that record waits for the next apply.
 
 use super::PlanRun;
-use crate::evaluator::rounds::Hold;
+use crate::evaluator::rounds::DeferNodes;
 use crate::run::RunError;
 use pravo_plan::Action;
 
@@ -36,7 +36,7 @@ impl PlanRun<'_> {
         }
 
         if !postponed.is_empty() {
-            graph.replace(self.context.evaluator.ask(Hold(postponed)).await??);
+            graph.replace(self.context.evaluator.ask(DeferNodes(postponed)).await??);
         }
         Ok(())
     }

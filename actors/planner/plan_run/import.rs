@@ -1,10 +1,10 @@
 //! Imports one object for `pravo import`, and plans what would happen to it next.
 
 use super::PlanRun;
-use crate::evaluator::state::Task;
+use crate::evaluator::state::PassInputs;
 use crate::evaluator::{Configure, EvaluateConfig, Load};
-use crate::graph::ephemerals::Reader;
-use crate::node::plan::{self, Aim, Planned};
+use crate::graph::ephemerals::EphemeralReader;
+use crate::node::plan::{self, PlanGoal, PlannedNode};
 use crate::options::{Imported, Options};
 use crate::planner::context::RunContext;
 use crate::planner::{ImportObject, Inbox, gather};
@@ -94,7 +94,11 @@ impl PlanRun<'_> {
     }
 
     /// Evaluates what the node and its provider need for the import.
-    async fn import_task(&mut self, index: usize, asked: &ImportObject) -> Result<Task, RunError> {
+    async fn import_task(
+        &mut self,
+        index: usize,
+        asked: &ImportObject,
+    ) -> Result<PassInputs, RunError> {
         let graph = Arc::clone(&self.context.graph);
         let node = &graph.nodes[index];
         let keys = [node.decl.resource_type.provider_key.to_string()].into();
@@ -102,7 +106,7 @@ impl PlanRun<'_> {
         self.context
             .nodes
             .ephemerals
-            .provide(Reader::Node(index))
+            .provide(EphemeralReader::Node(index))
             .await?;
         let config = if asked.write {
             Data::Null
@@ -113,7 +117,7 @@ impl PlanRun<'_> {
                 .await??
         };
         let key = node.decl.resource_type.provider_key.clone();
-        Ok(Task {
+        Ok(PassInputs {
             config,
             hash: None,
             causes: vec![Reason::New],
@@ -144,7 +148,7 @@ impl PlanRun<'_> {
         let task = self.import_task(index, asked).await?;
         let work = self
             .node_input(index)
-            .work(&self.context.nodes, Aim::Declared(Box::new(task)));
+            .work(&self.context.nodes, PlanGoal::Declared(Box::new(task)));
         let mut report = plan::run(&self.context.nodes, work).await;
         self.findings.note_read(&report);
         let written = report.written.take();
@@ -158,7 +162,7 @@ impl PlanRun<'_> {
                     .progress
                     .emit(Event::Diagnosed { addr, diagnostic });
             }
-            if let Ok(Planned::Entry(entry)) = &report.result {
+            if let Ok(PlannedNode::Entry(entry)) = &report.result {
                 match self.guard_replacement(&gate, record, entry).await {
                     Ok(is_left) => self.spared(record).object = is_left,
                     Err(error) => report.result = Err(error),
@@ -168,8 +172,8 @@ impl PlanRun<'_> {
         let next = match report.result {
             Err(error) if !report.imported => return Err(error),
             Err(error) => Err(error),
-            Ok(Planned::Same { .. }) => Ok(None),
-            Ok(Planned::Entry(entry)) => {
+            Ok(PlannedNode::Same { .. }) => Ok(None),
+            Ok(PlannedNode::Entry(entry)) => {
                 let (change, _) = gather::declared_change(&graph, &self.findings, index, *entry);
                 let mut changes = [change];
                 gather::mark(self.context, &self.findings.records, &mut changes).await?;

@@ -4,8 +4,8 @@ use super::PlanRun;
 use crate::graph::{ResourceGraph, is_foreign};
 use crate::node::convert::{convert, is_of_fork};
 use crate::planner::others;
-use crate::plugin::Problem;
-use crate::record_index::Known;
+use crate::plugin::PluginError;
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use crate::transaction;
 use pravo_model::record::MoveBatch;
@@ -53,7 +53,7 @@ impl PlanRun<'_> {
                 continue;
             };
             let spelling = &self.context.graph.spelling;
-            if let Err(Problem::Refused(all)) = convert(&plugin, record, decl, spelling).await {
+            if let Err(PluginError::Refused(all)) = convert(&plugin, record, decl, spelling).await {
                 for Diagnostic {
                     summary, detail, ..
                 } in all
@@ -87,7 +87,7 @@ impl PlanRun<'_> {
                 MoveBatch::planned(moves.into_iter().map(|(from, to)| (from.value.addr, to)));
             let records = self.findings.records.all();
             let records = self.context.nodes.unwritten.move_records(&moves, records);
-            self.findings.records = Known::new(&self.context.graph, records);
+            self.findings.records = RecordIndex::new(&self.context.graph, records);
             return Ok(());
         }
 
@@ -102,7 +102,7 @@ impl PlanRun<'_> {
         });
         let moved = moved.await;
         moved.map_err(|_| RunError::failed("the transaction ended"))??;
-        self.findings.records = Known::new(
+        self.findings.records = RecordIndex::new(
             &self.context.graph,
             self.context.locker.state().records().await?,
         );

@@ -2,11 +2,11 @@
 
 use super::PlanRun;
 use crate::node::plan::Entry;
-use crate::options::Goal;
-use crate::planner::gather::Work;
+use crate::options::RunGoal;
+use crate::planner::gather::PlannedWork;
 use crate::planner::others::{self, MAX_NAMED};
 use crate::run::RunError;
-use crate::trunk::Rank;
+use crate::trunk::JobOrder;
 use pravo_model::Address;
 use pravo_model::transaction::ForcedChanges;
 use pravo_plan::saved::{closure, reversed};
@@ -19,7 +19,7 @@ const MAX_WARNINGS: usize = 3;
 
 /// The running applies that concern a plan.
 #[derive(Default)]
-pub(super) struct Running {
+pub(super) struct ConcurrentApplies {
     /// The number of nodes whose results they have not recorded yet.
     pub(super) in_flight: usize,
     /// True if there are older jobs, after which this job plans again.
@@ -116,9 +116,9 @@ impl PlanRun<'_> {
         }
     }
 
-    pub(super) fn running_beside(&self, work: &Work, is_whole: bool) -> Running {
-        if self.options.goal == Goal::Drift {
-            return Running::default();
+    pub(super) fn running_beside(&self, work: &PlannedWork, is_whole: bool) -> ConcurrentApplies {
+        if self.options.goal == RunGoal::Drift {
+            return ConcurrentApplies::default();
         }
 
         let mut all = self.running.clone();
@@ -139,7 +139,7 @@ impl PlanRun<'_> {
             Some(rank) => rank.split_older(all),
             None => (Vec::new(), all),
         };
-        Running {
+        ConcurrentApplies {
             in_flight,
             has_awaited: applies_in_parts && !older.is_empty(),
             older: if applies_in_parts { Vec::new() } else { older },
@@ -153,7 +153,7 @@ impl PlanRun<'_> {
     /// Fails if an older job is at work, and the apply of this plan could not plan again after it.
     pub(super) async fn check_running(
         &self,
-        running: Running,
+        running: ConcurrentApplies,
         plan: &Plan,
     ) -> Result<Vec<String>, RunError> {
         if let Some(rank) = self.context.rank() {
@@ -172,7 +172,11 @@ impl PlanRun<'_> {
 
     /// Fails if an older job has edits left to apply. Within the timeout it waits for them first,
     /// so that the next plan succeeds.
-    async fn refuse_beside(&self, rank: Rank<'_>, older: &[RunningApply]) -> Result<(), RunError> {
+    async fn refuse_beside(
+        &self,
+        rank: JobOrder<'_>,
+        older: &[RunningApply],
+    ) -> Result<(), RunError> {
         let fingerprint = &self.context.graph.fingerprint;
         for apply in older {
             let renewal = self.context.locker.renewal_of(apply).await?;

@@ -13,9 +13,9 @@ use super::PlanRun;
 use super::active::Role;
 use crate::evaluator::state::NodeDecision;
 use crate::evaluator::{Check, Configure, FindChanged};
-use crate::graph::ephemerals::Reader;
-use crate::node::plan::{Aim, Planned};
-use crate::node::visit::Finding;
+use crate::graph::ephemerals::EphemeralReader;
+use crate::node::plan::{PlanGoal, PlannedNode};
+use crate::node::visit::VisitOutcome;
 use crate::run::RunError;
 use pravo_model::{Address, Mode};
 use pravo_plan::Refresh;
@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 /// The way in which the passes of a round ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum PropagationOutcome {
     /// Every node of the round is planned, or has failed.
     Done,
     /// A read changed a node of an earlier round, so other nodes may exist.
@@ -36,7 +36,10 @@ pub(super) enum Ending {
 
 impl PlanRun<'_> {
     /// Plans the nodes of `scope` that no earlier round has planned. It includes all dependencies.
-    pub(super) async fn propagate(&mut self, scope: &[bool]) -> Result<Ending, RunError> {
+    pub(super) async fn propagate(
+        &mut self,
+        scope: &[bool],
+    ) -> Result<PropagationOutcome, RunError> {
         let graph = &self.context.graph;
         let mut propagation = Propagation::of_nodes(&graph.graph);
         let earlier_messages = self.messages;
@@ -57,10 +60,10 @@ impl PlanRun<'_> {
             self.messages = earlier_messages + propagation.edges_passed();
 
             if drifted.is_empty() || self.context.cancellation.is_set() {
-                return Ok(Ending::Done);
+                return Ok(PropagationOutcome::Done);
             }
             if drifted.iter().any(|index| self.answered[*index]) {
-                return Ok(Ending::Outdated);
+                return Ok(PropagationOutcome::Outdated);
             }
 
             // All that depends on a drifted record was planned from wrong values.
@@ -137,7 +140,8 @@ impl PlanRun<'_> {
                     }
                 }
                 (Role::Input(index), report) => {
-                    let is_planned = matches!(&report.finding, Finding::Asked(it) if it.planned);
+                    let is_planned =
+                        matches!(&report.finding, VisitOutcome::Asked(it) if it.planned);
                     self.take_answer(index, report.finding);
 
                     let read = self.findings.reads.get(graph.graph.address(index));
@@ -226,7 +230,7 @@ impl PlanRun<'_> {
 
     /// Returns the refresh of a dependency of a planned node, if it is due and its provider is
     /// usable. A record that is not refreshed is counted in the summary.
-    async fn read_of_input(&self, index: usize) -> Option<Aim> {
+    async fn read_of_input(&self, index: usize) -> Option<PlanGoal> {
         let node = &self.context.graph.nodes[index];
         let address = &node.decl.address;
         if node.decl.mode == Mode::Data || self.findings.is_read(address) {
@@ -247,36 +251,41 @@ impl PlanRun<'_> {
         // A provider that can't be configured is no error here, since its node is not planned.
         let key = &node.decl.resource_type.provider_key;
         let ephemerals = &self.context.nodes.ephemerals;
-        ephemerals.provide(Reader::Instance(key)).await.ok()?;
+        ephemerals
+            .provide(EphemeralReader::Instance(key))
+            .await
+            .ok()?;
 
         match self.context.evaluator.ask(Configure(key.to_string())).await {
             Ok(Ok(provider)) if !provider.is_known() => None,
-            Ok(Ok(provider)) if self.findings.held.contains(address) => Some(Aim::Read(provider)),
-            Ok(Ok(provider)) => Some(Aim::Input(provider)),
+            Ok(Ok(provider)) if self.findings.held.contains(address) => {
+                Some(PlanGoal::Read(provider))
+            }
+            Ok(Ok(provider)) => Some(PlanGoal::Input(provider)),
             _ => None,
         }
     }
 
     /// Notes what a node found. Returns true if its plan relies on the records of its dependencies.
-    fn take_finding(&mut self, index: usize, finding: Finding) -> Result<bool, RunError> {
+    fn take_finding(&mut self, index: usize, finding: VisitOutcome) -> Result<bool, RunError> {
         let graph = &self.context.graph;
         let decl = &graph.nodes[index].decl;
         let relies_on_inputs = match &finding {
-            Finding::Asked(report) => report.planned,
-            other => matches!(other, Finding::Decided(NodeDecision::Deferred { .. })),
+            VisitOutcome::Asked(report) => report.planned,
+            other => matches!(other, VisitOutcome::Decided(NodeDecision::Deferred { .. })),
         };
 
         match finding {
-            Finding::Decided(NodeDecision::Held) => {
+            VisitOutcome::Decided(NodeDecision::Held) => {
                 self.findings.held.insert(decl.address.clone());
             }
-            Finding::Decided(NodeDecision::Rewrite(causes)) => {
+            VisitOutcome::Decided(NodeDecision::Rewrite(causes)) => {
                 self.findings.rewrite(graph, index, causes)?
             }
-            Finding::Decided(NodeDecision::Answered { hash, answer }) => {
+            VisitOutcome::Decided(NodeDecision::Answered { hash, answer }) => {
                 self.findings.answered(graph, index, hash, answer)
             }
-            Finding::Decided(NodeDecision::Deferred { planned, causes }) => {
+            VisitOutcome::Decided(NodeDecision::Deferred { planned, causes }) => {
                 self.findings.deferred(graph, index, planned, causes)
             }
             other => {
@@ -289,10 +298,10 @@ impl PlanRun<'_> {
     }
 
     /// Notes what the provider of a node has planned or read.
-    fn note_planned(&mut self, index: usize, address: Address, planned: Planned) {
+    fn note_planned(&mut self, index: usize, address: Address, planned: PlannedNode) {
         let entry = match planned {
-            Planned::Entry(entry) => entry,
-            Planned::Same { reasons, .. } => {
+            PlannedNode::Entry(entry) => entry,
+            PlannedNode::Same { reasons, .. } => {
                 self.findings.same.insert(index, reasons);
                 return;
             }

@@ -6,7 +6,7 @@ use super::{LAST, PlanRun};
 use crate::evaluator::Load;
 use crate::node::instance;
 use crate::node::instance::instance_of;
-use crate::node::plan::{Aim, PlanWork};
+use crate::node::plan::{PlanGoal, PlanWork};
 use crate::planner::context::RunContext;
 use crate::planner::{FindDrift, Inbox, gather, removed};
 use crate::run::{Drift, RunError};
@@ -172,7 +172,7 @@ impl PlanRun<'_> {
                 .nodes
                 .providers
                 .of_instance(&provider, &stored.origin.provider),
-            aim: Aim::Read(provider),
+            aim: PlanGoal::Read(provider),
             transaction: self.transaction.clone(),
             txn: self.txn.clone(),
             now: self.findings.now,

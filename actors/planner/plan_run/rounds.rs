@@ -4,9 +4,9 @@
 //! finds the nodes again. When a round would plan nothing new, the rest is planned.
 
 use super::PlanRun;
-use super::propagate::Ending;
+use super::propagate::PropagationOutcome;
 use crate::evaluator::rounds::{Discover, StartOver};
-use crate::evaluator::state::Discovered;
+use crate::evaluator::state::DiscoveredNodes;
 use crate::run::RunError;
 use pravo_model::Address;
 use pravo_plan::DecidingValue;
@@ -22,7 +22,7 @@ impl PlanRun<'_> {
             let warnings = self.check_stuck_containers()?;
             let all = vec![true; self.context.graph.nodes.len()];
             self.take_requests().await?;
-            if self.propagate(&all).await? == Ending::Done {
+            if self.propagate(&all).await? == PropagationOutcome::Done {
                 return Ok(warnings);
             }
         }
@@ -36,7 +36,7 @@ impl PlanRun<'_> {
         let mut round = 0;
         while let Some(scope) = self.next_round(round).await? {
             self.take_requests_of(&scope).await?;
-            if self.propagate(&scope).await? == Ending::Outdated {
+            if self.propagate(&scope).await? == PropagationOutcome::Outdated {
                 self.start_over().await?;
                 round = 0;
                 continue;
@@ -94,7 +94,7 @@ impl PlanRun<'_> {
         Ok(())
     }
 
-    fn continue_with(&mut self, Discovered { graph, planned }: Discovered) {
+    fn continue_with(&mut self, DiscoveredNodes { graph, planned }: DiscoveredNodes) {
         self.findings.renumber(&graph, &planned);
         self.answered = planned.iter().map(Option::is_some).collect();
         self.context.nodes.ephemerals.renumber(&graph);

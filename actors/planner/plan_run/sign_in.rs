@@ -3,10 +3,10 @@
 //! Such a data source often gives a short-lived token, so its record is of no use.
 
 use super::PlanRun;
-use crate::evaluator::state::{PublishedValue, Task};
+use crate::evaluator::state::{PassInputs, PublishedValue};
 use crate::evaluator::{Configure, EvaluateConfig, Restore};
-use crate::graph::ephemerals::Reader;
-use crate::node::plan::{self, Aim, Planned};
+use crate::graph::ephemerals::EphemeralReader;
+use crate::node::plan::{self, PlanGoal, PlannedNode};
 use crate::run::RunError;
 use pravo_model::{Mode, hash};
 use pravo_plan::Refresh;
@@ -44,7 +44,7 @@ impl PlanRun<'_> {
         context
             .nodes
             .ephemerals
-            .provide(Reader::Node(index))
+            .provide(EphemeralReader::Node(index))
             .await?;
         let config = context
             .evaluator
@@ -55,7 +55,7 @@ impl PlanRun<'_> {
         if !config.is_wholly_known() || !provider.is_known() {
             return Ok(());
         }
-        let task = Task {
+        let task = PassInputs {
             hash: hash::config_hash(&config, &node.typed.block, &node.ignored).ok(),
             config,
             causes: Vec::new(),
@@ -70,12 +70,12 @@ impl PlanRun<'_> {
         };
         let work = self
             .node_input(index)
-            .work(&context.nodes, Aim::Declared(Box::new(task)));
+            .work(&context.nodes, PlanGoal::Declared(Box::new(task)));
         let report = plan::run(&context.nodes, work).await;
         self.findings.note_read(&report);
         let answer = match report.result? {
-            Planned::Same { news, .. } => news,
-            Planned::Entry(entry) => entry.after,
+            PlannedNode::Same { news, .. } => news,
+            PlannedNode::Entry(entry) => entry.after,
         };
         let published = answer.map(|object| (index, PublishedValue::of(object, false)));
         context

@@ -5,7 +5,7 @@
 
 use super::PlanRun;
 use super::moves::Move;
-use crate::record_index::Known;
+use crate::record_index::RecordIndex;
 use crate::run::RunError;
 use crate::transaction::UndoImport;
 use pravo_model::{Address, Record, Term};
@@ -132,7 +132,7 @@ impl PlanRun<'_> {
             self.findings.warn(&record.addr, text);
             remaining.remove(&record.addr);
         }
-        self.findings.records = Known::new(graph, remaining);
+        self.findings.records = RecordIndex::new(graph, remaining);
         Ok(())
     }
 }

@@ -1,6 +1,6 @@
 //! Has the real plugins validate mocked resources, and remembers what they have accepted.
 
-use crate::plugin::{Background, Plugin, Processes};
+use crate::plugin::{BackgroundPlugin, Plugin, Processes};
 use pravo_model::hash::sha256_hex;
 use pravo_model::{Data, Diagnostic, Mode};
 use pravo_provider::{CallError, Origin};
@@ -19,7 +19,7 @@ pub struct Validator {
     /// The answers of earlier commands.
     earlier: Accepted,
     used: Mutex<Accepted>,
-    running: Mutex<BTreeMap<String, Arc<Background>>>,
+    running: Mutex<BTreeMap<String, Arc<BackgroundPlugin>>>,
 }
 
 pub(super) struct Question<'a> {
@@ -92,7 +92,12 @@ impl Validator {
         processes: &Processes,
         source: &str,
     ) -> Result<Arc<dyn Plugin>, CallError> {
-        let launch = || Arc::new(Background::launch(processes.clone(), source.to_owned()));
+        let launch = || {
+            Arc::new(BackgroundPlugin::launch(
+                processes.clone(),
+                source.to_owned(),
+            ))
+        };
         let process = Arc::clone(
             lock(&self.running)
                 .entry(source.to_owned())

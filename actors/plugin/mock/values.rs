@@ -19,7 +19,7 @@ const DIGITS: usize = 8;
 
 const NULL: &Data = &Data::Null;
 
-pub(super) struct Filler<'a> {
+pub(super) struct MockValueFiller<'a> {
     address: &'a str,
     values: Values,
     /// True if computed attributes are unknown.
@@ -37,7 +37,7 @@ struct Part<'a> {
     prior: &'a Data,
 }
 
-impl<'a> Filler<'a> {
+impl<'a> MockValueFiller<'a> {
     pub(super) fn new(address: &'a str, values: Values) -> Self {
         Self {
             address,

@@ -5,7 +5,7 @@
 //! `PROPTEST_CASES` says how many histories are run, and `PROPTEST_RNG_SEED` which.
 
 use super::{apply_part, through_a_file};
-use crate::Writes;
+use crate::WritePolicy;
 use crate::testing::World;
 use crate::testing::cloud::Mishap;
 use crate::testing::estate::{Sketch, Sketched, address, of, text};
@@ -42,7 +42,7 @@ enum Step {
     Edit(usize, Edit),
     RenameProvider,
     TakeOtherCheckout,
-    Plan(Writes),
+    Plan(WritePolicy),
     Apply(Trouble),
     Destroy,
     Save {
@@ -77,7 +77,12 @@ fn steps() -> impl Strategy<Value = Vec<(usize, Step)>> {
         2 => (0..ROLES).prop_map(Trouble::DeleteFails),
         1 => (0..70_u64).prop_map(Trouble::KilledAt),
     ];
-    let writes = [Writes::All, Writes::All, Writes::Reads, Writes::Nothing];
+    let writes = [
+        WritePolicy::All,
+        WritePolicy::All,
+        WritePolicy::Reads,
+        WritePolicy::Nothing,
+    ];
     let step = prop_oneof![
         18 => (0..ROLES, edits()).prop_map(|(role, edit)| Step::Edit(role, edit)),
         1 => Just(Step::RenameProvider),
@@ -237,21 +242,21 @@ impl History {
         }
     }
 
-    fn plan(&mut self, checkout: &Checkout, writes: Writes) {
+    fn plan(&mut self, checkout: &Checkout, writes: WritePolicy) {
         let (before, objects) = (self.before(), self.world.objects.contents());
         self.world.writes = writes;
         self.world.clock.advance(7200);
         drop(self.world.plan(&checkout.sketch()));
-        self.world.writes = Writes::All;
+        self.world.writes = WritePolicy::All;
         assert_eq!(self.world.cloud.lock().things, before.things);
         let edges = |records: &Records| {
             let all = records.values();
             Vec::from_iter(all.map(|it| (it.addr.clone(), it.dependencies.clone())))
         };
         match writes {
-            Writes::Nothing => assert!(self.world.objects.contents() == objects),
-            Writes::Reads => assert_eq!(edges(&self.world.records()), edges(&before.records)),
-            Writes::All | Writes::AllIfAllowed => {}
+            WritePolicy::Nothing => assert!(self.world.objects.contents() == objects),
+            WritePolicy::Reads => assert_eq!(edges(&self.world.records()), edges(&before.records)),
+            WritePolicy::All | WritePolicy::AllIfAllowed => {}
         }
     }
 
@@ -400,7 +405,7 @@ proptest! {
             }
             // Any plan may make a saved one stale, and a kill comes at a count of writes.
             let step = match step {
-                Step::Save { .. } | Step::ApplySaved(_) => Step::Plan(Writes::All),
+                Step::Save { .. } | Step::ApplySaved(_) => Step::Plan(WritePolicy::All),
                 Step::Apply(Trouble::KilledAt(_)) => Step::Apply(Trouble::None),
                 step => step,
             };

@@ -6,8 +6,9 @@ use crate::testing::mortal::Life;
 use crate::testing::turnstile::Turnstile;
 use crate::testing::{SOURCE, World};
 use crate::{
-    Ancestry, Applied, CommitHeader, Content, ErrorKind, Gap, Installed, Loaded, Options, Reading,
-    Relation, Replay, Role, RunError, Session, Skipped, Trunk, codes,
+    Ancestry, Applied, CommitContent, CommitHeader, CommitRelation, CommitRole, ErrorKind,
+    HistoryGap, LoadedState, Options, PluginInfo, Replay, RunError, Session, SkippedEffects,
+    StateParts, TrunkOptions, codes,
 };
 use pravo_model::transaction::Commit;
 use pravo_model::{ClockAndRng, Diagnostic, Holder, HostId, ProcessStatus};
@@ -29,11 +30,11 @@ pub(super) enum Order {
 }
 
 impl Ancestry for Order {
-    fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation> {
+    fn relations(&self, own: &str, others: &[&str]) -> Vec<CommitRelation> {
         let relation = |other: &&str| match self {
-            Self::Numbers | Self::Ancestry if *other < own => Relation::Older,
-            Self::Ancestry => Relation::Newer,
-            Self::Numbers | Self::Unknown => Relation::Unknown,
+            Self::Numbers | Self::Ancestry if *other < own => CommitRelation::Older,
+            Self::Ancestry => CommitRelation::Newer,
+            Self::Numbers | Self::Unknown => CommitRelation::Unknown,
         };
         others.iter().map(relation).collect()
     }
@@ -169,7 +170,7 @@ impl Job {
         let options = Options {
             lock_timeout: Duration::from_secs(if may_wait { 86_400 } else { 0 }),
             apply_follows: true,
-            trunk: Some(Trunk {
+            trunk: Some(TrunkOptions {
                 ancestry: Arc::new(order),
                 is_unattended: true,
                 allows_older: false,
@@ -276,7 +277,7 @@ impl Command {
     fn plan_and_apply(&self) -> Result<Applied, RunError> {
         let (world, life) = (&self.world, Arc::clone(&self.life));
         let locker = world.locker_of(&life, Arc::new(self.process.clone()), self.holder.clone())?;
-        let reading = Reading::for_plan(&self.options, &self.holder);
+        let reading = StateParts::for_plan(&self.options, &self.holder);
 
         let loaded = World::load(&locker, reading)?;
         let options = Options {
@@ -297,7 +298,7 @@ impl Command {
             .iter()
             .find(|it| heeds_warnings && it.starts_with("the skipped commit"))
         {
-            return Err(Skipped::refusal(Diagnostic::error(warning)));
+            return Err(SkippedEffects::refusal(Diagnostic::error(warning)));
         }
 
         let session = Arc::new(running.session);
@@ -308,7 +309,7 @@ impl Command {
     }
 
     /// Replays the commits since the last finished job.
-    fn skipped(&self, loaded: &Loaded) -> Option<Skipped> {
+    fn skipped(&self, loaded: &LoadedState) -> Option<SkippedEffects> {
         let trunk = self.options.trunk.as_ref()?;
         let stretch = trunk.stretch(&self.holder, loaded.newest()?)?;
         let finished = &stretch.finished;
@@ -319,7 +320,7 @@ impl Command {
         let read = |replay: &Replay<'_>, commit: usize, parents: &[String]| {
             let mut sketch = self.commits[commit].clone();
             sketch.declare();
-            let plugin = Installed {
+            let plugin = PluginInfo {
                 version: self.world.version.into(),
                 schema: cloud::schema().into(),
             };
@@ -335,14 +336,16 @@ impl Command {
         let mut last = None;
         for (commit, role) in (first..own).zip(roles) {
             let content = match (last.take(), role) {
-                (Some(before), Role::Ignored) => before,
-                _ if self.unread.contains(&commit) && role != Role::Attempted => Rc::new(
-                    Content::Unread(Gap::of_commit(&hash_of(commit), &[], false).into()),
-                ),
+                (Some(before), CommitRole::Ignored) => before,
+                _ if self.unread.contains(&commit) && role != CommitRole::Attempted => {
+                    Rc::new(CommitContent::Unread(
+                        HistoryGap::of_commit(&hash_of(commit), &[], false).into(),
+                    ))
+                }
                 _ => {
                     let mut text = read(&replay, commit, &parents);
-                    text.has_run = role != Role::Skipped;
-                    Rc::new(Content::Text(text.into()))
+                    text.has_run = role != CommitRole::Skipped;
+                    Rc::new(CommitContent::Text(text.into()))
                 }
             };
             replay.add(&hash_of(commit), &parents, Rc::clone(last.insert(content)));

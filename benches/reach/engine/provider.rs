@@ -1,6 +1,6 @@
 //! A provider that plans at once, in this process: every change makes the `id` unknown.
 
-use pravo_actors::plugin::{Answer, Plugin, Plugins};
+use pravo_actors::plugin::{Plugin, PluginFuture, Plugins};
 use pravo_model::{
     Attribute, AttributeKind, Attributes, Data, Diagnostic, Mode, ProviderSchema, Schema, Type,
 };
@@ -39,18 +39,18 @@ pub fn object(id: Data, input: Data) -> Data {
     Data::Map([("id", id), ("input", input)].into_iter().collect())
 }
 
-fn now<'a, T: Send + 'a>(answer: T) -> Answer<'a, T> {
+fn now<'a, T: Send + 'a>(answer: T) -> PluginFuture<'a, T> {
     Box::pin(std::future::ready(Ok(answer)))
 }
 
 impl Plugins for Instant {
-    fn launch<'a>(&'a self, _: &'a str) -> Answer<'a, Arc<dyn Plugin>> {
+    fn launch<'a>(&'a self, _: &'a str) -> PluginFuture<'a, Arc<dyn Plugin>> {
         now(Arc::new(Self) as Arc<dyn Plugin>)
     }
 }
 
 impl Plugin for Instant {
-    fn configure<'a>(&'a self, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn configure<'a>(&'a self, _: &'a Data) -> PluginFuture<'a, Vec<Diagnostic>> {
         now(Vec::new())
     }
 
@@ -58,11 +58,21 @@ impl Plugin for Instant {
         false
     }
 
-    fn validate<'a>(&'a self, _: Mode, _: &'a str, _: &'a Data) -> Answer<'a, Vec<Diagnostic>> {
+    fn validate<'a>(
+        &'a self,
+        _: Mode,
+        _: &'a str,
+        _: &'a Data,
+    ) -> PluginFuture<'a, Vec<Diagnostic>> {
         now(Vec::new())
     }
 
-    fn upgrade<'a>(&'a self, _: &'a str, version: i64, _: &'a Attributes) -> Answer<'a, Upgraded> {
+    fn upgrade<'a>(
+        &'a self,
+        _: &'a str,
+        version: i64,
+        _: &'a Attributes,
+    ) -> PluginFuture<'a, Upgraded> {
         now(Upgraded {
             state: object("made".into(), "made".into()),
             version,
@@ -70,7 +80,7 @@ impl Plugin for Instant {
         })
     }
 
-    fn plan<'a>(&'a self, request: &'a PlanRequest) -> Answer<'a, Planned> {
+    fn plan<'a>(&'a self, request: &'a PlanRequest) -> PluginFuture<'a, Planned> {
         now(Planned {
             planned: object(Data::Unknown, request.config.get("input").unwrap().clone()),
             private: Vec::new(),
@@ -81,23 +91,27 @@ impl Plugin for Instant {
         })
     }
 
-    fn import<'a>(&'a self, _: &'a str, _: &'a pravo_provider::ImportKey) -> Answer<'a, Imported> {
+    fn import<'a>(
+        &'a self,
+        _: &'a str,
+        _: &'a pravo_provider::ImportKey,
+    ) -> PluginFuture<'a, Imported> {
         unreachable!("no import is declared")
     }
 
-    fn read<'a>(&'a self, _: &'a ReadRequest) -> Answer<'a, Read> {
+    fn read<'a>(&'a self, _: &'a ReadRequest) -> PluginFuture<'a, Read> {
         unreachable!("no record grows old")
     }
 
-    fn read_data<'a>(&'a self, _: &'a str, _: &'a Data) -> Answer<'a, ReadData> {
+    fn read_data<'a>(&'a self, _: &'a str, _: &'a Data) -> PluginFuture<'a, ReadData> {
         unreachable!("no data source is declared")
     }
 
-    fn apply<'a>(&'a self, _: &'a ApplyRequest) -> Answer<'a, Applied> {
+    fn apply<'a>(&'a self, _: &'a ApplyRequest) -> PluginFuture<'a, Applied> {
         unreachable!("nothing is applied")
     }
 
-    fn stop(&self) -> Answer<'_, ()> {
+    fn stop(&self) -> PluginFuture<'_, ()> {
         now(())
     }
 

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use pravo_actors::plugin::Plugins;
-use pravo_actors::{FoundPlugins, Installed, Processes};
+use pravo_actors::{FoundPlugins, PluginInfo, Processes};
 use pravo_spec::CachedConfig;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub(crate) trait RunPlugins: Send + Sync {
     fn for_run(
         &self,
         processes: Processes,
-        installed: &BTreeMap<String, Installed>,
+        installed: &BTreeMap<String, PluginInfo>,
         root: &mut CachedConfig,
     ) -> Result<Arc<dyn Plugins>, Error>;
 }

@@ -3,7 +3,7 @@
 use crate::cancel::CancelToken;
 use crate::context::Context;
 use crate::error::Error;
-use pravo_actors::{Goal, Options, Trunk, Writes};
+use pravo_actors::{Options, RunGoal, TrunkOptions, WritePolicy};
 use pravo_model::Address;
 use pravo_plan::Refresh;
 use pravo_plan::saved::Selection;
@@ -117,8 +117,8 @@ impl PlanOptions {
     }
 
     /// Returns the way in which the plan gets along with other jobs, if it is that of a commit.
-    pub(crate) fn trunk(&self, context: &Context) -> Option<Trunk> {
-        (!self.destroy && !self.refresh_only || self.sequence.is_some()).then(|| Trunk {
+    pub(crate) fn trunk(&self, context: &Context) -> Option<TrunkOptions> {
+        (!self.destroy && !self.refresh_only || self.sequence.is_some()).then(|| TrunkOptions {
             ancestry: context.ancestry(),
             is_unattended: self.unattended,
             allows_older: self.allow_older,
@@ -155,11 +155,11 @@ impl PlanOptions {
     pub(crate) fn for_session(&self, lock_timeout: Duration, wants_seal: bool) -> Options {
         let purpose = self.allowed_purpose();
         let writes = if self.read_only {
-            Writes::Nothing
+            WritePolicy::Nothing
         } else if purpose.can_be_applied() {
-            Writes::All
+            WritePolicy::All
         } else {
-            Writes::AllIfAllowed
+            WritePolicy::AllIfAllowed
         };
         let must_last = match purpose {
             Purpose::Show => false,
@@ -169,9 +169,9 @@ impl PlanOptions {
 
         Options {
             goal: match (self.destroy, self.refresh_only) {
-                (true, _) => Goal::Destroy,
-                (false, true) => Goal::RefreshOnly,
-                (false, false) => Goal::Match,
+                (true, _) => RunGoal::Destroy,
+                (false, true) => RunGoal::RefreshOnly,
+                (false, false) => RunGoal::Match,
             },
             refresh: if self.refresh_only {
                 Refresh::All

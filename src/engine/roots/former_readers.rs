@@ -5,7 +5,7 @@ use super::survey::Written;
 use crate::error::Error;
 use crate::plan::Planned;
 use crate::search::readers::AtRisk;
-use pravo_actors::Skipped;
+use pravo_actors::SkippedEffects;
 use pravo_model::meta::StatesRead;
 use pravo_model::{Diagnostic, Mode, OutputNames};
 use pravo_plan::{Action, Change};
@@ -105,16 +105,16 @@ impl Previews<'_> {
                 "may take {} off the output {output}, whose object this plan would destroy first",
                 self.roots.dir(reader)
             );
-            self.object(writer, Skipped::objection(commit, &deed));
+            self.object(writer, SkippedEffects::objection(commit, &deed));
         }
     }
 
     fn object(&mut self, index: usize, objection: Diagnostic) {
         let report = &mut self.all[index].report;
         if self.options.needs_proof() {
-            report.fail(Skipped::refusal(objection).into());
+            report.fail(SkippedEffects::refusal(objection).into());
         } else {
-            self.roots.members[index].warn(report, Skipped::allowed(&objection));
+            self.roots.members[index].warn(report, SkippedEffects::allowed(&objection));
         }
     }
 }

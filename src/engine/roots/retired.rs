@@ -10,7 +10,7 @@ use crate::platform::git::{Git, Range, Snapshots, checkout_of, is_source};
 use crate::platform::real_path;
 use crate::run::find_history;
 use crate::search::{self, relative};
-use pravo_actors::Skipped;
+use pravo_actors::SkippedEffects;
 use pravo_model::{Mode, StateLocation};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -71,14 +71,14 @@ impl Previews<'_> {
                 Err(error) => format!("whose state can't be read ({error})"),
             };
             let name = relative(directory, &context.root);
-            let objection = Skipped::objection(
+            let objection = SkippedEffects::objection(
                 commit,
                 &format!("has the root {name}, which is gone and {deed}"),
             );
             if self.options.needs_proof() {
-                return Err(Skipped::refusal(objection).into());
+                return Err(SkippedEffects::refusal(objection).into());
             }
-            context.warn(&Skipped::allowed(&objection));
+            context.warn(&SkippedEffects::allowed(&objection));
         }
         Ok(())
     }

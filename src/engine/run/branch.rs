@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Base, Git};
 use pravo_actors::applied_records;
-use pravo_actors::branch::{Branch, Text, Written};
+use pravo_actors::branch::{Branch, BranchWrites, CommitConfig};
 use pravo_model::policy::Policies;
 use pravo_model::text::one_line;
 use pravo_model::transaction::short_hash;
@@ -34,10 +34,10 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
     let records = &applied_records(&start.loaded.records);
 
     // The base gets the providers of the branch, whatever it asks for.
-    let read = |context: &Context, specification: CachedConfig| -> Result<Text, Error> {
+    let read = |context: &Context, specification: CachedConfig| -> Result<CommitConfig, Error> {
         let installed = commits::providers_for(context, root, &specification, records)?;
         let (files, now) = (&base.origin.files, context.now());
-        Ok(Text::read(
+        Ok(CommitConfig::read(
             Box::new(specification),
             installed,
             records,
@@ -109,13 +109,13 @@ fn written_by_branch(
     state: &State,
     base: &Base,
     is_needed: impl FnOnce(&Outputs, &Policies) -> bool,
-) -> Result<Written, Error> {
+) -> Result<BranchWrites, Error> {
     let Some(began) = base.began else {
-        return Ok(Written::default());
+        return Ok(BranchWrites::default());
     };
     let outputs = context.wait(state.outputs())?.unwrap_or_default();
     if !is_needed(&outputs, &context.wait(state.policies())?) {
-        return Ok(Written::default());
+        return Ok(BranchWrites::default());
     }
 
     let start = TransactionId::bound(began.min(context.now()), CLOCK_SKEW);
@@ -123,5 +123,5 @@ fn written_by_branch(
         let ids = state.transaction_ids_after(&start).await?;
         state.some_transactions(&ids).await.into_whole()
     })?;
-    Ok(Written::by(&base.origin.commits, &log))
+    Ok(BranchWrites::by(&base.origin.commits, &log))
 }

@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::take_over::sync_of;
 use crate::providers::{installer, sources};
-use pravo_actors::{Installed, RunError};
+use pravo_actors::{PluginInfo, RunError};
 use pravo_plan::Plan;
 use pravo_plan::saved::{PlanInputs, TargetRoot};
 use pravo_plan::stale::{expected, new_dependents};
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 /// The specification and the plugins of the root, for comparing saved plans with them.
 pub(crate) struct Checkout {
     specification: CachedConfig,
-    installed: BTreeMap<String, Installed>,
+    installed: BTreeMap<String, PluginInfo>,
     /// The values that this command gives its variables.
     given: PlanInputs,
 }
@@ -82,7 +82,7 @@ impl Checkout {
 pub(super) fn check_saved(
     start: &mut Start<'_>,
     plan: Plan,
-    installed: &BTreeMap<String, Installed>,
+    installed: &BTreeMap<String, PluginInfo>,
 ) -> Result<Option<Plan>, Error> {
     let specification = &start.specification;
     let records = &mut start.loaded.records;
@@ -113,7 +113,7 @@ fn why_stale(
     specification: &CachedConfig,
     state: &State,
     records: &Records,
-    installed: &BTreeMap<String, Installed>,
+    installed: &BTreeMap<String, PluginInfo>,
 ) -> Vec<String> {
     let versions = installed
         .iter()

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::kind::Variables;
 use crate::platform::git::{Snapshot, checkout_of, home_of, is_source};
 use crate::providers::{installer, sources, used_types};
-use pravo_actors::Installed;
+use pravo_actors::PluginInfo;
 use pravo_spec::CachedConfig;
 use pravo_spec::terraform::{has_configuration_file, has_cue_file};
 use pravo_store::Records;
@@ -85,7 +85,7 @@ pub(super) fn providers_for(
     own: &CachedConfig,
     of_commit: &CachedConfig,
     records: &Records,
-) -> Result<BTreeMap<String, Installed>, Error> {
+) -> Result<BTreeMap<String, PluginInfo>, Error> {
     let mut installer = installer(context, own);
     installer.types = used_types(of_commit, records);
     Ok(installer.installed(sources(context, of_commit, records))?.0)

@@ -5,7 +5,7 @@
 
 use crate::context::{Context, Upstream};
 use crate::error::Error;
-use pravo_actors::Installed;
+use pravo_actors::PluginInfo;
 use pravo_model::{Address, Data, Schema};
 use pravo_plan::Plan;
 use pravo_spec::{Specified, fill_nodes};
@@ -18,7 +18,7 @@ pub(super) fn ask_for(
     context: &Context,
     plan: &Plan,
     records: &Records,
-    installed: &BTreeMap<String, Installed>,
+    installed: &BTreeMap<String, PluginInfo>,
 ) {
     if !context.has_unasked_states() {
         return;

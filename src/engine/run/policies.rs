@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::document::{Verdict, text_of};
 use crate::error::Error;
 use crate::validate::rule_warnings;
-use pravo_actors::{ApplyOptions, PolicyChecker, Session, Trial, codes};
+use pravo_actors::{ApplyOptions, PolicyChecker, Session, TrialPlan, codes};
 use pravo_model::policy::{Demand, GrantedApprovals, Policies, PolicyChange, Role, Rule};
 use pravo_model::{Address, Diagnostic, Event};
 use pravo_plan::{Change, Plan};
@@ -184,8 +184,8 @@ impl Run {
         }
 
         let plan = match self.call(Session::trial_plan)? {
-            Trial::Final(plan) => return Ok(plan),
-            Trial::Unwritten(plan) => plan,
+            TrialPlan::Final(plan) => return Ok(plan),
+            TrialPlan::Unwritten(plan) => plan,
         };
 
         let rules = self.rules_for(&plan, &recorded, given);

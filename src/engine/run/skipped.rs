@@ -14,7 +14,9 @@ use super::start::Start;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
-use pravo_actors::{Content, Gap, Replay, Role, Skipped, Stretch, Trunk};
+use pravo_actors::{
+    CommitContent, CommitRange, CommitRole, HistoryGap, Replay, SkippedEffects, TrunkOptions,
+};
 use pravo_model::NewestJobMark;
 use pravo_model::newest::FinishedJob;
 use pravo_model::transaction::short_hash;
@@ -31,9 +33,9 @@ const MISSING: &str = "unknown";
 /// Fails if this job's own text is wrong.
 pub(super) fn replay(
     start: &Start<'_>,
-    trunk: &Trunk,
+    trunk: &TrunkOptions,
     newest: &NewestJobMark,
-) -> Result<Option<Skipped>, Error> {
+) -> Result<Option<SkippedEffects>, Error> {
     let holder = start.context.holder();
     let Some(stretch) = trunk.stretch(&holder, newest) else {
         return Ok(None);
@@ -66,7 +68,11 @@ pub(super) fn replay(
                     gap.summary
                 ));
             }
-            replay.add(MISSING, &[], Content::Unread(gap.clone().into()).into());
+            replay.add(
+                MISSING,
+                &[],
+                CommitContent::Unread(gap.clone().into()).into(),
+            );
             vec![MISSING.to_owned()]
         }
     };
@@ -90,7 +96,7 @@ pub(crate) fn find_history(
     context: &Context,
     finished: &FinishedJob,
     own: Option<&str>,
-) -> Result<(Git, Range), Gap> {
+) -> Result<(Git, Range), HistoryGap> {
     let stretch = match (&finished.commit, finished.number) {
         (Some(commit), _) => format!(
             "since commit {}, whose job was the last to finish",
@@ -99,7 +105,7 @@ pub(crate) fn find_history(
         (None, Some(number)) => format!("since job {number}, which was the last to finish"),
         (None, None) => format!("before commit {}", short_hash(own.unwrap_or_default())),
     };
-    let gap = |summary: String, help: &str| Gap {
+    let gap = |summary: String, help: &str| HistoryGap {
         summary,
         causes: Vec::new(),
         help: help.to_owned(),
@@ -139,7 +145,7 @@ fn add_commits(
     replay: &mut Replay<'_>,
     reader: &Reader<'_>,
     range: &Range,
-    stretch: &Stretch,
+    stretch: &CommitRange,
 ) -> Vec<String> {
     let Some((own, earlier)) = range.steps.split_last() else {
         return Vec::new();
@@ -160,9 +166,9 @@ fn add_commits(
         let unchanged = before.find(|(read, edits)| !reader.is_outdated(read, edits));
         let read = match (unchanged, parents.first(), role) {
             (Some((read, _)), ..) => Rc::clone(read),
-            (_, None, _) | (.., Role::Skipped) => read_anew().into(),
+            (_, None, _) | (.., CommitRole::Skipped) => read_anew().into(),
             (_, Some(parent), _) => {
-                let text = (role == Role::Attempted)
+                let text = (role == CommitRole::Attempted)
                     .then(read_anew)
                     .filter(Read::has_text);
                 text.unwrap_or_else(|| reads[parent].passed_on()).into()

@@ -8,7 +8,9 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::Opened;
 use crate::providers::{installer, sources, used_types};
-use pravo_actors::{Installed, Loaded, Options, Processes, Reading, Trunk, Writes};
+use pravo_actors::{
+    LoadedState, Options, PluginInfo, Processes, StateParts, TrunkOptions, WritePolicy,
+};
 use pravo_model::policy::Role;
 use pravo_model::{Event, Severity, Spelling};
 use pravo_plan::Plan;
@@ -24,14 +26,14 @@ pub(super) struct Start<'a> {
     pub(super) specification: CachedConfig,
     pub(super) opened: Opened,
     pub(super) options: Options,
-    pub(super) loaded: Loaded,
+    pub(super) loaded: LoadedState,
     pub(super) spelling: Spelling,
     mode: StartMode<'a>,
 }
 
 /// The things that the checks have found on their way.
 pub(super) struct Checked {
-    pub(super) installed: BTreeMap<String, Installed>,
+    pub(super) installed: BTreeMap<String, PluginInfo>,
     pub(super) processes: Processes,
 
     pub(super) baseline: Baseline,
@@ -53,9 +55,9 @@ impl<'a> Start<'a> {
         }
 
         let reading = if mode.will_plan() {
-            Reading::for_plan(&options, &context.holder())
+            StateParts::for_plan(&options, &context.holder())
         } else {
-            Reading::Records
+            StateParts::Records
         };
         let loaded = read_state(context, &opened, reading, &mut options.writes, &spelling)?;
         if loaded.records.is_empty() && mode.will_plan() {
@@ -127,7 +129,7 @@ impl<'a> Start<'a> {
     }
 
     /// Finds the providers, also those of undeclared records, which will be destroyed.
-    fn find_providers(&self) -> Result<(BTreeMap<String, Installed>, Processes), Error> {
+    fn find_providers(&self) -> Result<(BTreeMap<String, PluginInfo>, Processes), Error> {
         let records = &self.loaded.records;
         let mut installer = installer(self.context, &self.specification);
         installer.types = used_types(&self.specification, records);
@@ -156,7 +158,7 @@ impl<'a> Start<'a> {
         };
 
         // The answers that git gives before a fetch must not outlast it.
-        let trunk = &Trunk {
+        let trunk = &TrunkOptions {
             ancestry: self.context.ancestry(),
             ..trunk.clone()
         };
@@ -196,12 +198,12 @@ fn report_empty_state(context: &Context, settings: &Settings) {
 fn read_state(
     context: &Context,
     opened: &Opened,
-    reading: Reading,
-    writes: &mut Writes,
+    reading: StateParts,
+    writes: &mut WritePolicy,
     spelling: &Spelling,
-) -> Result<Loaded, Error> {
+) -> Result<LoadedState, Error> {
     let reader = context.locker(opened.state.clone());
-    let mut loaded = context.wait(Loaded::read(&reader, reading))?;
+    let mut loaded = context.wait(LoadedState::read(&reader, reading))?;
 
     if moves::unfinished(&loaded.records).next().is_some() {
         let locker = locker_for(context, opened, writes)?;
@@ -215,17 +217,17 @@ fn read_state(
 pub(super) fn locker_for(
     context: &Context,
     opened: &Opened,
-    writes: &mut Writes,
+    writes: &mut WritePolicy,
 ) -> Result<Locker, Error> {
     let state = opened.state.clone();
 
     let awaits_seal = !state.is_sealed() && context.storage.wants_seal();
-    if *writes != Writes::All && (awaits_seal || !may_write(opened)) {
-        *writes = Writes::Nothing;
+    if *writes != WritePolicy::All && (awaits_seal || !may_write(opened)) {
+        *writes = WritePolicy::Nothing;
     }
 
     match writes {
-        Writes::Nothing => Ok(context.locker(state)),
+        WritePolicy::Nothing => Ok(context.locker(state)),
         _ => context.storage.writer(state),
     }
 }

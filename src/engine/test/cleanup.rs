@@ -4,7 +4,7 @@ use super::script::Prepared;
 use super::states::Manifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
-use pravo_actors::{ApplyOptions, Goal, Options, Session};
+use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
 use pravo_model::mock::is_mock;
 use pravo_model::{Address, Diagnostic, Mode, ProcessStatus};
 use pravo_spec::CachedConfig;
@@ -140,7 +140,7 @@ impl Runner<'_> {
         }
 
         let options = Options {
-            goal: Goal::Destroy,
+            goal: RunGoal::Destroy,
             refresh: Refresh::All,
             ..Options::default()
         };

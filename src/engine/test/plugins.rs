@@ -2,8 +2,8 @@
 
 use crate::context::{Context, RunPlugins};
 use crate::error::Error;
-use pravo_actors::plugin::{Mocking, Plugins, Validator};
-use pravo_actors::{FoundPlugins, Installed, Processes};
+use pravo_actors::plugin::{MockPlugins, Plugins, Validator};
+use pravo_actors::{FoundPlugins, PluginInfo, Processes};
 use pravo_model::Mode;
 use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_spec::{CachedConfig, Specified};
@@ -53,7 +53,7 @@ impl RunPlugins for SharedPlugins {
     fn for_run(
         &self,
         processes: Processes,
-        installed: &BTreeMap<String, Installed>,
+        installed: &BTreeMap<String, PluginInfo>,
         root: &mut CachedConfig,
     ) -> Result<Arc<dyn Plugins>, Error> {
         // A secret comes from a variable, or from a real provider.
@@ -65,7 +65,7 @@ impl RunPlugins for SharedPlugins {
             || !root.declarations().ephemerals.is_empty()
             || !root.open_secrets()?.is_empty();
 
-        Ok(Arc::new(Mocking {
+        Ok(Arc::new(MockPlugins {
             processes: processes.into(),
             installed: installed.clone().into(),
             mocks: root

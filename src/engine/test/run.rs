@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::kind::Opened;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
-use pravo_actors::{ApplyOptions, Goal, Options, Session};
+use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
 use pravo_model::mock::{BUILT_IN, is_mock};
 use pravo_model::{Diagnostic, Mode};
 use pravo_plan::decide::same;
@@ -240,9 +240,9 @@ fn options_of(step: &Step, is_first: bool) -> Options {
             Refresh::All
         },
         goal: if written.is_refresh_only {
-            Goal::RefreshOnly
+            RunGoal::RefreshOnly
         } else {
-            Goal::Match
+            RunGoal::Match
         },
         full: true,
         replace: if is_first {

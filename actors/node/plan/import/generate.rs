@@ -1,6 +1,6 @@
 //! Finds the configuration that `import -generate` writes, by asking the provider about drafts.
 
-use crate::graph::Wanted;
+use crate::graph::DesiredConfig;
 use crate::node::ask::{Object, ResourceClient};
 use pravo_model::{Data, Severity};
 use pravo_plan::written::{ConfigDraft, configurations, distance};
@@ -60,7 +60,7 @@ pub(super) async fn configuration(asked: &ResourceClient<'_>, object: &Object) -
 }
 
 async fn outcome(asked: &ResourceClient<'_>, object: &Object, config: &Data) -> Outcome {
-    let wanted = Wanted {
+    let wanted = DesiredConfig {
         config,
         ignored: &[],
         anew: false,

@@ -1,8 +1,8 @@
 //! Takes the turn of a job whose plan has no actors: a preview of one of many roots, or a file.
 
-use super::{Claim, has_missed, note_finished};
+use super::{NewestClaim, has_missed, note_finished};
 use crate::run::RunError;
-use crate::trunk::{Rank, Trunk};
+use crate::trunk::{JobOrder, TrunkOptions};
 use pravo_model::Time;
 use pravo_model::policy::Rules;
 use pravo_plan::Plan;
@@ -11,7 +11,7 @@ use pravo_store::Locker;
 /// The turn of a job in one root that it has previewed.
 pub struct PreviewedTurn<'a> {
     /// The way in which the job gets along with others.
-    pub trunk: &'a Trunk,
+    pub trunk: &'a TrunkOptions,
     /// The state, and the job as the holder of its locks.
     pub locker: &'a Locker,
     /// The preview.
@@ -25,7 +25,7 @@ impl PreviewedTurn<'_> {
     /// # Errors
     /// Fails if a newer job has come, or if the state can't be read or written.
     pub async fn claim(&self, rules: &Rules, now: Time) -> Result<bool, RunError> {
-        let Some(claim) = Claim::new(self.rank(), self.preview, None) else {
+        let Some(claim) = NewestClaim::new(self.rank(), self.preview, None) else {
             return Ok(false);
         };
         Ok(claim.mark(self.locker, now).await? && self.is_overtaken(rules).await?)
@@ -77,8 +77,8 @@ impl PreviewedTurn<'_> {
         note_finished(self.rank(), self.locker, self.preview).await
     }
 
-    fn rank(&self) -> Rank<'_> {
-        Rank {
+    fn rank(&self) -> JobOrder<'_> {
+        JobOrder {
             trunk: self.trunk,
             holder: self.locker.holder(),
         }

@@ -1,7 +1,7 @@
 //! Finds the commit that a branch started from, and what the branch has changed since.
 
 use super::{Git, Snapshot, is_source, parse_time};
-use pravo_actors::branch::{Files, Origin};
+use pravo_actors::branch::{BranchOrigin, ChangedFiles};
 use pravo_model::Time;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 #[derive(Clone)]
 pub(crate) struct Base {
     pub(crate) commit: String,
-    pub(crate) origin: Origin,
+    pub(crate) origin: BranchOrigin,
     /// The time of the branch's oldest commit, if it has any.
     pub(crate) began: Option<Time>,
     pub(crate) snapshot: Arc<Snapshot>,
@@ -59,7 +59,7 @@ impl Base {
             let others = names.into_iter().filter(|name| !is_source(Path::new(name)));
             others.map(|name| top.join(name)).collect()
         };
-        let files = Files {
+        let files = ChangedFiles {
             edited: other_files(git.changed_files(&[&commit])?),
             outdated: other_files(git.changed_files(&[&commit, &other])?),
             top: top.clone(),
@@ -73,7 +73,7 @@ impl Base {
                 .clone()
                 .filter_map(|(time, _)| parse_time(time))
                 .min(),
-            origin: Origin {
+            origin: BranchOrigin {
                 reference: reference.to_owned(),
                 is_current: commit == other,
                 commits: commits.map(|(_, hash)| hash.to_owned()).collect(),

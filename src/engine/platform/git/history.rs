@@ -1,7 +1,7 @@
 //! Asks git which of two commits is the newer. Whatever it can't prove is unknown.
 
 use super::{Git, is_hash};
-use pravo_actors::{Ancestry, CommitHeader, Relation};
+use pravo_actors::{Ancestry, CommitHeader, CommitRelation};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
 
@@ -12,7 +12,7 @@ static HEADERS: Mutex<BTreeMap<String, CommitHeader>> = Mutex::new(BTreeMap::new
 #[derive(Debug)]
 pub(crate) struct History {
     git: Git,
-    answers: Mutex<HashMap<String, Relation>>,
+    answers: Mutex<HashMap<String, CommitRelation>>,
 }
 
 impl History {
@@ -33,7 +33,7 @@ impl History {
     }
 
     /// Returns the relations that git knows, with the same few calls for any number of commits.
-    fn ask(&self, own: &str, others: &[&str]) -> Option<HashMap<String, Relation>> {
+    fn ask(&self, own: &str, others: &[&str]) -> Option<HashMap<String, CommitRelation>> {
         let check = ["cat-file", "--batch-check=%(objectname) %(objecttype)"];
         let objects = self.lines(&check, others)?;
         let is_present = |hash: &&str| objects.contains(&format!("{hash} commit"));
@@ -55,10 +55,10 @@ impl History {
         }
 
         let relation = |hash: &str| match (outside.contains(hash), newer.contains(hash)) {
-            (false, _) => Relation::Older,
-            (true, true) => Relation::Newer,
-            (true, false) if is_whole => Relation::Unrelated,
-            (true, false) => Relation::Unknown,
+            (false, _) => CommitRelation::Older,
+            (true, true) => CommitRelation::Newer,
+            (true, false) if is_whole => CommitRelation::Unrelated,
+            (true, false) => CommitRelation::Unknown,
         };
         let relations = present
             .iter()
@@ -68,18 +68,26 @@ impl History {
 }
 
 impl Ancestry for History {
-    fn relations(&self, own: &str, others: &[&str]) -> Vec<Relation> {
+    fn relations(&self, own: &str, others: &[&str]) -> Vec<CommitRelation> {
         let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
 
         // The commits come from the state, so git must not get any other text.
         let is_new = |text: &&str| is_hash(text) && !answers.contains_key(*text);
         let new = Vec::from_iter(others.iter().copied().filter(is_new));
         if !new.is_empty() {
-            answers.extend(new.iter().map(|&hash| (hash.to_owned(), Relation::Unknown)));
+            answers.extend(
+                new.iter()
+                    .map(|&hash| (hash.to_owned(), CommitRelation::Unknown)),
+            );
             answers.extend(self.ask(own, &new).unwrap_or_default());
         }
 
-        let relation = |hash: &&str| answers.get(*hash).copied().unwrap_or(Relation::Unknown);
+        let relation = |hash: &&str| {
+            answers
+                .get(*hash)
+                .copied()
+                .unwrap_or(CommitRelation::Unknown)
+        };
         others.iter().map(relation).collect()
     }
 

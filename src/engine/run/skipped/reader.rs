@@ -9,7 +9,7 @@ use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
 use crate::platform::real_path;
 use crate::run::commits;
 use crate::run::start::Start;
-use pravo_actors::{Content, Gap, Replay, Role, SkippedText};
+use pravo_actors::{CommitContent, CommitRole, HistoryGap, Replay, SkippedText};
 use pravo_model::Diagnostic;
 use pravo_spec::codes;
 use std::collections::BTreeSet;
@@ -33,13 +33,13 @@ pub(super) struct Reader<'a> {
 
 /// The result of reading a commit, which also holds for a later commit with the same sources.
 pub(super) struct Read {
-    pub(super) content: Rc<Content>,
+    pub(super) content: Rc<CommitContent>,
     sources: Sources,
 }
 
 impl Read {
     pub(super) fn has_text(&self) -> bool {
-        matches!(*self.content, Content::Text(_))
+        matches!(*self.content, CommitContent::Text(_))
     }
 
     /// Returns the result for a later commit whose edits do not count.
@@ -82,7 +82,7 @@ impl<'a> Reader<'a> {
         &self,
         replay: &Replay<'_>,
         step: &Step,
-        role: Role,
+        role: CommitRole,
         is_finished: bool,
     ) -> Read {
         let (mut content, sources) = self.try_read(replay, step).unwrap_or_else(|problem| {
@@ -92,12 +92,13 @@ impl<'a> Reader<'a> {
             )
         });
 
-        if let Content::Text(text) = &mut content {
-            text.has_run = role != Role::Skipped;
+        if let CommitContent::Text(text) = &mut content {
+            text.has_run = role != CommitRole::Skipped;
         }
 
         // The part that a failed read has not reached may differ in the next commit.
-        let is_partial = is_finished && self.unit.is_none() && !matches!(content, Content::Text(_));
+        let is_partial =
+            is_finished && self.unit.is_none() && !matches!(content, CommitContent::Text(_));
         Read {
             content: content.into(),
             sources: if is_partial {
@@ -110,7 +111,11 @@ impl<'a> Reader<'a> {
 
     /// # Errors
     /// Returns a sentence if the files of the commit can't be had.
-    fn try_read(&self, replay: &Replay<'_>, step: &Step) -> Result<(Content, Sources), String> {
+    fn try_read(
+        &self,
+        replay: &Replay<'_>,
+        step: &Step,
+    ) -> Result<(CommitContent, Sources), String> {
         let snapshot = &self.context.snapshots.of(self.git, &step.commit)?;
         let found = self.read_snapshot(replay, step, snapshot);
         snapshot.check().map(|()| found)
@@ -121,7 +126,7 @@ impl<'a> Reader<'a> {
         replay: &Replay<'_>,
         step: &Step,
         snapshot: &Arc<Snapshot>,
-    ) -> (Content, Sources) {
+    ) -> (CommitContent, Sources) {
         let changed = &snapshot.changed_paths();
         let own = &self.start.specification;
         let restored = match &self.unit {
@@ -144,19 +149,19 @@ impl<'a> Reader<'a> {
         let content = match self.evaluate(replay, step, snapshot) {
             Ok(Some(mut text)) => {
                 text.may_import = may_import;
-                Content::Text(text.into())
+                CommitContent::Text(text.into())
             }
             // The root of a new state need not have existed.
             Ok(None) => {
                 let error = Error::failed("it has no root for this state in this directory");
                 unread(step, &error, !self.is_first)
             }
-            Err(error) if self.fails_anywhere(&error, snapshot) => Content::Broken,
+            Err(error) if self.fails_anywhere(&error, snapshot) => CommitContent::Broken,
             Err(error) => unread(step, &error, may_import),
         };
 
         // CUE names its files only once it has loaded them all.
-        let sources = if self.context.is_folder() || matches!(content, Content::Text(_)) {
+        let sources = if self.context.is_folder() || matches!(content, CommitContent::Text(_)) {
             Sources::of(&self.context.root, snapshot)
         } else {
             Sources::AnySource
@@ -233,6 +238,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn unread(step: &Step, cause: &Error, may_import: bool) -> Content {
-    Content::Unread(Gap::of_commit(&step.commit, cause.diagnostics(), may_import).into())
+fn unread(step: &Step, cause: &Error, may_import: bool) -> CommitContent {
+    CommitContent::Unread(
+        HistoryGap::of_commit(&step.commit, cause.diagnostics(), may_import).into(),
+    )
 }
