@@ -15,7 +15,7 @@ use crate::error::Error;
 use crate::init::InitOptions;
 use crate::project::Project;
 use crate::tfstate::Tfstate;
-use draft::Draft;
+use draft::DraftDirectory;
 use pravo_adopt::{Folder, Inputs, Instances, Job, ReadError, follow_moves, translate};
 use pravo_model::terraform::InstanceName;
 use pravo_model::{Block, Diagnostic, Mode, Outputs};
@@ -106,7 +106,7 @@ impl Project {
             .as_deref()
             .map(|path| check::changes_in(context, path))
             .transpose()?;
-        let mut draft = Draft::new(self, folder.package(), only_looks)?;
+        let mut draft = DraftDirectory::new(self, folder.package(), only_looks)?;
         let has_schemas = install(context, &mut draft, &folder, &recorded, only_looks)?;
         let schemas = schema_reader(generated_directory(draft.project.root()));
         let (folder, inputs, instances) = (&folder, &inputs, &recorded.instances);
@@ -248,7 +248,7 @@ fn look(draft: &Project, job: &Job<'_>, has_schemas: bool) -> Result<(), Error> 
 /// Keeps a translation that has failed for the user to look at, and returns the error for that.
 fn reject(
     context: &Context,
-    draft: Draft,
+    draft: DraftDirectory,
     options: &AdoptOptions,
     remarks: &[Remark],
     error: &Error,
@@ -351,7 +351,7 @@ impl Recorded {
 /// looked at goes on without those that can't be installed. Returns true if all are installed.
 fn install(
     context: &Context,
-    draft: &mut Draft,
+    draft: &mut DraftDirectory,
     folder: &Folder,
     recorded: &Recorded,
     only_looks: bool,

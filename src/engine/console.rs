@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::eval::EvalOptions;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::kind::folder::recorded;
 use crate::project::Project;
 use pravo_spec::Language;
@@ -32,7 +32,7 @@ impl Project {
 
         let context = &Context::begin(self);
         let mut folder = if context.is_folder() {
-            let opened = context.open_root(&context.settings()?, Access::Look, None)?;
+            let opened = context.open_root(&context.settings()?, StateAccess::Show, None)?;
             recorded::evaluate(context, &opened.state)?
         } else {
             recorded::with_records(context, &Default::default())?

@@ -20,9 +20,9 @@ mod upstream;
 pub(crate) use kind::{CloudWorkspaces, FolderFacts, RootKind};
 pub(crate) use plugins::RunPlugins;
 pub(crate) use state_edit::StateEdit;
-pub(crate) use upstream::{Upstream, name_of};
+pub(crate) use upstream::{UpstreamState, name_of};
 
-use crate::backend::lock_share::Hold;
+use crate::backend::lock_share::TfstateLockShare;
 use crate::error::Error;
 use crate::invocation::Invocation;
 use crate::other_roots::OtherRoots;
@@ -56,13 +56,13 @@ pub(crate) struct Context {
     pub(crate) folder_facts: Arc<FolderFacts>,
 
     /// The share in Terraform's lock, from the first change until the state is published.
-    pub(crate) lock_share: Arc<Mutex<Option<Hold>>>,
+    pub(crate) lock_share: Arc<Mutex<Option<TfstateLockShare>>>,
     /// The system variables of `-T`, the same for the whole operation.
     system: Option<Vec<(String, String)>>,
     /// The variables of a saved plan or a quiet run, which override those of the process.
     pinned_variables: Arc<BTreeMap<String, Option<String>>>,
     /// The outputs of other roots, which stay the same once they are read.
-    upstream: Arc<Mutex<upstream::Reads>>,
+    upstream: Arc<Mutex<upstream::UpstreamReads>>,
     /// The roots that are planned together with this one.
     other_roots: Option<Arc<dyn OtherRoots>>,
 }
@@ -91,7 +91,7 @@ impl Context {
             folder_facts: Arc::default(),
             system: inputs.system.clone(),
             pinned_variables: Arc::new(inputs.environment.clone()),
-            upstream: Arc::new(upstream::Reads::of_plan(inputs).into()),
+            upstream: Arc::new(upstream::UpstreamReads::of_plan(inputs).into()),
             ..self.clone()
         }
     }

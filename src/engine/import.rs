@@ -7,7 +7,7 @@ use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::document::Change;
 use crate::error::Error;
-use crate::kind::Opened;
+use crate::kind::OpenedState;
 use crate::project::Project;
 use crate::run::{Run, StartMode, open_state};
 use crate::state::StateFile;
@@ -134,7 +134,7 @@ impl Project {
 
 /// Starts the engine on the contents of a state file.
 fn start_on(context: &Context, file: &StateFile, cancel: &CancelToken) -> Result<Run, Error> {
-    let opened = Opened {
+    let opened = OpenedState {
         state: file.state.clone(),
         seal: None,
         is_temporary: true,

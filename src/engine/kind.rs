@@ -28,9 +28,9 @@ use std::sync::{Arc, Weak};
 
 /// The use that an operation makes of the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Access {
+pub(crate) enum StateAccess {
     /// The operation shows the state, and only warns of a conflict with the state file.
-    Look,
+    Show,
     /// The operation hands the state to Terraform, which would lose its own changes by a conflict.
     Export,
     /// The operation makes a plan that is not kept.
@@ -40,7 +40,7 @@ pub(crate) enum Access {
 }
 
 /// The opened state of a root.
-pub(crate) struct Opened {
+pub(crate) struct OpenedState {
     pub(crate) state: State,
     pub(crate) seal: Option<Arc<Sealed>>,
     /// True if it is only in memory, so that nothing may be applied to it.
@@ -131,11 +131,11 @@ impl Context {
     pub(crate) fn open_root(
         &self,
         settings: &Settings,
-        access: Access,
+        access: StateAccess,
         declared: Option<&Declarations>,
-    ) -> Result<Opened, Error> {
+    ) -> Result<OpenedState, Error> {
         let (state, seal) = self.storage.open_with_seal(&settings.state)?;
-        let stored = Opened {
+        let stored = OpenedState {
             state,
             seal,
             is_temporary: false,
@@ -144,7 +144,7 @@ impl Context {
             Some((folder, backend)) => {
                 folder.take_over_if_due(stored, backend, settings, access, declared)
             }
-            None if settings.publish_tfstate == Some(true) && access == Access::Write => {
+            None if settings.publish_tfstate == Some(true) && access == StateAccess::Write => {
                 Err(Error::failed(format!(
                     "$settings.publish_tfstate is only for a Terraform folder; remove it, and \
                      write a state file with {}",

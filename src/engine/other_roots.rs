@@ -1,6 +1,6 @@
 //! The roots that are planned together with a root, and the outputs that they plan.
 
-use crate::platform::git::Bases;
+use crate::platform::git::MergeBases;
 use pravo_model::Data;
 use pravo_plan::ChangedOutput;
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ pub(crate) trait OtherRoots: Send + Sync {
     fn has_given_changes(&self) -> bool;
 
     /// Returns the bases of branches, which the roots share.
-    fn bases(&self) -> &Bases;
+    fn bases(&self) -> &MergeBases;
 }
 
 /// The changes that a root plans to its outputs. With the default, readers get the recorded ones.
@@ -31,7 +31,7 @@ pub(crate) struct NextOutputs {
 }
 
 pub(crate) struct NextOutput {
-    pub(crate) value: Next,
+    pub(crate) value: PendingOutputs,
     /// True if the recorded or the planned value is sensitive.
     pub(crate) is_sensitive: bool,
     /// The planned type, which only a folder reads.
@@ -40,7 +40,7 @@ pub(crate) struct NextOutput {
 }
 
 #[derive(PartialEq)]
-pub(crate) enum Next {
+pub(crate) enum PendingOutputs {
     /// The output gets this value, which may be unknown.
     Planned(Data),
     /// The output keeps its value, which seems to repeat a secret.

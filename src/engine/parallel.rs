@@ -11,7 +11,7 @@ const STACK_BYTES: usize = 8 << 20;
 pub(crate) type Edges = Vec<BTreeSet<usize>>;
 
 /// The end of one attempt at a root.
-pub(crate) enum Ending<T> {
+pub(crate) enum AttemptOutcome<T> {
     /// The roots that wait for it may start.
     Done(T),
     /// The roots that wait for it never start.
@@ -26,7 +26,7 @@ pub(crate) fn run<T: Send>(
     edges: &mut Edges,
     parallel: usize,
     cancel: &CancelToken,
-    work: impl Fn(usize) -> Ending<T> + Sync,
+    work: impl Fn(usize) -> AttemptOutcome<T> + Sync,
 ) -> Vec<Option<T>> {
     let mut results = Vec::from_iter(edges.iter().map(|_| None));
     let mut queue = Queue::new(edges.len());
@@ -54,12 +54,12 @@ pub(crate) fn run<T: Send>(
             let (index, ending) = reports.recv().expect("the sender outlives the threads");
             running -= 1;
             match ending.unwrap_or_else(|panic| resume_unwind(panic)) {
-                Ending::Done(result) => {
+                AttemptOutcome::Done(result) => {
                     queue.done.insert(index);
                     results[index] = Some(result);
                 }
-                Ending::Blocking(result) => results[index] = Some(result),
-                Ending::Again(awaited) => {
+                AttemptOutcome::Blocking(result) => results[index] = Some(result),
+                AttemptOutcome::Again(awaited) => {
                     edges[index].extend(awaited);
                     queue.waiting.insert(index);
                 }
@@ -77,7 +77,7 @@ pub(crate) fn each<I: Sync, T: Send>(
 ) -> Vec<T> {
     let edges = &mut vec![BTreeSet::new(); items.len()];
     let results = run(edges, parallel, &CancelToken::default(), |index| {
-        Ending::Done(work(&items[index]))
+        AttemptOutcome::Done(work(&items[index]))
     });
     results.into_iter().flatten().collect()
 }

@@ -16,14 +16,14 @@ mod successor;
 
 pub use keep::SaveOptions;
 pub use options::{PlanOptions, Purpose};
-pub(crate) use rounds::{Earlier, MAX_ROUNDS};
+pub(crate) use rounds::{EarlierRounds, MAX_ROUNDS};
 
 use crate::applied::Applied;
 use crate::context::{Context, ContextGuard};
 use crate::document::{PlanDocument, text_of};
 use crate::error::Error;
 use crate::project::Project;
-use crate::retry::{self, Attempt};
+use crate::retry::{self, AttemptScope};
 use crate::run::Run;
 use crate::run::policies::{self, NamedRules};
 use crate::state::{publish_after, publish_after_apply};
@@ -34,7 +34,7 @@ use pravo_model::policy::GrantedApprovals;
 use pravo_plan::saved::SavedPlanData;
 use pravo_plan::{Change, Plan};
 use pravo_render::text::misnamed_warning;
-use rounds::{Next, Round};
+use rounds::{NextRound, Round};
 use serde_json::Value;
 use std::sync::Arc;
 
@@ -50,14 +50,14 @@ impl Project {
             unattended: false,
             ..options.clone()
         };
-        self.plan_after(&options, Earlier::default())
+        self.plan_after(&options, EarlierRounds::default())
     }
 
     /// Makes a plan that does not repeat the changes that the command has made.
     pub(crate) fn plan_after(
         &self,
         options: &PlanOptions,
-        earlier: Earlier,
+        earlier: EarlierRounds,
     ) -> Result<Planned, Error> {
         options.check()?;
         let context = Context::begin_job(self, options.sequence)
@@ -87,7 +87,7 @@ pub struct Planned {
     options: PlanOptions,
     /// The rules of [`PlanOptions::policies`], and those that have judged the earlier rounds.
     given_rules: NamedRules,
-    pub(crate) earlier: Earlier,
+    pub(crate) earlier: EarlierRounds,
     /// True once a check has let the plan pass.
     has_passed: bool,
     /// The options of the apply, once the policies and approvals allow it.
@@ -102,20 +102,20 @@ pub struct Planned {
 impl Planned {
     /// Makes the plan, without emitting its own warnings.
     pub(crate) fn make(context: ContextGuard, options: &PlanOptions) -> Result<Self, Error> {
-        Self::make_after(context, options, Earlier::default())
+        Self::make_after(context, options, EarlierRounds::default())
     }
 
     fn make_after(
         context: ContextGuard,
         options: &PlanOptions,
-        earlier: Earlier,
+        earlier: EarlierRounds,
     ) -> Result<Self, Error> {
         context.start_collecting_warnings();
         let mut given_rules = policies::load_given(&context, &options.policies)?;
         given_rules.extend_from_slice(&earlier.rules);
 
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-        let made = retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
+        let made = retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
             let mut session = options.for_session(time_left, context.storage.wants_seal());
             // Nothing will confirm the moves and imports of a plan that is only shown.
             if context.is_folder() && options.purpose == Purpose::Show && !options.read_only {
@@ -274,9 +274,9 @@ impl Planned {
         work.began = Some(self.context.began);
 
         let next = match open.or_else(|| outcome.left.clone()) {
-            _ if outcome.plans_again => Next::PlanAfterWait,
-            Some(rest) => Next::PlanOfRest(rest),
-            None => Next::Nothing,
+            _ if outcome.plans_again => NextRound::PlanAfterWait,
+            Some(rest) => NextRound::PlanOfRest(rest),
+            None => NextRound::Nothing,
         };
         Ok(Round {
             applied: publish(expected.finish(outcome))?,
@@ -311,7 +311,7 @@ impl Planned {
     }
 
     /// Runs the policies, and adds their verdict and their warnings to the document.
-    fn judge(&mut self) -> Result<policies::Judgement, Error> {
+    fn judge(&mut self) -> Result<policies::PolicyResults, Error> {
         self.emit_overlaps();
 
         self.context.start_collecting_warnings();

@@ -15,7 +15,7 @@ const CANCEL_CHECK: Duration = Duration::from_millis(50);
 
 /// The work of one attempt.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Attempt {
+pub(crate) enum AttemptScope {
     /// It makes a plan, or applies a saved one.
     OneStep,
     /// It makes a new plan and applies that, so it may succeed where the last plan was stale.
@@ -35,7 +35,7 @@ enum Retry {
 pub(crate) fn within<T>(
     timeout: Duration,
     cancel: &CancelToken,
-    kind: Attempt,
+    kind: AttemptScope,
     mut attempt: impl FnMut(Duration) -> Result<T, Error>,
 ) -> Result<T, Error> {
     let started = Instant::now();
@@ -66,7 +66,7 @@ pub(crate) fn within<T>(
 }
 
 /// Decides what follows an attempt that was `given` some time to wait, and has some `left`.
-fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry {
+fn after(error: &Error, kind: AttemptScope, given: Duration, left: Duration) -> Retry {
     let final_codes = [
         codes::SUPERSEDED,
         codes::OLDER_COMMIT,
@@ -77,7 +77,9 @@ fn after(error: &Error, kind: Attempt, given: Duration, left: Duration) -> Retry
     let has_given_way = final_codes.iter().any(|code| error.has_code(code));
     match error {
         // An attempt that has waited to the end for its locks still gets its new plan.
-        Error::Stale(_) if kind == Attempt::PlanAndApply && !given.is_zero() && !has_given_way => {
+        Error::Stale(_)
+            if kind == AttemptScope::PlanAndApply && !given.is_zero() && !has_given_way =>
+        {
             Retry::Now
         }
         Error::Locked(_) if !left.is_zero() => Retry::AfterPause,

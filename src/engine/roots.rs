@@ -27,7 +27,7 @@ use crate::error::Error;
 use crate::plan::PlanOptions;
 use crate::project::Project;
 use crate::search::{self, Candidate, relative};
-use link::Link;
+use link::RootConnection;
 use pravo_model::Event;
 use pravo_terraform::Assignment;
 use std::path::{Path, PathBuf};
@@ -180,7 +180,7 @@ impl Member {
         }
     }
 
-    fn linked(&self, link: &Arc<Link>) -> Project {
+    fn linked(&self, link: &Arc<RootConnection>) -> Project {
         Project {
             other_roots: Some(link.clone()),
             ..self.project.clone()

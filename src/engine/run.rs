@@ -27,8 +27,8 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
 use crate::kind::folder::take_over::sync_of;
-use crate::kind::{Access, Opened};
-use crate::retry::{self, Attempt};
+use crate::kind::{OpenedState, StateAccess};
+use crate::retry::{self, AttemptScope};
 use crate::validate;
 use crossbeam_channel::{Receiver, bounded, select};
 use positions::BlockPositions;
@@ -46,7 +46,7 @@ use pravo_spec::terraform::{Backend, SETTINGS_FILE};
 use pravo_spec::{CachedConfig, Specified};
 use pravo_store::Locker;
 use pravo_store::plans::Baseline;
-use start::{Checked, Start, locker_for, may_write};
+use start::{PendingRun, StartChecks, locker_for, may_write};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -144,12 +144,12 @@ impl Run {
     pub(crate) fn with(
         context: &Context,
         specification: CachedConfig,
-        opened: Opened,
+        opened: OpenedState,
         options: Options,
         mode: StartMode<'_>,
         cancel: &CancelToken,
     ) -> Result<Self, Error> {
-        let mut start = Start::read(context, specification, opened, options, mode)?;
+        let mut start = PendingRun::read(context, specification, opened, options, mode)?;
         let checked = start.check()?;
 
         // All checks have passed, so the state may be created now.
@@ -157,8 +157,12 @@ impl Run {
     }
 
     /// Creates the state if the run writes, and starts the actors.
-    fn launch(start: Start<'_>, checked: Checked, cancel: &CancelToken) -> Result<Self, Error> {
-        let Start {
+    fn launch(
+        start: PendingRun<'_>,
+        checked: StartChecks,
+        cancel: &CancelToken,
+    ) -> Result<Self, Error> {
+        let PendingRun {
             context,
             mut specification,
             opened,
@@ -167,7 +171,7 @@ impl Run {
             spelling,
             ..
         } = start;
-        let Checked {
+        let StartChecks {
             installed,
             processes,
             baseline,
@@ -377,7 +381,7 @@ impl Run {
         retry::within(
             self.lock_timeout,
             &self.cancel,
-            Attempt::OneStep,
+            AttemptScope::OneStep,
             |time_left| {
                 let begun = folder.begin_changes(backend, self.locker.state(), &self.cancel);
                 begun.inspect_err(|error| self.context.announce_wait(error, time_left))
@@ -501,7 +505,7 @@ pub(crate) fn open_state(
     context: &Context,
     specification: &CachedConfig,
     options: &Options,
-) -> Result<Opened, Error> {
+) -> Result<OpenedState, Error> {
     let settings = specification.settings();
     if let Some((folder, backend)) = context.folder().zip(settings.backend.as_ref())
         && backend.is_copy
@@ -519,9 +523,9 @@ pub(crate) fn open_state(
 
     let may_take_over = options.must_last && options.writes != WritePolicy::Nothing;
     let access = if may_take_over {
-        Access::Write
+        StateAccess::Write
     } else {
-        Access::Plan
+        StateAccess::Plan
     };
 
     let opened = context.open_root(settings, access, Some(specification.declarations()))?;

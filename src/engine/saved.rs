@@ -23,7 +23,7 @@ use crate::document::outline;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
-use crate::retry::{self, Attempt};
+use crate::retry::{self, AttemptScope};
 use crate::run::policies::{self, NamedRules};
 use crate::run::{self, Run, StartMode};
 use crate::state::publish_after_apply;
@@ -59,7 +59,7 @@ fn apply(
 
     let mut retry = |attempt: &dyn Fn(&Request) -> Result<Applied, Error>| {
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-        retry::within(timeout, cancel, Attempt::OneStep, |time_left| {
+        retry::within(timeout, cancel, AttemptScope::OneStep, |time_left| {
             request.options.lock_timeout = time_left;
             attempt(&request)
         })

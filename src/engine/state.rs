@@ -34,7 +34,7 @@ use crate::applied::public_outputs;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::kind::folder::recorded;
-use crate::kind::{Access, Opened};
+use crate::kind::{OpenedState, StateAccess};
 use crate::project::Project;
 use crate::schemas::Schemas;
 use crate::stored::StoredPlans;
@@ -60,7 +60,8 @@ impl Project {
     pub fn state(&self) -> Result<State, Error> {
         let context = Context::begin(self);
         let (settings, specification_error) = context.kind.settings(&context)?;
-        let Opened { state, seal, .. } = context.open_root(&settings, Access::Look, None)?;
+        let OpenedState { state, seal, .. } =
+            context.open_root(&settings, StateAccess::Show, None)?;
 
         Ok(State {
             state,

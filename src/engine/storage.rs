@@ -8,7 +8,7 @@ mod seen;
 mod state;
 mod trust;
 
-pub(crate) use foreign::Unreadable;
+pub(crate) use foreign::RemoteStateError;
 pub(crate) use keys::{IGNORE_FILE, IGNORED};
 
 use crate::invocation::Invocation;

@@ -8,7 +8,7 @@ mod store;
 pub use crate::document::{Approver, Review};
 pub use pravo_store::plans::{Counts, PlanStatus};
 pub(crate) use read::{PlanStore, digits_of};
-pub(crate) use store::{Draft, overlaps};
+pub(crate) use store::{PlanDraft, overlaps};
 
 use crate::context::{Context, ContextGuard};
 use crate::document::PlanDocument;

@@ -3,7 +3,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::{Access, Opened};
+use crate::kind::{OpenedState, StateAccess};
 use crate::project::Project;
 use crate::schemas::Schemas;
 use pravo_actors::marked_paths;
@@ -40,11 +40,11 @@ pub(crate) fn surroundings(project: &Project, saved: &SavedPlanData, redact: boo
 }
 
 fn read_state(context: &Context, plan: &Plan, found: &mut Surroundings) -> Result<State, Error> {
-    let Opened {
+    let OpenedState {
         state,
         is_temporary,
         ..
-    } = context.open_root(&context.settings()?, Access::Look, None)?;
+    } = context.open_root(&context.settings()?, StateAccess::Show, None)?;
     let is_first_plan = is_temporary || state.meta().is_none() && plan.summary.skipped == 0;
     if state.lineage() != Some(&plan.header.lineage) && !is_first_plan {
         return Err(Error::stale(format!(

@@ -20,8 +20,8 @@ pub use pravo_model::results::{
 use crate::context::Context;
 use crate::{CancelToken, Error, Event, Project};
 use plugins::SharedPlugins;
-use script::Script;
-use states::Shelf;
+use script::TestScript;
+use states::TestStateStore;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -73,7 +73,7 @@ pub enum TestEvent<'a> {
 struct Runner<'a> {
     context: Context,
     options: &'a TestOptions,
-    shelf: Shelf,
+    shelf: TestStateStore,
     coverage: Mutex<Coverage>,
 }
 
@@ -94,7 +94,7 @@ impl Project {
         context.storage.has_scratch_states = true;
 
         let runner = Runner {
-            shelf: Shelf::open(&guard, options.state.as_deref())?,
+            shelf: TestStateStore::open(&guard, options.state.as_deref())?,
             context,
             options,
             coverage: Mutex::default(),
@@ -117,12 +117,12 @@ impl Runner<'_> {
         if !self.options.only_cleans_up {
             let scripts = self.chosen_scripts()?;
             let names =
-                |script: &dyn Script| script.steps().iter().map(|it| it.name.clone()).collect();
+                |script: &dyn TestScript| script.steps().iter().map(|it| it.name.clone()).collect();
             listener(TestEvent::Found(
                 &scripts.iter().map(|it| (it.path(), names(&**it))).collect(),
             ));
 
-            let may_overlap = |it: &&dyn Script| {
+            let may_overlap = |it: &&dyn TestScript| {
                 scripts.len() > 1 && (self.options.is_parallel || it.is_isolated())
             };
             let (together, in_turn): (Vec<_>, Vec<_>) =
@@ -143,7 +143,7 @@ impl Runner<'_> {
         Ok(report)
     }
 
-    fn chosen_scripts(&self) -> Result<Vec<Box<dyn Script>>, Error> {
+    fn chosen_scripts(&self) -> Result<Vec<Box<dyn TestScript>>, Error> {
         let mut scripts = Vec::new();
         if let Some(folder) = self.context.folder() {
             scripts = terraform::scripts(folder, self.options)?;
@@ -169,7 +169,7 @@ impl Runner<'_> {
     /// Runs files on several threads, and reports each once those before it have ended.
     fn run_together(
         &self,
-        scripts: &[&dyn Script],
+        scripts: &[&dyn TestScript],
         listener: &dyn Fn(TestEvent<'_>),
     ) -> Vec<FileResult> {
         // Mocked files only compute, and real ones mostly wait.

@@ -6,9 +6,9 @@ mod places;
 mod repeats;
 mod whole;
 
-pub(crate) use export::{Export, Restored, export};
+pub(crate) use export::{Export, TfstateExtras, export};
 pub(crate) use places::{Declared, LeftOut, places};
-pub(crate) use whole::Whole;
+pub(crate) use whole::TfstateContents;
 
 use pravo_model::hash::sha256_hex;
 use pravo_model::terraform::{InstanceName, TfstateVersion, module_calls, source};

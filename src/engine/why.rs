@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::plan::{PlanOptions, Purpose};
 use crate::project::Project;
-use crate::retry::{self, Attempt};
+use crate::retry::{self, AttemptScope};
 use crate::run::Run;
 use pravo_actors::{Session, WritePolicy};
 use pravo_model::Address;
@@ -50,7 +50,7 @@ impl Project {
         let plan = retry::within(
             options.lock_timeout,
             &options.cancel,
-            Attempt::OneStep,
+            AttemptScope::OneStep,
             |time_left| {
                 let mut session = options.for_session(time_left, false);
                 if !options.read_only {

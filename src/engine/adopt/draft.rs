@@ -18,7 +18,7 @@ const STATE: &str = "pravo.state";
 /// The files and directories that `init` and the import make.
 const MADE: [&str; 4] = ["cue.mod", ".pravo", "pravo.lock.hcl", STATE];
 
-pub(super) struct Draft {
+pub(super) struct DraftDirectory {
     /// Its root is the draft, and its providers run in the folder.
     pub(super) project: Project,
     dir: TempDir,
@@ -30,7 +30,7 @@ fn cannot(path: &Path) -> impl Fn(io::Error) -> Error {
     move |error| Error::failed(format!("cannot write {}: {error}", path.display()))
 }
 
-impl Draft {
+impl DraftDirectory {
     pub(super) fn new(project: &Project, package: &str, only_looks: bool) -> Result<Self, Error> {
         let folder = project.root();
         if !only_looks {

@@ -2,7 +2,7 @@
 
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::folder::installation::Installed;
+use crate::kind::folder::installation::FolderInstallation;
 use crate::project::Project;
 use pravo_adopt::{Called, Folder, ReadError};
 use pravo_terraform::{Callable, Installation};
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// Adds the modules that are installed to a folder.
 pub(super) fn read(context: &Context, folder: &mut Folder) -> Result<(), Error> {
     let loader = context.module_loader();
-    let installed = Installed::new(context);
+    let installed = FolderInstallation::new(context);
     let calls = folder
         .calls()
         .map_err(|ReadError(error)| Error::Specification(vec![error]))?;

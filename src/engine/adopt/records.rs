@@ -1,6 +1,6 @@
 //! Evaluates a translation with the values of Terraform's state, and writes the records for it.
 
-use super::draft::Draft;
+use super::draft::DraftDirectory;
 use super::{Adoption, Recorded, Remark};
 use crate::context::Context;
 use crate::error::Error;
@@ -67,7 +67,7 @@ pub(super) fn evaluate(
 
 /// Writes a record for each instance. Those that the translation does not declare go to `left.cue`.
 pub(super) fn import(
-    draft: &mut Draft,
+    draft: &mut DraftDirectory,
     job: &Job<'_>,
     recorded: &Recorded,
     adoption: &mut Adoption,

@@ -16,7 +16,7 @@ use pravo_spec::terraform::{Server, Tfstate};
 use pravo_store::State;
 
 /// One lock of a state file. The backend `s3` may have two, or none.
-pub(super) struct Lock {
+pub(super) struct BackendLock {
     place: Tfstate,
     form: Form,
     /// True once this job has seen that its state holds the lock.
@@ -36,7 +36,7 @@ pub(crate) fn refuse_if_locked(
     place: Option<&Tfstate>,
     own: Option<&State>,
 ) -> Result<(), Error> {
-    for lock in place.map(Lock::all_of).unwrap_or_default() {
+    for lock in place.map(BackendLock::all_of).unwrap_or_default() {
         let Some(holder) = lock.holder(storage)? else {
             continue;
         };
@@ -54,7 +54,7 @@ pub(crate) fn refuse_if_locked(
     Ok(())
 }
 
-impl Lock {
+impl BackendLock {
     /// Returns the locks that a Terraform may hold on a file, in the order in which it takes them.
     pub(super) fn all_of(place: &Tfstate) -> Vec<Self> {
         let mut forms = Vec::new();

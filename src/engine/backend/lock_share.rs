@@ -4,7 +4,7 @@
 //! `kind/folder/changes.rs` takes a share, and `state/exchange/publish.rs` ends it. The context
 //! keeps it in between.
 
-use super::lock::Lock;
+use super::lock::BackendLock;
 use crate::cancel::CancelToken;
 use crate::error::Error;
 use crate::retry;
@@ -23,11 +23,11 @@ const TURN_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The share of one job in Terraform's lock.
-pub(crate) struct Hold {
+pub(crate) struct TfstateLockShare {
     /// The backend as it was when the lock was taken. The folder may be edited during an apply.
     pub(crate) backend: Backend,
     place: Tfstate,
-    locks: Vec<Lock>,
+    locks: Vec<BackendLock>,
     /// True if the last renewal found another holder.
     is_lost: bool,
     pub(crate) locker: Locker,
@@ -43,7 +43,7 @@ pub(crate) fn takes_turns(place: &Tfstate) -> bool {
     place.bucket.is_none()
 }
 
-impl Hold {
+impl TfstateLockShare {
     /// Takes the lock, or joins the jobs that have it.
     pub(crate) fn begin(
         storage: &Storage,
@@ -56,13 +56,13 @@ impl Hold {
             backend: backend.clone(),
             place: place.clone(),
             is_lost: false,
-            locks: Lock::all_of(place),
+            locks: BackendLock::all_of(place),
             locker: storage.writer(state)?,
             name: random_id(&*storage.clock()),
             own: LockInfo::default(),
             cancel: cancel.clone(),
         };
-        if !share.locks.iter().any(Lock::is_used) {
+        if !share.locks.iter().any(BackendLock::is_used) {
             storage.warn_once(format!(
                 "{place} has no lock, so nothing keeps Terraform from applying beside pravo; set \
                  use_lockfile in the backend"
@@ -182,7 +182,7 @@ impl Hold {
         if self.is_lost {
             return format!("somebody has broken pravo's lock; {next}, or reports a conflict");
         }
-        if self.place.is_local() || !self.locks.iter().any(Lock::is_used) {
+        if self.place.is_local() || !self.locks.iter().any(BackendLock::is_used) {
             return format!("{next}; do not run Terraform before that");
         }
         format!(

@@ -5,14 +5,14 @@
 
 use crate::error::Error;
 use crate::init::{InitOptions, options};
-use crate::storage::{Storage, Unreadable};
+use crate::storage::{RemoteStateError, Storage};
 use pravo_install::states::{HttpSettings, HttpState, ServerError, StateServer, Workspace};
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::LockInfo;
 use pravo_spec::terraform::{Backend, Server, Tfstate};
 use std::time::Duration;
 
-impl From<ServerError> for Unreadable {
+impl From<ServerError> for RemoteStateError {
     fn from(error: ServerError) -> Self {
         match error {
             ServerError::Denied(text) => Self::Denied(text),

@@ -1,6 +1,6 @@
 //! Provides the variables and the outputs of other roots that a specification reads.
 
-use super::{Context, Upstream};
+use super::{Context, UpstreamState};
 use crate::platform;
 use pravo_model::{OutputNames, PublishedOutputs, StateLocation};
 use pravo_spec::{ExternalValues, RemoteRead};
@@ -16,11 +16,11 @@ impl ExternalValues for Context {
     }
 
     fn outputs(&self, location: &StateLocation) -> Result<PublishedOutputs, String> {
-        self.pinned_outputs(&Upstream::State(location.clone()))
+        self.pinned_outputs(&UpstreamState::State(location.clone()))
     }
 
     fn note_outputs_read(&self, location: &StateLocation, names: &OutputNames) {
-        self.note_names(&Upstream::State(location.clone()), names);
+        self.note_names(&UpstreamState::State(location.clone()), names);
     }
 
     fn has_planned_outputs(&self) -> bool {

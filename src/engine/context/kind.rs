@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use crate::storage::Unreadable;
+use crate::storage::RemoteStateError;
 use pravo_model::meta::Dialect;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
 use pravo_plan::saved::TerraformInputs;
@@ -107,7 +107,7 @@ pub(crate) trait RootKind: Sync {
         &self,
         context: &Context,
         place: &Tfstate,
-    ) -> Result<PublishedOutputs, Unreadable>;
+    ) -> Result<PublishedOutputs, RemoteStateError>;
 }
 
 /// The facts about a folder that an operation finds out once.

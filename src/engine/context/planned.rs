@@ -4,10 +4,10 @@
 //! could not read after the apply.
 
 use super::upstream::{LACKS_TYPE, name_of};
-use super::{Context, Upstream};
-use crate::other_roots::{Next, NextOutput};
-use crate::platform::git::Bases;
-use crate::storage::Unreadable;
+use super::{Context, UpstreamState};
+use crate::other_roots::{NextOutput, PendingOutputs};
+use crate::platform::git::MergeBases;
+use crate::storage::RemoteStateError;
 use pravo_model::json::type_to_json;
 use pravo_model::{Data, PublishedOutputs};
 use pravo_spec::RemoteRead;
@@ -17,8 +17,8 @@ impl Context {
     /// Reads the outputs of a state, with all changes that a root of the same command plans there.
     pub(super) fn read_with_planned(
         &self,
-        upstream: &Upstream,
-    ) -> Result<PublishedOutputs, Unreadable> {
+        upstream: &UpstreamState,
+    ) -> Result<PublishedOutputs, RemoteStateError> {
         let next = match &self.other_roots {
             Some(others) => others.next_outputs(&upstream.id(self))?,
             None => None,
@@ -28,13 +28,13 @@ impl Context {
         };
 
         let mut published = match upstream.read(self) {
-            Err(Unreadable::Missing(_)) if next.are_first => PublishedOutputs::default(),
+            Err(RemoteStateError::Missing(_)) if next.are_first => PublishedOutputs::default(),
             other => other?,
         };
         for (address, output) in &next.changed {
             match upstream {
-                Upstream::State(_) => lay_over_for_cue(&mut published, address, output),
-                Upstream::File(_) => lay_over_for_folder(&mut published, address, output),
+                UpstreamState::State(_) => lay_over_for_cue(&mut published, address, output),
+                UpstreamState::File(_) => lay_over_for_folder(&mut published, address, output),
             }
         }
         Ok(published)
@@ -54,7 +54,7 @@ impl Context {
     }
 
     /// Returns the bases of branches that the roots of this command share.
-    pub(crate) fn shared_bases(&self) -> Option<&Bases> {
+    pub(crate) fn shared_bases(&self) -> Option<&MergeBases> {
         Some(self.other_roots.as_ref()?.bases())
     }
 
@@ -63,7 +63,7 @@ impl Context {
         let upstream = read
             .source
             .as_ref()
-            .and_then(|it| Upstream::of(it, self).ok()?);
+            .and_then(|it| UpstreamState::of(it, self).ok()?);
         let next = self
             .other_roots
             .as_ref()
@@ -82,18 +82,18 @@ fn lay_over_for_cue(published: &mut PublishedOutputs, address: &str, output: &Ne
     let name = PublishedOutputs::name_of(address);
     let is_sensitive = output.is_sensitive || published.sensitive.contains(&name);
 
-    if output.value == Next::Typed {
+    if output.value == PendingOutputs::Typed {
         return;
     }
 
     published.sensitive.retain(|it| *it != name);
     match &output.value {
-        Next::Removed => drop(published.values.shift_remove(&name)),
-        Next::Planned(value) if !is_sensitive => {
+        PendingOutputs::Removed => drop(published.values.shift_remove(&name)),
+        PendingOutputs::Planned(value) if !is_sensitive => {
             published.values.insert(name.clone(), Value::Null);
             published.planned.insert(name, value.clone());
         }
-        Next::Planned(_) | Next::Hidden | Next::Typed => {
+        PendingOutputs::Planned(_) | PendingOutputs::Hidden | PendingOutputs::Typed => {
             published.values.shift_remove(&name);
             published.sensitive.push(name);
         }
@@ -103,7 +103,7 @@ fn lay_over_for_cue(published: &mut PublishedOutputs, address: &str, output: &Ne
 /// A folder gets the value of a sensitive output too, and hides it.
 fn lay_over_for_folder(published: &mut PublishedOutputs, address: &str, output: &NextOutput) {
     let name = name_of(address);
-    if output.value == Next::Removed {
+    if output.value == PendingOutputs::Removed {
         published.values.shift_remove(&name);
         return;
     }
@@ -120,11 +120,13 @@ fn lay_over_for_folder(published: &mut PublishedOutputs, address: &str, output: 
     }
 
     match (&output.value, &output.kind) {
-        (Next::Planned(value), Some(kind)) => {
+        (PendingOutputs::Planned(value), Some(kind)) => {
             let typed = Data::Dynamic(kind.clone().into(), value.clone().into());
             published.planned.insert(name, typed);
         }
-        (Next::Planned(value), None) => drop(published.planned.insert(name, value.clone())),
+        (PendingOutputs::Planned(value), None) => {
+            drop(published.planned.insert(name, value.clone()))
+        }
         (_, Some(kind)) => entry["type"] = type_to_json(kind),
         (_, None) => {}
     }

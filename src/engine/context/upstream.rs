@@ -5,7 +5,7 @@
 
 use super::Context;
 use crate::other_roots::StateId;
-use crate::storage::Unreadable;
+use crate::storage::RemoteStateError;
 use pravo_actors::RunError;
 use pravo_model::{Address, Output, OutputNames, PublishedOutputs, StateLocation, json};
 use pravo_plan::saved::PlanInputs;
@@ -20,27 +20,27 @@ pub(super) const LACKS_TYPE: &str = "lacks_type";
 
 /// The state of another root, as its reader names it.
 #[derive(Clone)]
-pub(crate) enum Upstream {
+pub(crate) enum UpstreamState {
     /// By `#RemoteOutputs`.
     State(StateLocation),
     /// By `terraform_remote_state`.
     File(Box<Tfstate>),
 }
 
-/// All that a command knows about other roots. Each map has the keys of [`Upstream::key`].
+/// All that a command knows about other roots. Each map has the keys of [`UpstreamState::key`].
 #[derive(Default)]
-pub(super) struct Reads {
+pub(super) struct UpstreamReads {
     outputs: BTreeMap<String, PublishedOutputs>,
     names: BTreeMap<String, OutputNames>,
     /// The states that the evaluation has asked for.
-    asked: BTreeMap<String, Upstream>,
+    asked: BTreeMap<String, UpstreamState>,
     /// The reads that failed. They aren't repeated, because the graph was built without them.
     failures: BTreeMap<String, String>,
     /// The root's own state, once the others were compared with the plan.
     checked_for: Option<StateLocation>,
 }
 
-impl Reads {
+impl UpstreamReads {
     pub(super) fn of_plan(saved: &PlanInputs) -> Self {
         Self {
             outputs: saved.remote.clone(),
@@ -50,7 +50,7 @@ impl Reads {
     }
 }
 
-impl Upstream {
+impl UpstreamState {
     /// Returns the state that a reader names, or `None` if pravo keeps none in that backend.
     pub(crate) fn of(source: &RemoteSource, context: &Context) -> Result<Option<Self>, String> {
         Ok(match source {
@@ -89,7 +89,7 @@ impl Upstream {
         }
     }
 
-    pub(super) fn read(&self, context: &Context) -> Result<PublishedOutputs, Unreadable> {
+    pub(super) fn read(&self, context: &Context) -> Result<PublishedOutputs, RemoteStateError> {
         let read = || match self {
             Self::State(location) => Ok(context.storage.read_outputs(location)?.published()),
             Self::File(place) => context.kind.remote_state(context, place),
@@ -141,7 +141,7 @@ impl Upstream {
     }
 }
 
-impl std::fmt::Display for Upstream {
+impl std::fmt::Display for UpstreamState {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::State(location) => location.fmt(f),
@@ -152,7 +152,10 @@ impl std::fmt::Display for Upstream {
 
 impl Context {
     /// Returns the outputs that this command or its saved plan has of a state, and else reads them.
-    pub(crate) fn pinned_outputs(&self, upstream: &Upstream) -> Result<PublishedOutputs, String> {
+    pub(crate) fn pinned_outputs(
+        &self,
+        upstream: &UpstreamState,
+    ) -> Result<PublishedOutputs, String> {
         let key = upstream.key();
         if !self.reads().asked.contains_key(&key) {
             if let Err(failure) = self.read_first(upstream) {
@@ -169,7 +172,7 @@ impl Context {
             .map_or_else(|| Ok(reads.outputs[&key].clone()), Err)
     }
 
-    fn read_first(&self, upstream: &Upstream) -> Result<(), String> {
+    fn read_first(&self, upstream: &UpstreamState) -> Result<(), String> {
         let saved_earlier = self.reads().outputs.remove(&upstream.address());
         self.reads()
             .outputs
@@ -200,7 +203,7 @@ impl Context {
     }
 
     /// Notes some outputs that the root reads.
-    pub(crate) fn note_names(&self, upstream: &Upstream, names: &OutputNames) {
+    pub(crate) fn note_names(&self, upstream: &UpstreamState, names: &OutputNames) {
         self.reads()
             .names
             .entry(upstream.key())
@@ -218,7 +221,7 @@ impl Context {
     }
 
     /// Returns the states that the root has asked for so far, with the outputs that it names.
-    pub(crate) fn states_read(&self) -> Vec<(Upstream, OutputNames)> {
+    pub(crate) fn states_read(&self) -> Vec<(UpstreamState, OutputNames)> {
         let reads = self.reads();
         let names = |key| reads.names.get(key).cloned().unwrap_or_default();
         reads
@@ -239,7 +242,7 @@ impl Context {
                 .filter(|(name, output)| names.contains(name) && output[LACKS_TYPE] == true);
             let untyped = Vec::from_iter(untyped.map(|(name, _)| name.as_str()));
 
-            if matches!(upstream, Upstream::File(_)) && !untyped.is_empty() {
+            if matches!(upstream, UpstreamState::File(_)) && !untyped.is_empty() {
                 warnings.push(format!(
                     "this plan destroys objects, and {upstream} has no type for {}: a set arrives \
                      as a list, which gives a loop other keys; apply that root once, and plan again",
@@ -290,7 +293,11 @@ impl Context {
         }
     }
 
-    fn changes_in(&self, upstream: &Upstream, own: &StateLocation) -> Result<Vec<String>, String> {
+    fn changes_in(
+        &self,
+        upstream: &UpstreamState,
+        own: &StateLocation,
+    ) -> Result<Vec<String>, String> {
         let names = self
             .reads()
             .names
@@ -305,14 +312,14 @@ impl Context {
 
         let now = match upstream.read(self) {
             Ok(now) => now,
-            Err(Unreadable::Missing(_)) => PublishedOutputs::default(),
-            Err(Unreadable::Denied(why)) => {
+            Err(RemoteStateError::Missing(_)) => PublishedOutputs::default(),
+            Err(RemoteStateError::Denied(why)) => {
                 self.warn_once(format!(
                     "the plan keeps the outputs of {upstream}, which may have changed: {why}"
                 ));
                 return Ok(Vec::new());
             }
-            Err(Unreadable::Failed(why)) => {
+            Err(RemoteStateError::Failed(why)) => {
                 return Err(format!(
                     "cannot check the outputs that the plan has read: {why}"
                 ));
@@ -329,7 +336,7 @@ impl Context {
             .collect())
     }
 
-    fn reads(&self) -> MutexGuard<'_, Reads> {
+    fn reads(&self) -> MutexGuard<'_, UpstreamReads> {
         self.upstream.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -4,12 +4,12 @@ mod describe;
 mod init;
 
 use super::folder::take_over::sync_of;
-use super::folder::{installation::Installed, remote_state};
-use super::{Access, Opened, RootKind, Variables};
+use super::folder::{installation::FolderInstallation, remote_state};
+use super::{OpenedState, RootKind, StateAccess, Variables};
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use crate::storage::Unreadable;
+use crate::storage::RemoteStateError;
 use pravo_model::{Diagnostic, PublishedOutputs, Severity};
 use pravo_plan::Plan;
 use pravo_plan::saved::TerraformInputs;
@@ -117,14 +117,14 @@ impl RootKind for Cue {
     }
 
     fn installation(&self, context: &Context) -> Arc<dyn Installation> {
-        Arc::new(Installed::new(context))
+        Arc::new(FolderInstallation::new(context))
     }
 
     fn remote_state(
         &self,
         context: &Context,
         place: &Tfstate,
-    ) -> Result<PublishedOutputs, Unreadable> {
+    ) -> Result<PublishedOutputs, RemoteStateError> {
         remote_state::published(context, place)
     }
 
@@ -155,10 +155,10 @@ impl Context {
 /// Keeps a stray `.cue` file from planning to delete all that a folder manages.
 pub(super) fn refuse_other_language(
     context: &Context,
-    opened: Opened,
-    access: Access,
-) -> Result<Opened, Error> {
-    if matches!(access, Access::Look | Access::Export) {
+    opened: OpenedState,
+    access: StateAccess,
+) -> Result<OpenedState, Error> {
+    if matches!(access, StateAccess::Show | StateAccess::Export) {
         if opened.state.meta().is_none()
             && let Some(warning) = context.hidden_folder(Severity::Warning)
         {

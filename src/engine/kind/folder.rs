@@ -29,13 +29,13 @@ pub(crate) use dialect::dialect_for_export;
 pub use lock::ProviderLockOptions;
 
 use super::{RootKind, Variables};
-use crate::backend::lock_share::Hold;
+use crate::backend::lock_share::TfstateLockShare;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport};
-use crate::storage::Unreadable;
-use initialised::Initialised;
-use installation::Installed;
+use crate::storage::RemoteStateError;
+use initialised::InitRecord;
+use installation::FolderInstallation;
 use pravo_actors::plugins::{Constraint, Version};
 use pravo_model::terraform::InstanceName;
 use pravo_model::{Address, Diagnostic, PublishedOutputs, Record, StateLocation};
@@ -163,14 +163,14 @@ impl RootKind for TerraformFolder {
     }
 
     fn installation(&self, context: &Context) -> Arc<dyn Installation> {
-        Arc::new(Installed::new(context))
+        Arc::new(FolderInstallation::new(context))
     }
 
     fn remote_state(
         &self,
         context: &Context,
         place: &Tfstate,
-    ) -> Result<PublishedOutputs, Unreadable> {
+    ) -> Result<PublishedOutputs, RemoteStateError> {
         remote_state::published(context, place)
     }
 
@@ -208,7 +208,7 @@ impl<'a> Folder<'a> {
     }
 
     /// Returns the operation's share in Terraform's lock, if it has one.
-    pub(crate) fn lock_share(&self) -> MutexGuard<'_, Option<Hold>> {
+    pub(crate) fn lock_share(&self) -> MutexGuard<'_, Option<TfstateLockShare>> {
         self.lock_share
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -220,13 +220,13 @@ impl<'a> Folder<'a> {
     }
 
     fn options(&self, variables: Variables) -> Result<Options, Error> {
-        self.options_with(&Initialised::read(self)?, variables)
+        self.options_with(&InitRecord::read(self)?, variables)
     }
 
-    fn options_with(&self, files: &Initialised, variables: Variables) -> Result<Options, Error> {
+    fn options_with(&self, files: &InitRecord, variables: Variables) -> Result<Options, Error> {
         Ok(Options {
             host: self.shared_host(),
-            installation: Arc::new(Installed::new(self)),
+            installation: Arc::new(FolderInstallation::new(self)),
             inputs: self.inputs()?,
             completion: files.completion(),
             state_file: self.options.state_file.clone(),
@@ -241,7 +241,7 @@ impl<'a> Folder<'a> {
     pub(crate) fn options_for_tests(&self) -> Options {
         Options {
             host: self.shared_host(),
-            installation: Arc::new(Installed::new(self)),
+            installation: Arc::new(FolderInstallation::new(self)),
             inputs: Inputs {
                 assignments: self.options.variables.clone(),
                 dialect: self.dialect(),

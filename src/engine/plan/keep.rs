@@ -6,7 +6,7 @@ use crate::document::commands::apply_command;
 use crate::error::Error;
 use crate::plan_file::PlanFile;
 use crate::project::Project;
-use crate::stored::{Draft, PlanStore};
+use crate::stored::{PlanDraft, PlanStore};
 use pravo_model::Event;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -123,7 +123,7 @@ impl Planned {
         &mut self,
         store: &PlanStore,
         file: Option<&PlanFile>,
-        draft: Option<&Draft>,
+        draft: Option<&PlanDraft>,
     ) -> Result<(), Error> {
         if let Some(file) = file {
             file.write(store.state(), &self.document.saved)?;

@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::Snapshots;
 use crate::project::Project;
-use crate::retry::{self, Attempt};
+use crate::retry::{self, AttemptScope};
 use crate::run::policies::NamedRules;
 use pravo_model::{Address, CommandHints, Diagnostic, Event, Revision, Time};
 use pravo_plan::Change;
@@ -22,7 +22,7 @@ pub(crate) const MAX_ROUNDS: usize = 10;
 /// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
 /// judge all of it together.
 #[derive(Clone, Default)]
-pub(crate) struct Earlier {
+pub(crate) struct EarlierRounds {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
     pub(super) began: Option<Time>,
     /// The nodes that were applied, with their revisions.
@@ -35,7 +35,7 @@ pub(crate) struct Earlier {
     pub(super) snapshots: Arc<Snapshots>,
 }
 
-impl Earlier {
+impl EarlierRounds {
     pub(crate) fn within(limit: Arc<SavedPlanData>) -> Self {
         Self {
             limit: Some(limit),
@@ -47,13 +47,13 @@ impl Earlier {
 /// The result of applying one plan.
 pub(super) struct Round {
     pub(super) applied: Applied,
-    pub(super) next: Next,
+    pub(super) next: NextRound,
     /// The work of the command up to and with this round.
-    pub(super) work: Earlier,
+    pub(super) work: EarlierRounds,
 }
 
 /// Says what follows a round.
-pub(super) enum Next {
+pub(super) enum NextRound {
     Nothing,
     /// Another plan, because other jobs have been at work.
     PlanAfterWait,
@@ -78,7 +78,7 @@ impl Project {
         options: &PlanOptions,
         approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
-        self.plan_and_apply_after(options, &mut Earlier::default(), approve)
+        self.plan_and_apply_after(options, &mut EarlierRounds::default(), approve)
     }
 
     /// Like [`Project::plan_and_apply`], for a command that has done some work here. The work of
@@ -86,7 +86,7 @@ impl Project {
     pub(crate) fn plan_and_apply_after(
         &self,
         options: &PlanOptions,
-        earlier: &mut Earlier,
+        earlier: &mut EarlierRounds,
         mut approve: impl FnMut(&mut Planned) -> Result<bool, Error>,
     ) -> Result<Option<Applied>, Error> {
         let mut total = Applied::default();
@@ -96,7 +96,7 @@ impl Project {
 
         loop {
             let started = Instant::now();
-            let kind = Attempt::PlanAndApply;
+            let kind = AttemptScope::PlanAndApply;
             let round = retry::within(timeout, &options.cancel, kind, |lock_timeout| {
                 if !std::mem::take(&mut is_first) {
                     Context::begin(self).emit(&Event::PlanningAgain);
@@ -121,15 +121,15 @@ impl Project {
             *earlier = round.work;
 
             match round.next {
-                Next::PlanAfterWait => {}
-                Next::PlanOfRest(rest) if options.leaves_no_work() => {
+                NextRound::PlanAfterWait => {}
+                NextRound::PlanOfRest(rest) if options.leaves_no_work() => {
                     rounds += 1;
                     if !has_worked || rounds == MAX_ROUNDS {
                         let error = unfinished(&rest, &Context::begin(self).commands());
                         return total.followed_by(Err(error)).map(Some);
                     }
                 }
-                Next::PlanOfRest(_) | Next::Nothing => return Ok(Some(total)),
+                NextRound::PlanOfRest(_) | NextRound::Nothing => return Ok(Some(total)),
             }
 
             // The timeout is for waiting, so it starts anew after work.

@@ -6,7 +6,7 @@ mod history;
 mod range;
 mod snapshot;
 
-pub(crate) use base::{Base, Bases};
+pub(crate) use base::{MergeBase, MergeBases};
 pub(crate) use history::History;
 pub(crate) use range::{Edit, EditKind, Range, Step};
 pub(crate) use snapshot::{Snapshot, Snapshots};

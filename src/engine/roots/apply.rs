@@ -4,9 +4,9 @@
 //! kill, the same command goes on with what is left. A job whose previews have been overtaken makes
 //! new ones itself, in a further round.
 
-use super::handover::Objects;
-use super::link::Exchange;
-use super::marks::Mark;
+use super::handover::HandoverObjects;
+use super::link::OutputExchange;
+use super::marks::MarkOutcome;
 use super::preview::{Preview, Previews, needs_apply};
 use super::report::{Report, RootReport, Status};
 use super::{Root, RootEvent};
@@ -15,8 +15,8 @@ use crate::context::Context;
 use crate::document::PlanDocument;
 use crate::error::Error;
 use crate::other_roots::NextOutputs;
-use crate::parallel::{self, Ending};
-use crate::plan::{Earlier, MAX_ROUNDS, PlanOptions, Planned, Purpose};
+use crate::parallel::{self, AttemptOutcome};
+use crate::plan::{EarlierRounds, MAX_ROUNDS, PlanOptions, Planned, Purpose};
 use pravo_actors::codes;
 use pravo_model::PublishedOutputs;
 use pravo_plan::cover::{self, UnpreviewedChange};
@@ -51,7 +51,7 @@ impl Previews<'_> {
             let applier = Applier {
                 marks: previews.mark_all(),
                 previews: &previews,
-                exchange: Exchange::new(
+                exchange: OutputExchange::new(
                     &previews.writers,
                     progress.len(),
                     previews.options.destroy,
@@ -123,8 +123,8 @@ impl Previews<'_> {
 /// One round of applies.
 struct Applier<'a> {
     previews: &'a Previews<'a>,
-    marks: Vec<Mark>,
-    exchange: Arc<Exchange>,
+    marks: Vec<MarkOutcome>,
+    exchange: Arc<OutputExchange>,
     progress: &'a [Mutex<Progress>],
     approve: &'a Approve<'a>,
     is_last_round: bool,
@@ -136,7 +136,7 @@ struct Applier<'a> {
 #[derive(Default)]
 struct Progress {
     applied: Option<Applied>,
-    earlier: Earlier,
+    earlier: EarlierRounds,
     /// The names of the outputs that its plans change.
     changed_outputs: BTreeSet<String>,
     /// The outputs that its last plan leaves for the next apply.
@@ -149,16 +149,16 @@ impl Applier<'_> {
     fn run_all(&self) -> Report {
         let Previews { roots, options, .. } = self.previews;
         let mut awaited = self.previews.awaited(&self.previews.edges);
-        let may_start = |mark: &Mark| match mark {
-            Mark::Failed(error) => error.has_code(codes::SUPERSEDED),
+        let may_start = |mark: &MarkOutcome| match mark {
+            MarkOutcome::Failed(error) => error.has_code(codes::SUPERSEDED),
             _ => true,
         };
         let may_start = self.marks.iter().all(may_start);
 
         let run = |index: usize| match &self.marks[index] {
             _ if may_start => self.run(index),
-            Mark::Failed(error) => self.stop(index, error.clone()),
-            _ => Ending::Done(self.report(index, Status::Blocked)),
+            MarkOutcome::Failed(error) => self.stop(index, error.clone()),
+            _ => AttemptOutcome::Done(self.report(index, Status::Blocked)),
         };
         let results = parallel::run(&mut awaited, roots.options.parallel, &options.cancel, run);
         let or_blocked = |(index, result): (usize, Option<RootReport>)| {
@@ -188,18 +188,18 @@ impl Applier<'_> {
         report
     }
 
-    fn run(&self, index: usize) -> Ending<RootReport> {
+    fn run(&self, index: usize) -> AttemptOutcome<RootReport> {
         if self.previews.all[index].report.status == Status::Superseded {
-            return Ending::Blocking(self.report(index, Status::Superseded));
+            return AttemptOutcome::Blocking(self.report(index, Status::Superseded));
         }
-        if let Mark::Failed(error) = &self.marks[index] {
+        if let MarkOutcome::Failed(error) = &self.marks[index] {
             return self.stop(index, error.clone());
         }
         if self.has_to_run(index) {
             return self.apply(index);
         }
 
-        if let Mark::Own = self.marks[index]
+        if let MarkOutcome::Own = self.marks[index]
             && let Err(error) = self.previews.finish_unchanged(index)
         {
             return self.stop(index, error);
@@ -219,17 +219,17 @@ impl Applier<'_> {
         } else {
             Status::Unchanged
         };
-        Ending::Done(self.report(index, status))
+        AttemptOutcome::Done(self.report(index, status))
     }
 
-    fn stop(&self, index: usize, error: Error) -> Ending<RootReport> {
+    fn stop(&self, index: usize, error: Error) -> AttemptOutcome<RootReport> {
         let mut report = self.report(index, Status::Failed);
         report.fail(error);
         self.previews.roots.emit(index, RootEvent::Applied(&report));
-        Ending::Blocking(report)
+        AttemptOutcome::Blocking(report)
     }
 
-    fn apply(&self, index: usize) -> Ending<RootReport> {
+    fn apply(&self, index: usize) -> AttemptOutcome<RootReport> {
         let Previews { roots, options, .. } = self.previews;
         let link = self.exchange.link(index);
         roots.emit(index, RootEvent::Applying);
@@ -257,14 +257,14 @@ impl Applier<'_> {
         let result = result.and_then(|it| it.ok_or_else(declined));
         let mut error = self.progress(index).add(result);
         if let Some(awaited) = link.awaited() {
-            return Ending::Again(awaited);
+            return AttemptOutcome::Again(awaited);
         }
         match verdict {
             Verdict::Apply => {}
             Verdict::Refuse(reason) => error = Some(Error::stale(reason)),
             Verdict::NewPreview => {
                 self.wants_round.store(true, Ordering::Relaxed);
-                return Ending::Blocking(self.report(index, Status::Blocked));
+                return AttemptOutcome::Blocking(self.report(index, Status::Blocked));
             }
         }
 
@@ -273,20 +273,20 @@ impl Applier<'_> {
         let held = self.progress(index).held_back();
         let ending = if let Some(error) = error {
             report.fail(error);
-            Ending::Blocking
+            AttemptOutcome::Blocking
         } else if is_superseded {
             report.status = Status::Superseded;
-            Ending::Blocking
+            AttemptOutcome::Blocking
         } else if let Some(held) = held {
             if self.has_readers(index) {
                 let warning =
                     format!("its readers wait for the next run, because it has left {held}");
                 Context::begin(&project).warn(&warning);
             }
-            Ending::Blocking
+            AttemptOutcome::Blocking
         } else {
             link.hand_on(NextOutputs::default());
-            Ending::Done
+            AttemptOutcome::Done
         };
         roots.emit(index, RootEvent::Applied(&report));
         ending(report)
@@ -315,7 +315,7 @@ impl Applier<'_> {
     }
 
     fn is_overtaken(&self, index: usize) -> bool {
-        matches!(self.marks[index], Mark::Overtaken)
+        matches!(self.marks[index], MarkOutcome::Overtaken)
     }
 
     /// Returns true if the previews could not show all that the job has to destroy, because of an
@@ -360,7 +360,7 @@ impl Applier<'_> {
             }
             UnpreviewedChange::Losses(_) => self
                 .previews
-                .check_destroyed(index, &Objects::of(planned)?)?,
+                .check_destroyed(index, &HandoverObjects::of(planned)?)?,
         }
 
         if !is_unattended {

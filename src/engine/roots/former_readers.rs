@@ -1,7 +1,7 @@
 //! Orders deletes by the outputs that the states have read, which today's texts may not name.
 
 use super::preview::Previews;
-use super::survey::Written;
+use super::survey::WrittenState;
 use crate::error::Error;
 use crate::plan::Planned;
 use crate::search::readers::AtRisk;
@@ -12,7 +12,7 @@ use pravo_plan::{Action, Change};
 
 /// The facts about the past of a root that its preview has found.
 #[derive(Default)]
-pub(super) struct Past {
+pub(super) struct RootHistory {
     reads: StatesRead,
     /// True if the text has other reads than the state records.
     pub(super) has_other_reads: bool,
@@ -20,7 +20,7 @@ pub(super) struct Past {
     skipped_edit: Option<String>,
 }
 
-impl Past {
+impl RootHistory {
     pub(super) fn of(planned: &Planned) -> Self {
         let run = &planned.run;
         Self {
@@ -36,7 +36,7 @@ impl Previews<'_> {
     ///
     /// # Errors
     /// Fails if a destroy has no such order.
-    pub(super) fn order_by_former_reads(&mut self, written: &[Written]) -> Result<(), Error> {
+    pub(super) fn order_by_former_reads(&mut self, written: &[WrittenState]) -> Result<(), Error> {
         for reader in 0..self.all.len() {
             for (writer, state) in written.iter().enumerate().filter(|(it, _)| *it != reader) {
                 if self.options.destroy {
@@ -51,14 +51,19 @@ impl Previews<'_> {
         self.roots.refuse_cycles(&self.edges)
     }
 
-    fn recorded_read(&self, reader: usize, state: &Written) -> Option<&OutputNames> {
+    fn recorded_read(&self, reader: usize, state: &WrittenState) -> Option<&OutputNames> {
         let reads = Some(&self.all[reader].past.reads).filter(|it| !it.is_empty())?;
         reads.get(&state.id.key_for(&self.roots.members[reader].project.root))
     }
 
     /// Returns an output that the reader's objects may hold, and whose object the writer may
     /// destroy.
-    fn output_to_let_go(&self, reader: usize, writer: usize, state: &Written) -> Option<String> {
+    fn output_to_let_go(
+        &self,
+        reader: usize,
+        writer: usize,
+        state: &WrittenState,
+    ) -> Option<String> {
         let recorded = self.recorded_read(reader, state);
         let present = self.all[reader]
             .reads

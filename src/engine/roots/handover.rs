@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 /// The objects that one root destroys, and those that it takes.
 #[derive(Default)]
-pub(super) struct Objects {
+pub(super) struct HandoverObjects {
     syntax: Syntax,
     destroyed: Vec<Object>,
     /// The imports that no apply has confirmed yet.
@@ -52,7 +52,7 @@ struct Object {
     is_deleted: bool,
 }
 
-impl Objects {
+impl HandoverObjects {
     pub(super) fn of(planned: &Planned) -> Result<Self, Error> {
         let plan = planned.as_document().plan();
         let run = &planned.run;

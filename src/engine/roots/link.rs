@@ -1,48 +1,49 @@
 //! Hands the planned outputs of one root to those that read it. They stay in memory.
 //!
 //! The location of a state may be known only while its reader runs. So every read passes the
-//! reader's [`Link`], which refuses it until the writer is done. The reader then starts again.
+//! reader's [`RootConnection`], which refuses it until the writer is done. The reader then starts
+//! again.
 
-use super::survey::Writers;
+use super::survey::StateWriters;
 use crate::other_roots::{NextOutputs, OtherRoots, StateId};
-use crate::platform::git::Bases;
+use crate::platform::git::MergeBases;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// The outputs of all roots in one pass over them.
-pub(super) struct Exchange {
-    writers: Writers,
+pub(super) struct OutputExchange {
+    writers: StateWriters,
     /// The outputs of each root, once it is done.
     done: Vec<OnceLock<NextOutputs>>,
-    bases: Bases,
+    bases: MergeBases,
 }
 
 /// The connection of one attempt at a root to the other roots.
-pub(super) struct Link {
-    exchange: Arc<Exchange>,
+pub(super) struct RootConnection {
+    exchange: Arc<OutputExchange>,
     own: usize,
     /// The roots that were asked for before they were done.
     awaited: Mutex<BTreeSet<usize>>,
     has_given_changes: AtomicBool,
 }
 
-impl Exchange {
+impl OutputExchange {
     /// Creates the exchange of `count` roots. In a destroy, no reader waits for a writer.
-    pub(super) fn new(writers: &Writers, count: usize, is_destroy: bool) -> Arc<Self> {
+    pub(super) fn new(writers: &StateWriters, count: usize, is_destroy: bool) -> Arc<Self> {
         Arc::new(Self {
             writers: if is_destroy {
-                Writers::new()
+                StateWriters::new()
             } else {
                 writers.clone()
             },
             done: (0..count).map(|_| OnceLock::new()).collect(),
-            bases: Bases::default(),
+            bases: MergeBases::default(),
         })
     }
 
-    pub(super) fn link(self: &Arc<Self>, own: usize) -> Arc<Link> {
-        Arc::new(Link {
+    pub(super) fn link(self: &Arc<Self>, own: usize) -> Arc<RootConnection> {
+        Arc::new(RootConnection {
             exchange: Arc::clone(self),
             own,
             awaited: Mutex::default(),
@@ -51,7 +52,7 @@ impl Exchange {
     }
 }
 
-impl OtherRoots for Link {
+impl OtherRoots for RootConnection {
     fn next_outputs(&self, state: &StateId) -> Result<Option<&NextOutputs>, String> {
         let writer = self.exchange.writers.get(state);
         let Some(writer) = writer.filter(|it| **it != self.own) else {
@@ -73,7 +74,7 @@ impl OtherRoots for Link {
         Ok(Some(next))
     }
 
-    fn bases(&self) -> &Bases {
+    fn bases(&self) -> &MergeBases {
         &self.exchange.bases
     }
 
@@ -82,7 +83,7 @@ impl OtherRoots for Link {
     }
 }
 
-impl Link {
+impl RootConnection {
     /// Returns the roots after which this one has to start again, if there are any.
     pub(super) fn awaited(&self) -> Option<BTreeSet<usize>> {
         let awaited = self.awaited.lock().unwrap_or_else(PoisonError::into_inner);

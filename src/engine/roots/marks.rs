@@ -7,8 +7,8 @@ use super::preview::{Previews, needs_apply};
 use super::report::{RootReport, Status};
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
-use crate::kind::{Access, Variables};
-use crate::parallel::{self, Edges, Ending};
+use crate::kind::{StateAccess, Variables};
+use crate::parallel::{self, AttemptOutcome, Edges};
 use crate::plan::Planned;
 use pravo_actors::{PreviewedTurn, codes};
 use pravo_model::policy::Rules;
@@ -16,7 +16,7 @@ use pravo_model::{CommandHints, Diagnostic, StateLocation};
 use pravo_store::{Locker, State};
 
 /// The facts about a root that its mark needs, and that its preview has found.
-pub(super) struct Markable {
+pub(super) struct MarkInputs {
     location: StateLocation,
     /// True if its Terraform folder has not been taken over.
     is_temporary: bool,
@@ -25,7 +25,7 @@ pub(super) struct Markable {
 
 /// The result of marking one root.
 #[derive(Clone)]
-pub(super) enum Mark {
+pub(super) enum MarkOutcome {
     /// The job has neither a commit nor a number, or may leave this root without a mark.
     None,
     /// The preview still holds.
@@ -36,7 +36,7 @@ pub(super) enum Mark {
     Failed(Error),
 }
 
-impl Markable {
+impl MarkInputs {
     pub(super) fn of(planned: &Planned) -> Self {
         Self {
             location: planned.run.location.clone(),
@@ -48,7 +48,7 @@ impl Markable {
 
 impl Previews<'_> {
     /// Marks all roots that have a preview. One whose reader can't be marked is left as it is.
-    pub(super) fn mark_all(&self) -> Vec<Mark> {
+    pub(super) fn mark_all(&self) -> Vec<MarkOutcome> {
         let mut readers = parallel::reversed(&self.edges);
         let parallel = self.roots.options.parallel;
         let marks = parallel::run(
@@ -56,24 +56,24 @@ impl Previews<'_> {
             parallel,
             &self.options.cancel,
             |index| match self.mark(index) {
-                Ok(mark) => Ending::Done(mark),
+                Ok(mark) => AttemptOutcome::Done(mark),
                 Err(error) if error.has_code(codes::SUPERSEDED) => {
-                    Ending::Done(Mark::Failed(error))
+                    AttemptOutcome::Done(MarkOutcome::Failed(error))
                 }
-                Err(error) => Ending::Blocking(Mark::Failed(error)),
+                Err(error) => AttemptOutcome::Blocking(MarkOutcome::Failed(error)),
             },
         );
         marks
             .into_iter()
-            .map(|it| it.unwrap_or(Mark::None))
+            .map(|it| it.unwrap_or(MarkOutcome::None))
             .collect()
     }
 
-    fn mark(&self, index: usize) -> Result<Mark, Error> {
+    fn mark(&self, index: usize) -> Result<MarkOutcome, Error> {
         let context = &self.context_of(index);
         let preview = &self.all[index];
         let (Some(root), Some(document)) = (&preview.markable, &preview.report.plan) else {
-            return Ok(Mark::None);
+            return Ok(MarkOutcome::None);
         };
         let is_ranked = self.options.sequence.is_some() || context.holder().commit.is_some();
         let Some(trunk) = self
@@ -81,7 +81,7 @@ impl Previews<'_> {
             .trunk(context)
             .filter(|_| is_ranked && !self.options.destroy)
         else {
-            return Ok(Mark::None);
+            return Ok(MarkOutcome::None);
         };
 
         let claim = |locker: Locker| {
@@ -99,12 +99,12 @@ impl Previews<'_> {
         // Without a number, a root that is only read has never needed the right to write.
         let is_optional = self.options.sequence.is_none() && !needs_apply(document.plan());
         match claimed {
-            Ok(true) => Ok(Mark::Overtaken),
-            Ok(false) => Ok(Mark::Own),
+            Ok(true) => Ok(MarkOutcome::Overtaken),
+            Ok(false) => Ok(MarkOutcome::Own),
             Err(error) if is_optional && !error.has_code(codes::OLDER_COMMIT) => {
                 let text = "an older commit could undo this one here, since its mark is missing";
                 context.warn_of_errors(text, error.diagnostics());
-                Ok(Mark::None)
+                Ok(MarkOutcome::None)
             }
             Err(error) => Err(error),
         }
@@ -174,14 +174,14 @@ impl Previews<'_> {
 }
 
 /// Opens a state, and takes over that of Terraform first if that is due.
-fn open_for_mark(context: &Context, root: &Markable) -> Result<State, Error> {
+fn open_for_mark(context: &Context, root: &MarkInputs) -> Result<State, Error> {
     if !root.is_temporary {
         return context.storage.open(&root.location);
     }
 
     let folder = context.load_any(Variables::MayBeUnknown).ok();
     let declared = folder.map(|it| it.declarations());
-    let opened = context.open_root(&context.settings()?, Access::Write, declared.as_ref())?;
+    let opened = context.open_root(&context.settings()?, StateAccess::Write, declared.as_ref())?;
     Ok(opened.state)
 }
 

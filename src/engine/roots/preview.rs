@@ -5,16 +5,16 @@
 mod one;
 
 use super::Roots;
-use super::former_readers::Past;
-use super::handover::Objects;
-use super::link::Exchange;
-use super::marks::Markable;
+use super::former_readers::RootHistory;
+use super::handover::HandoverObjects;
+use super::link::OutputExchange;
+use super::marks::MarkInputs;
 use super::report::{Report, RootReport, Status};
-use super::survey::{Writers, Written};
+use super::survey::{StateWriters, WrittenState};
 use crate::context::Context;
 use crate::error::Error;
 use crate::parallel::{self, Edges};
-use crate::plan::{Earlier, PlanOptions};
+use crate::plan::{EarlierRounds, PlanOptions};
 use crate::platform::git::checkout_of;
 use crate::search::Reads;
 use crate::search::readers::{self, AtRisk};
@@ -28,7 +28,7 @@ use std::path::Path;
 pub struct Previews<'a> {
     pub(super) roots: &'a Roots,
     pub(super) options: PlanOptions,
-    pub(super) writers: Writers,
+    pub(super) writers: StateWriters,
     /// For each root, those that it reads.
     pub(super) edges: Edges,
     /// For each root, those that have to let go of its objects before it is applied.
@@ -40,9 +40,9 @@ pub struct Previews<'a> {
 pub(super) struct Preview {
     pub(super) report: RootReport,
     pub(super) reads: Reads,
-    pub(super) markable: Option<Markable>,
-    pub(super) past: Past,
-    objects: Objects,
+    pub(super) markable: Option<MarkInputs>,
+    pub(super) past: RootHistory,
+    objects: HandoverObjects,
 }
 
 impl Roots {
@@ -57,7 +57,7 @@ impl Roots {
     pub fn plan(&self, options: &PlanOptions) -> Result<Previews<'_>, Error> {
         self.plan_after(
             options,
-            &Vec::from_iter(self.members.iter().map(|_| Earlier::default())),
+            &Vec::from_iter(self.members.iter().map(|_| EarlierRounds::default())),
         )
     }
 
@@ -65,7 +65,7 @@ impl Roots {
     pub(super) fn plan_after(
         &self,
         options: &PlanOptions,
-        earlier: &[Earlier],
+        earlier: &[EarlierRounds],
     ) -> Result<Previews<'_>, Error> {
         check(options)?;
         let (written, surveyed) = self.survey();
@@ -82,7 +82,7 @@ impl Roots {
             edges.fill(BTreeSet::new());
         }
 
-        let exchange = Exchange::new(&writers, self.members.len(), options.destroy);
+        let exchange = OutputExchange::new(&writers, self.members.len(), options.destroy);
         let results = parallel::run(
             &mut edges,
             self.options.parallel,
@@ -130,8 +130,8 @@ impl Roots {
             report: RootReport::blocked(self.members[index].root.clone()),
             reads: reads.clone(),
             markable: None,
-            past: Past::default(),
-            objects: Objects::default(),
+            past: RootHistory::default(),
+            objects: HandoverObjects::default(),
         }
     }
 }
@@ -212,7 +212,7 @@ impl Previews<'_> {
     }
 
     /// Lists the states that no selected root writes, and warns of those that one nearly does.
-    fn list_outside_states(&mut self, written: &[Written]) {
+    fn list_outside_states(&mut self, written: &[WrittenState]) {
         for (index, Preview { report, reads, .. }) in self.all.iter_mut().enumerate() {
             for (id, read) in reads
                 .states
@@ -253,7 +253,7 @@ impl Previews<'_> {
     }
 
     /// Fails if a root destroys an object that another takes.
-    pub(super) fn check_destroyed(&self, index: usize, own: &Objects) -> Result<(), Error> {
+    pub(super) fn check_destroyed(&self, index: usize, own: &HandoverObjects) -> Result<(), Error> {
         let others = self
             .all
             .iter()
@@ -265,7 +265,7 @@ impl Previews<'_> {
         Error::failed_if_any(conflicts.collect())
     }
 
-    fn warn_of_readers(&mut self, written: &[Written]) {
+    fn warn_of_readers(&mut self, written: &[WrittenState]) {
         let at_risk = |it: &Preview| AtRisk::of(it.report.plan.as_ref()?.plan());
         let at_risk = Vec::from_iter(self.all.iter().map(at_risk));
         if at_risk.iter().all(Option::is_none) {

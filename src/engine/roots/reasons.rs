@@ -3,7 +3,7 @@
 use super::Root;
 use super::report::Report;
 use crate::error::Error;
-use crate::other_roots::{Next, NextOutput, NextOutputs};
+use crate::other_roots::{NextOutput, NextOutputs, PendingOutputs};
 use crate::plan::Planned;
 use crate::why::{Explanation, explain};
 use pravo_model::{Address, Data, PublishedOutputs};
@@ -67,7 +67,9 @@ impl Origins {
         let changed = plan.outputs.changed.iter().map(|(address, it)| {
             (
                 address,
-                it.after.clone().map_or(Next::Removed, Next::Planned),
+                it.after
+                    .clone()
+                    .map_or(PendingOutputs::Removed, PendingOutputs::Planned),
                 it.sensitive,
             )
         });
@@ -75,16 +77,19 @@ impl Origins {
             .outputs
             .marked
             .iter()
-            .map(|address| (address, Next::Hidden, true));
+            .map(|address| (address, PendingOutputs::Hidden, true));
         let typed = plan
             .outputs
             .typed
             .iter()
-            .map(|address| (address, Next::Typed, false));
-        let held = facts
-            .held
-            .iter()
-            .map(|(address, is_sensitive)| (address, Next::Planned(Data::Unknown), *is_sensitive));
+            .map(|address| (address, PendingOutputs::Typed, false));
+        let held = facts.held.iter().map(|(address, is_sensitive)| {
+            (
+                address,
+                PendingOutputs::Planned(Data::Unknown),
+                *is_sensitive,
+            )
+        });
 
         let pending = plan
             .changes

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const ANY_WORKSPACE: &str = "*";
 
 /// The state that one root writes.
-pub(super) struct Written {
+pub(super) struct WrittenState {
     pub(super) id: StateId,
     /// Its settings. If they do not load, `id` is only a guess.
     pub(super) settings: Option<Settings>,
@@ -25,17 +25,17 @@ pub(super) struct Written {
 }
 
 /// The root that writes each state.
-pub(super) type Writers = BTreeMap<StateId, usize>;
+pub(super) type StateWriters = BTreeMap<StateId, usize>;
 
 impl Reads {
     /// Returns the other roots that the root `own` reads.
-    pub(super) fn roots(&self, writers: &Writers, own: usize) -> BTreeSet<usize> {
+    pub(super) fn roots(&self, writers: &StateWriters, own: usize) -> BTreeSet<usize> {
         let all = self.states.keys().filter_map(|id| writers.get(id).copied());
         all.filter(|writer| *writer != own).collect()
     }
 }
 
-impl Written {
+impl WrittenState {
     fn of(member: &Member) -> Self {
         let context = Context::begin(&member.project);
         let settings = context.kind.early_settings(&context).ok();
@@ -84,9 +84,9 @@ impl Written {
 }
 
 impl Roots {
-    pub(super) fn survey(&self) -> (Vec<Written>, Vec<Reads>) {
+    pub(super) fn survey(&self) -> (Vec<WrittenState>, Vec<Reads>) {
         let survey = |member: &Member| {
-            let written = Written::of(member);
+            let written = WrittenState::of(member);
             (written, Reads::of(&member.project, member.may_read_states))
         };
         parallel::each(&self.members, self.options.parallel, survey)
@@ -95,8 +95,8 @@ impl Roots {
     }
 
     /// Returns the writer of each state, and fails if one has several.
-    pub(super) fn writers(&self, written: &[Written]) -> Result<Writers, Error> {
-        let mut writers = Writers::new();
+    pub(super) fn writers(&self, written: &[WrittenState]) -> Result<StateWriters, Error> {
+        let mut writers = StateWriters::new();
         let mut errors = Vec::new();
         for (index, own) in written.iter().enumerate() {
             if own.settings.is_some()

@@ -1,10 +1,10 @@
 //! Reads a branch and its base with the same records, for a plan with `-base`.
 
 use super::commits;
-use super::start::Start;
+use super::start::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
-use crate::platform::git::{Base, Git};
+use crate::platform::git::{Git, MergeBase};
 use pravo_actors::applied_records;
 use pravo_actors::branch::{Branch, BranchWrites, CommitConfig};
 use pravo_model::policy::Policies;
@@ -24,7 +24,7 @@ const CLOCK_SKEW: Duration = Duration::from_secs(2 * 3600);
 ///
 /// # Errors
 /// Fails if the base can't be found or read, or if others have changed what the branch edits.
-pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Error> {
+pub(super) fn compare(start: &PendingRun<'_>, reference: &str) -> Result<Branch, Error> {
     let context = start.context;
     let root = &start.specification;
     let state = &start.opened.state;
@@ -88,14 +88,14 @@ pub(super) fn compare(start: &Start<'_>, reference: &str) -> Result<Branch, Erro
     Ok(Branch::between(was, &own, records, &base.origin, written)?)
 }
 
-fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<Base, String> {
+fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<MergeBase, String> {
     let with_advice = |problem| format!("{problem}; no edit would show, so plan without -base");
     commits::refuse_cached_root(context).map_err(with_advice)?;
 
     let git = Git::new(&context.root, &context.platform);
     let base = match context.shared_bases() {
         Some(bases) => bases.find(&git, &context.root, reference)?,
-        None => Base::find(&git, &context.root, reference)?,
+        None => MergeBase::find(&git, &context.root, reference)?,
     };
     commits::refuse_generated_sources(context, root, |it| base.snapshot.shares(it))
         .map_err(with_advice)?;
@@ -107,7 +107,7 @@ fn find_base(context: &Context, root: &CachedConfig, reference: &str) -> Result<
 fn written_by_branch(
     context: &Context,
     state: &State,
-    base: &Base,
+    base: &MergeBase,
     is_needed: impl FnOnce(&Outputs, &Policies) -> bool,
 ) -> Result<BranchWrites, Error> {
     let Some(began) = base.began else {

@@ -1,6 +1,6 @@
 //! Compares a saved plan with the files, providers and records of a root.
 
-use super::start::Start;
+use super::start::PendingRun;
 
 use super::{late_states, load};
 use crate::context::Context;
@@ -80,7 +80,7 @@ impl Checkout {
 /// Fails if a saved plan is stale, and prepares a run for its apply. Returns the plan if other
 /// plans have moved its records since. That alone does not make it stale.
 pub(super) fn check_saved(
-    start: &mut Start<'_>,
+    start: &mut PendingRun<'_>,
     plan: Plan,
     installed: &BTreeMap<String, PluginInfo>,
 ) -> Result<Option<Plan>, Error> {

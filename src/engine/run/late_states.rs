@@ -3,7 +3,7 @@
 //! Loading a root does not reach them. A saved plan has to compare their outputs too, before it
 //! changes anything.
 
-use crate::context::{Context, Upstream};
+use crate::context::{Context, UpstreamState};
 use crate::error::Error;
 use pravo_actors::PluginInfo;
 use pravo_model::{Address, Data, Schema};
@@ -62,7 +62,7 @@ fn ask_with(context: &Context, object_of: &mut pravo_spec::Recorded<'_>) -> Resu
 
     for read in root.remote_reads() {
         if let Some(source) = &read.source
-            && let Some(upstream) = Upstream::of(source, context)?
+            && let Some(upstream) = UpstreamState::of(source, context)?
         {
             context.note_names(&upstream, &read.names);
             context.pinned_outputs(&upstream)?;

@@ -3,7 +3,7 @@
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
 //! those in the state, so a plan can't weaken the rules that judge it. A job that may have skipped
 //! a commit is also judged by the rules that a queue would have recorded. An apply needs
-//! [`ApplyOptions`], and gets them only from [`Judgement::admit`].
+//! [`ApplyOptions`], and gets them only from [`PolicyResults::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
 
@@ -24,7 +24,7 @@ pub(crate) type NamedRules = Vec<(String, Rule)>;
 
 /// The findings of the policies about one plan.
 #[derive(Default)]
-pub(crate) struct Judgement {
+pub(crate) struct PolicyResults {
     /// Checks the rules again during the apply, as unknown values become known.
     checker: Option<PolicyChecker>,
     satisfied: usize,
@@ -43,9 +43,9 @@ impl Run {
         plan: &Plan,
         earlier: &[Change],
         given: &NamedRules,
-    ) -> Result<Judgement, Error> {
+    ) -> Result<PolicyResults, Error> {
         if !plan.has_rules_to_check() && plan.policies.is_empty() {
-            return Ok(Judgement::default());
+            return Ok(PolicyResults::default());
         }
         let recorded = self.recorded_policies()?;
 
@@ -55,9 +55,9 @@ impl Run {
 
         let rules = self.rules_for(plan, &recorded, given);
         if rules.is_empty() {
-            return Ok(Judgement {
+            return Ok(PolicyResults {
                 demand: for_policy_changes,
-                ..Judgement::default()
+                ..PolicyResults::default()
             });
         }
 
@@ -82,7 +82,7 @@ impl Run {
         if !plan.writes_nothing() {
             demands.extend(result.demands);
         }
-        Ok(Judgement {
+        Ok(PolicyResults {
             checker: Some(checker),
             satisfied: result.satisfied,
             refusals: result.refusals,
@@ -270,7 +270,7 @@ impl Run {
     }
 }
 
-impl Judgement {
+impl PolicyResults {
     /// Returns the options of an apply that has these approvals.
     ///
     /// # Errors

@@ -10,7 +10,7 @@ mod sources;
 mod unit;
 
 use super::commits;
-use super::start::Start;
+use super::start::PendingRun;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Git, Range, Step};
@@ -20,7 +20,7 @@ use pravo_actors::{
 use pravo_model::NewestJobMark;
 use pravo_model::newest::FinishedJob;
 use pravo_model::transaction::short_hash;
-use reader::{Read, Reader};
+use reader::{CommitReader, EvaluatedCommit};
 use std::collections::HashMap;
 use std::rc::Rc;
 
@@ -32,7 +32,7 @@ const MISSING: &str = "unknown";
 /// # Errors
 /// Fails if this job's own text is wrong.
 pub(super) fn replay(
-    start: &Start<'_>,
+    start: &PendingRun<'_>,
     trunk: &TrunkOptions,
     newest: &NewestJobMark,
 ) -> Result<Option<SkippedEffects>, Error> {
@@ -57,7 +57,7 @@ pub(super) fn replay(
 
     let parents = match &history {
         Ok((git, range)) => {
-            let reader = Reader::new(context, start, git, finished.commit.is_none());
+            let reader = CommitReader::new(context, start, git, finished.commit.is_none());
             add_commits(&mut replay, &reader, range, &stretch)
         }
         Err(_) if stretch.is_next => return Ok(None),
@@ -143,7 +143,7 @@ pub(crate) fn find_history(
 /// if it differs from each parent in a file which that parent has read.
 fn add_commits(
     replay: &mut Replay<'_>,
-    reader: &Reader<'_>,
+    reader: &CommitReader<'_>,
     range: &Range,
     stretch: &CommitRange,
 ) -> Vec<String> {
@@ -152,7 +152,7 @@ fn add_commits(
     };
 
     let roles = stretch.roles(&Vec::from_iter(earlier.iter().map(|it| it.commit.as_str())));
-    let mut reads = HashMap::<&String, Rc<Read>>::new();
+    let mut reads = HashMap::<&String, Rc<EvaluatedCommit>>::new();
     for (step, role) in earlier.iter().zip(roles) {
         let Step {
             commit,
@@ -170,7 +170,7 @@ fn add_commits(
             (_, Some(parent), _) => {
                 let text = (role == CommitRole::Attempted)
                     .then(read_anew)
-                    .filter(Read::has_text);
+                    .filter(EvaluatedCommit::has_text);
                 text.unwrap_or_else(|| reads[parent].passed_on()).into()
             }
         };

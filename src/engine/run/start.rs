@@ -6,7 +6,7 @@
 use super::{StartMode, branch, checkout, skipped};
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::Opened;
+use crate::kind::OpenedState;
 use crate::providers::{installer, sources, used_types};
 use pravo_actors::{
     LoadedState, Options, PluginInfo, Processes, StateParts, TrunkOptions, WritePolicy,
@@ -21,10 +21,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A run whose state has been read.
-pub(super) struct Start<'a> {
+pub(super) struct PendingRun<'a> {
     pub(super) context: &'a Context,
     pub(super) specification: CachedConfig,
-    pub(super) opened: Opened,
+    pub(super) opened: OpenedState,
     pub(super) options: Options,
     pub(super) loaded: LoadedState,
     pub(super) spelling: Spelling,
@@ -32,7 +32,7 @@ pub(super) struct Start<'a> {
 }
 
 /// The things that the checks have found on their way.
-pub(super) struct Checked {
+pub(super) struct StartChecks {
     pub(super) installed: BTreeMap<String, PluginInfo>,
     pub(super) processes: Processes,
 
@@ -40,12 +40,12 @@ pub(super) struct Checked {
     pub(super) plan_with_moved_records: Option<Plan>,
 }
 
-impl<'a> Start<'a> {
+impl<'a> PendingRun<'a> {
     /// Reads the state.
     pub(super) fn read(
         context: &'a Context,
         specification: CachedConfig,
-        opened: Opened,
+        opened: OpenedState,
         mut options: Options,
         mode: StartMode<'a>,
     ) -> Result<Self, Error> {
@@ -77,7 +77,7 @@ impl<'a> Start<'a> {
 
     /// Checks the specification, the providers, and a saved plan or a branch. What the actors need
     /// of the results goes into the options.
-    pub(super) fn check(&mut self) -> Result<Checked, Error> {
+    pub(super) fn check(&mut self) -> Result<StartChecks, Error> {
         self.check_specification()?;
         let (installed, processes) = self.find_providers()?;
 
@@ -99,7 +99,7 @@ impl<'a> Start<'a> {
             self.replay_skipped_commits()?;
         }
 
-        Ok(Checked {
+        Ok(StartChecks {
             installed,
             processes,
             baseline,
@@ -197,7 +197,7 @@ fn report_empty_state(context: &Context, settings: &Settings) {
 /// Reads the records, and finishes the moves of a command that was killed.
 fn read_state(
     context: &Context,
-    opened: &Opened,
+    opened: &OpenedState,
     reading: StateParts,
     writes: &mut WritePolicy,
     spelling: &Spelling,
@@ -216,7 +216,7 @@ fn read_state(
 /// becomes read-only where it may not.
 pub(super) fn locker_for(
     context: &Context,
-    opened: &Opened,
+    opened: &OpenedState,
     writes: &mut WritePolicy,
 ) -> Result<Locker, Error> {
     let state = opened.state.clone();
@@ -233,7 +233,7 @@ pub(super) fn locker_for(
 }
 
 /// Returns false for a mere reader of a sealed state.
-pub(super) fn may_write(opened: &Opened) -> bool {
+pub(super) fn may_write(opened: &OpenedState) -> bool {
     opened
         .seal
         .as_ref()

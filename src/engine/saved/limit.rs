@@ -10,7 +10,7 @@ use crate::applied::{Applied, SavedProgress};
 use crate::context::Context;
 use crate::document::PlanDocument;
 use crate::error::Error;
-use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
+use crate::plan::{EarlierRounds, PlanOptions, Planned, Purpose};
 use crate::plan_file::PlanFile;
 use crate::project::Project;
 use crate::run::Run;
@@ -49,7 +49,7 @@ pub(super) fn run(
 
     let saved = Arc::new(saved);
     let options = plan_options(&saved, &request.options);
-    let mut work = Earlier::within(Arc::clone(&saved));
+    let mut work = EarlierRounds::within(Arc::clone(&saved));
     let applied = project.plan_and_apply_after(&options, &mut work, |planned| {
         if let Some(reason) = objection(planned, &saved)? {
             return Err(beyond_saved_plan(&[reason]).into());

@@ -1,6 +1,6 @@
 //! Finds the states that a root reads, without opening any.
 
-use crate::context::{Context, Upstream};
+use crate::context::{Context, UpstreamState};
 use crate::error::Error;
 use crate::other_roots::StateId;
 use crate::project::Project;
@@ -41,7 +41,7 @@ impl Reads {
 
     pub(crate) fn add_blocks(&mut self, context: &Context, blocks: Vec<RemoteRead>) {
         for read in blocks {
-            match read.source.map(|it| Upstream::of(&it, context)) {
+            match read.source.map(|it| UpstreamState::of(&it, context)) {
                 Some(Ok(Some(upstream))) => self.add(context, &upstream, &read.names),
                 Some(Ok(None)) => {}
                 Some(Err(_)) | None => drop(self.unknown.insert(read.block, read.names)),
@@ -49,7 +49,7 @@ impl Reads {
         }
     }
 
-    pub(crate) fn add(&mut self, context: &Context, upstream: &Upstream, names: &OutputNames) {
+    pub(crate) fn add(&mut self, context: &Context, upstream: &UpstreamState, names: &OutputNames) {
         let read = self.states.entry(upstream.id(context)).or_default();
         read.shown = upstream.to_string();
         read.names.merge(names);

@@ -27,14 +27,14 @@ pub(super) fn plain_attributes(record: &Record, schemas: &mut Schemas) -> serde_
 }
 
 /// Decides which attributes of a record may be shown.
-pub(super) struct Public<'a> {
+pub(super) struct AttributeVisibility<'a> {
     /// The schema of its type, as it was generated; without one nothing is known to be public.
     schema: Option<&'a Block>,
     /// The attributes that the record marks as sensitive, in whole or in part.
     hidden: BTreeSet<String>,
 }
 
-impl<'a> Public<'a> {
+impl<'a> AttributeVisibility<'a> {
     pub(super) fn of(record: &Record, schemas: &'a mut Schemas) -> Self {
         let schema = schemas.of(
             &record.origin.provider,

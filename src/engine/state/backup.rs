@@ -1,6 +1,6 @@
 //! Keeps the records that an edit of a folder's state removes or overwrites, as a recovery file.
 
-use super::edited::Edited;
+use super::edited::EditTarget;
 use crate::error::Error;
 use crate::invocation::write;
 use crate::storage::{IGNORE_FILE, IGNORED};
@@ -15,7 +15,7 @@ const DIRECTORY: &str = ".pravo/backups";
 /// The number of files that are kept.
 const MAX_BACKUPS: usize = 20;
 
-impl Edited<'_> {
+impl EditTarget<'_> {
     /// Saves the writes that undo an edit, runs it, and says how to undo it. `written` has each new
     /// record with the one that it replaces.
     pub(super) fn with_backup(

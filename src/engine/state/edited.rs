@@ -4,13 +4,13 @@ use super::StateFile;
 use crate::cancel::CancelToken;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::state::publish_after;
 use crate::storage::Storage;
 use pravo_store::{Locker, State, moves};
 
 /// The state that an edit works on.
-pub(super) struct Edited<'a> {
+pub(super) struct EditTarget<'a> {
     pub(super) context: &'a Context,
     pub(super) state: State,
     home: Home,
@@ -32,7 +32,7 @@ impl Context {
     pub(super) fn edit<T>(
         &self,
         command: StateEdit,
-        edit: impl Fn(&Edited<'_>) -> Result<T, Error>,
+        edit: impl Fn(&EditTarget<'_>) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let edited = self.open_for_edit(command)?;
         let result = edit(&edited);
@@ -42,10 +42,10 @@ impl Context {
             Home::File(file) => result.and_then(|it| file.write(self).map(|()| it)),
             Home::Trial => {
                 result?;
-                let opened = self.open_root(&self.settings()?, Access::Write, None)?;
+                let opened = self.open_root(&self.settings()?, StateAccess::Write, None)?;
                 publish_after(
                     self.folder(),
-                    edit(&Edited {
+                    edit(&EditTarget {
                         context: self,
                         state: opened.state,
                         home: Home::Stored,
@@ -56,9 +56,9 @@ impl Context {
     }
 
     /// Checks the caller, and opens the state as an edit would find it.
-    pub(super) fn open_for_edit(&self, command: StateEdit) -> Result<Edited<'_>, Error> {
+    pub(super) fn open_for_edit(&self, command: StateEdit) -> Result<EditTarget<'_>, Error> {
         self.admit(command)?;
-        let edited = |state, home| Edited {
+        let edited = |state, home| EditTarget {
             context: self,
             state,
             home,
@@ -69,7 +69,7 @@ impl Context {
 
         let settings = self.settings()?;
         if settings.backend.is_some() {
-            let opened = self.open_root(&settings, Access::Plan, None)?;
+            let opened = self.open_root(&settings, StateAccess::Plan, None)?;
             if opened.is_temporary {
                 return Ok(edited(opened.state, Home::Trial));
             }
@@ -81,7 +81,7 @@ impl Context {
     }
 }
 
-impl Edited<'_> {
+impl EditTarget<'_> {
     /// Returns the locker for a change that is about to be made.
     pub(super) fn locker(&self) -> Result<Locker, Error> {
         let context = self.context;

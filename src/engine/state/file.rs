@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::kind::folder::compare::read_text;
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::sync_of;
-use crate::tfstate::{self, Restored, Whole};
+use crate::tfstate::{self, TfstateContents, TfstateExtras};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::{LockInfo, TfstateVersion};
@@ -23,7 +23,7 @@ pub(crate) struct StateFile {
     pub(crate) state: State,
     place: Tfstate,
     /// Its version, which has no digest if the file is new.
-    restored: Restored,
+    restored: TfstateExtras,
 }
 
 impl StateFile {
@@ -40,9 +40,8 @@ impl StateFile {
         };
 
         let mut file = match read_text(context, &place, &TfstateSync::default())? {
-            Some(text) => {
-                Whole::parse_as_written(&text).map_err(|problem| format!("{place} {problem}"))?
-            }
+            Some(text) => TfstateContents::parse_as_written(&text)
+                .map_err(|problem| format!("{place} {problem}"))?,
             None => empty(context),
         };
         let beside = context.storage.open_as_stored(&settings.state)?;
@@ -61,7 +60,7 @@ impl StateFile {
         Ok(Some(Self {
             state: folder.in_memory(Some(&file))?,
             place,
-            restored: Restored {
+            restored: TfstateExtras {
                 is_terraform: true,
                 dialect: file.dialect.unwrap_or_default(),
                 stamp: file.stamp,
@@ -109,8 +108,8 @@ impl StateFile {
 }
 
 /// Returns the first version of a new file.
-fn empty(context: &Context) -> Whole {
-    let mut file = Whole::default();
+fn empty(context: &Context) -> TfstateContents {
+    let mut file = TfstateContents::default();
     file.stamp = TfstateVersion {
         lineage: TransactionId::make(&*context.clock()).to_string(),
         ..TfstateVersion::default()

@@ -1,6 +1,6 @@
 //! Evaluates a CUE expression over `resources`, `edges` and `outputs`.
 
-use super::attributes::{Public, plain_attributes};
+use super::attributes::{AttributeVisibility, plain_attributes};
 use super::{RecordedResource, State};
 use crate::error::Error;
 use crate::schemas::Schemas;
@@ -89,7 +89,7 @@ fn sensitive(records: &Records, outputs: &Outputs, schemas: &mut Schemas) -> Vec
     let mut found = Vec::new();
     for stored in records.values() {
         let record: &Record = &stored.value;
-        let public = Public::of(record, schemas);
+        let public = AttributeVisibility::of(record, schemas);
         let attributes = record.attributes.value();
         let names = attributes.as_object().into_iter().flat_map(Map::keys);
         let hidden = names.filter(|name| !public.holds(name));

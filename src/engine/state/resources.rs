@@ -1,6 +1,6 @@
 //! The recorded resources, as the library shows them.
 
-use super::attributes::{Public, plain_attributes};
+use super::attributes::{AttributeVisibility, plain_attributes};
 use super::{Listing, State, hidden, no_record};
 use crate::error::Error;
 use crate::schemas::Schemas;
@@ -89,7 +89,7 @@ impl State {
             return Vec::new();
         };
 
-        let public = Public::of(&record.0, &mut schemas);
+        let public = AttributeVisibility::of(&record.0, &mut schemas);
         let attributes = values.into_iter().map(|(name, value)| Attribute {
             value: (value.is_null() || public.holds(&name)).then_some(value),
             name,

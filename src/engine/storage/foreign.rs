@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 /// The reason why the state of another root gave no outputs.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Unreadable {
+pub(crate) enum RemoteStateError {
     #[error("{0} does not exist; apply that root first")]
     Missing(String),
     /// The reader lacks a permission or a key.
@@ -17,19 +17,19 @@ pub(crate) enum Unreadable {
     Failed(String),
 }
 
-impl From<String> for Unreadable {
+impl From<String> for RemoteStateError {
     fn from(problem: String) -> Self {
         Self::Failed(problem)
     }
 }
 
-impl From<crate::Error> for Unreadable {
+impl From<crate::Error> for RemoteStateError {
     fn from(error: crate::Error) -> Self {
         Self::Failed(error.to_string())
     }
 }
 
-impl From<Error> for Unreadable {
+impl From<Error> for RemoteStateError {
     fn from(error: Error) -> Self {
         if error.is_denial() {
             Self::Denied(error.to_string())
@@ -45,7 +45,7 @@ impl Storage {
         &self,
         bucket: &BucketLocation,
         key: &str,
-    ) -> Result<Option<Vec<u8>>, Unreadable> {
+    ) -> Result<Option<Vec<u8>>, RemoteStateError> {
         Ok(wait(self.file_bucket(bucket)?.get(key))?.map(|it| it.bytes))
     }
 
@@ -53,7 +53,7 @@ impl Storage {
     pub(crate) fn foreign_meta(
         &self,
         location: &StateLocation,
-    ) -> Result<Option<Meta>, Unreadable> {
+    ) -> Result<Option<Meta>, RemoteStateError> {
         let Some(object) = wait(self.foreign_objects(location)?.get(META))? else {
             self.refuse_unsealed_foreign(location)?;
             return Ok(None);
@@ -66,7 +66,7 @@ impl Storage {
     fn foreign_objects(
         &self,
         location: &StateLocation,
-    ) -> Result<Arc<dyn ObjectStore>, Unreadable> {
+    ) -> Result<Arc<dyn ObjectStore>, RemoteStateError> {
         Ok(match location {
             StateLocation::Local(path) => self.directory(&self.provider_dir.join(path)),
             StateLocation::Bucket(bucket) => self.file_bucket(bucket)?,
@@ -75,9 +75,12 @@ impl Storage {
 
     /// Reads `outputs.json` of a state. Of a clear one it reads no other object, so that no other
     /// permission is needed.
-    pub(crate) fn read_outputs(&self, location: &StateLocation) -> Result<Outputs, Unreadable> {
+    pub(crate) fn read_outputs(
+        &self,
+        location: &StateLocation,
+    ) -> Result<Outputs, RemoteStateError> {
         let objects = self.foreign_objects(location)?;
-        let missing = || Unreadable::Missing(format!("{location}/{OUTPUTS}"));
+        let missing = || RemoteStateError::Missing(format!("{location}/{OUTPUTS}"));
         let mut object = wait(objects.get(OUTPUTS))?.ok_or_else(missing)?;
         if pravo_seal::is_envelope(&object.bytes) {
             let state = self.open_foreign(location, wait(State::open_read(objects))?)?;
@@ -91,7 +94,7 @@ impl Storage {
 }
 
 /// Runs an operation on another root's state to completion.
-pub(super) fn wait<T>(work: impl Future<Output = Result<T, Error>>) -> Result<T, Unreadable> {
+pub(super) fn wait<T>(work: impl Future<Output = Result<T, Error>>) -> Result<T, RemoteStateError> {
     let done = pravo_store::block_on(work).map_err(|error| format!("no runtime: {error}"))?;
     Ok(done?)
 }

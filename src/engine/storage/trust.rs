@@ -4,7 +4,7 @@ use super::Storage;
 use super::foreign::wait;
 use super::keys::read;
 use crate::error::Error;
-use crate::storage::Unreadable;
+use crate::storage::RemoteStateError;
 use pravo_model::StateLocation;
 use pravo_seal::{Access, READERS_FILE, Readers, Sealed};
 use pravo_store::State;
@@ -20,12 +20,12 @@ impl Storage {
         &self,
         location: &StateLocation,
         stored: State,
-    ) -> Result<State, Unreadable> {
+    ) -> Result<State, RemoteStateError> {
         let signer = wait(pravo_seal::keyring_signer(&stored))?;
         let access = self
             .access_for(location, Readers(vec![signer.clone()]))
             .map_err(|problem| {
-                Unreadable::Denied(format!("state at {location} is sealed, and {problem}"))
+                RemoteStateError::Denied(format!("state at {location} is sealed, and {problem}"))
             })?;
         let files = self.trust_files(location)?;
         let mut admins = files.iter().flat_map(|readers| readers.admins());

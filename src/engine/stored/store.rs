@@ -20,7 +20,7 @@ const DEFAULT_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 const MAX_COLLECTED: usize = 5;
 
 /// A plan that is ready to be stored.
-pub(crate) struct Draft {
+pub(crate) struct PlanDraft {
     pub(crate) summary: Summary,
     pub(crate) ttl: Duration,
     text: String,
@@ -33,7 +33,7 @@ impl PlanStore {
         context: &Context,
         saved: &SavedPlanData,
         keep: &SaveOptions,
-    ) -> Result<Draft, Error> {
+    ) -> Result<PlanDraft, Error> {
         let bytes = saved
             .to_bytes()
             .map_err(|error| format!("the plan cannot be stored: {error}"))?;
@@ -52,14 +52,14 @@ impl PlanStore {
             seal.sign_plan(&mut summary);
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        Ok(Draft { summary, ttl, text })
+        Ok(PlanDraft { summary, ttl, text })
     }
 
     /// Stores a plan.
     pub(crate) fn store(
         &self,
         context: &Context,
-        draft: &Draft,
+        draft: &PlanDraft,
         baseline: &Baseline,
     ) -> Result<(), Error> {
         let summary = &draft.summary;

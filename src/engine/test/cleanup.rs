@@ -1,7 +1,7 @@
 //! Destroys the objects of tests, also those of a command that was killed.
 
-use super::script::Prepared;
-use super::states::Manifest;
+use super::script::PreparedRun;
+use super::states::CleanupManifest;
 use super::{Cleanup, Runner, cue, run, terraform};
 use crate::{Error, Refresh, Selection};
 use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
@@ -53,8 +53,8 @@ impl Runner<'_> {
         Ok(cleanup)
     }
 
-    fn prepare_again(&self, manifest: &Manifest) -> Result<Prepared, Error> {
-        let Manifest { path, run, .. } = manifest;
+    fn prepare_again(&self, manifest: &CleanupManifest) -> Result<PreparedRun, Error> {
+        let CleanupManifest { path, run, .. } = manifest;
         let missing = || {
             format!(
                 "the cleanup needs the run {run:?} of {path}; put it back until the objects are destroyed"
@@ -85,8 +85,8 @@ impl Runner<'_> {
     /// Destroys the objects of one state, and removes it unless some are left.
     pub(super) fn destroy(
         &self,
-        manifest: &Manifest,
-        prepared: Result<Prepared, Error>,
+        manifest: &CleanupManifest,
+        prepared: Result<PreparedRun, Error>,
         cleanup: &mut Cleanup,
     ) {
         if let Err(error) = self.empty(manifest, prepared, cleanup) {
@@ -105,8 +105,8 @@ impl Runner<'_> {
 
     fn empty(
         &self,
-        manifest: &Manifest,
-        prepared: Result<Prepared, Error>,
+        manifest: &CleanupManifest,
+        prepared: Result<PreparedRun, Error>,
         cleanup: &mut Cleanup,
     ) -> Result<(), Error> {
         let doubtful = self.creates_in_doubt(manifest)?;
@@ -154,8 +154,8 @@ impl Runner<'_> {
     /// Returns the number of objects that it has destroyed.
     fn apply(
         &self,
-        manifest: &Manifest,
-        prepared: &Prepared,
+        manifest: &CleanupManifest,
+        prepared: &PreparedRun,
         options: Options,
     ) -> Result<usize, Error> {
         let root = CachedConfig::load(prepared.options.clone(), None)?;
@@ -171,7 +171,7 @@ impl Runner<'_> {
             .map_or(Ok(applied.destroyed), |error| Err(error.into()))
     }
 
-    fn locker(&self, manifest: &Manifest) -> Result<Locker, Error> {
+    fn locker(&self, manifest: &CleanupManifest) -> Result<Locker, Error> {
         let state = self
             .context
             .wait(State::open_read(self.shelf.objects(&manifest.id)?))?;
@@ -179,7 +179,7 @@ impl Runner<'_> {
     }
 
     /// Returns the addresses of the records that have an object or commands to destroy it.
-    fn real_objects(&self, manifest: &Manifest) -> Result<Vec<String>, Error> {
+    fn real_objects(&self, manifest: &CleanupManifest) -> Result<Vec<String>, Error> {
         let records = self
             .context
             .wait(self.locker(manifest)?.state().records())?;
@@ -190,7 +190,7 @@ impl Runner<'_> {
         Ok(real.map(|it| it.terraform_address()).collect())
     }
 
-    fn creates_in_doubt(&self, manifest: &Manifest) -> Result<Vec<Address>, Error> {
+    fn creates_in_doubt(&self, manifest: &CleanupManifest) -> Result<Vec<Address>, Error> {
         let locker = self.locker(manifest)?;
         self.context.wait(async {
             let mut doubtful = Vec::new();

@@ -1,6 +1,6 @@
-//! Makes a `pravo.#Test` a [`Script`].
+//! Makes a `pravo.#Test` a [`TestScript`].
 
-use super::script::{Ending, Prepared, Script, Step};
+use super::script::{PreparedRun, RunStage, Step, TestScript};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
@@ -24,8 +24,8 @@ struct CueTest {
 }
 
 /// Reads all tests in CUE.
-pub(super) fn scripts(context: &Context) -> Result<Vec<Box<dyn Script>>, Error> {
-    let script = |test: Test| -> Box<dyn Script> {
+pub(super) fn scripts(context: &Context) -> Result<Vec<Box<dyn TestScript>>, Error> {
+    let script = |test: Test| -> Box<dyn TestScript> {
         let steps = test.runs.iter().map(|run| Step {
             name: run.name.clone(),
             applies: run.applies,
@@ -47,7 +47,7 @@ pub(super) fn scripts(context: &Context) -> Result<Vec<Box<dyn Script>>, Error> 
         .collect())
 }
 
-impl Script for CueTest {
+impl TestScript for CueTest {
     fn path(&self) -> String {
         format!("{}/{}", self.test.file, self.test.name)
     }
@@ -87,7 +87,7 @@ impl Script for CueTest {
         Ok(())
     }
 
-    fn prepare(&self, context: &Context, step: usize, _: &Recorded) -> Result<Prepared, Error> {
+    fn prepare(&self, context: &Context, step: usize, _: &Recorded) -> Result<PreparedRun, Error> {
         let run = &self.test.runs[step];
         let mut context = context.for_quiet_run(&run.environment);
 
@@ -110,7 +110,7 @@ impl Script for CueTest {
         let mut options = context.load_options();
         options.test = Some(self.test.setup.clone());
         options.terraform = folder;
-        Ok(Prepared {
+        Ok(PreparedRun {
             context,
             options,
             recorded: Recorded::default(),
@@ -182,7 +182,7 @@ impl Script for CueTest {
         may_apply
     }
 
-    fn judge(&self, step: usize, ending: Ending<'_>, verdict: &mut Verdict) -> Result<(), Error> {
+    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
         let written = &self.test.runs[step];
         if let Some(code) = &written.error {
             let mistakes = ending.errors.iter().flat_map(Diagnostic::mistakes);

@@ -1,6 +1,6 @@
 //! Takes the runs of one script in their order, and then destroys their objects.
 
-use super::script::{Script, Step};
+use super::script::{Step, TestScript};
 use super::states::TestState;
 use super::{FileResult, RunResult, Runner, Status, TestEvent};
 use pravo_model::Diagnostic;
@@ -11,7 +11,7 @@ use std::ops::Range;
 impl Runner<'_> {
     pub(super) fn run_file(
         &self,
-        script: &dyn Script,
+        script: &dyn TestScript,
         listener: &dyn Fn(TestEvent<'_>),
     ) -> FileResult {
         let mut file = FileResult::default();
@@ -61,7 +61,7 @@ impl Runner<'_> {
     /// Runs steps at the same time, each on a state of its own.
     fn run_batch(
         &self,
-        script: &dyn Script,
+        script: &dyn TestScript,
         batch: Range<usize>,
         states: &mut BTreeMap<String, TestState>,
         recorded: &mut Recorded,

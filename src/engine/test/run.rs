@@ -1,10 +1,10 @@
 //! Plans and applies one run, and has its script judge the result.
 
-use super::script::{Ending, Prepared, Script, Step};
+use super::script::{PreparedRun, RunStage, Step, TestScript};
 use super::states::{self, TestState};
 use super::{RunResult, Runner, Status};
 use crate::context::Context;
-use crate::kind::Opened;
+use crate::kind::OpenedState;
 use crate::run::{Run, StartMode};
 use crate::{CancelToken, Error, PlanDocument, Refresh, Selection, TextOptions};
 use pravo_actors::{ApplyOptions, Options, RunGoal, Session};
@@ -26,7 +26,7 @@ const MAX_APPLIES: usize = 10;
 /// One run while it is at work.
 struct Attempt<'a> {
     runner: &'a Runner<'a>,
-    script: &'a dyn Script,
+    script: &'a dyn TestScript,
     index: usize,
     result: RunResult,
     verdict: Verdict,
@@ -39,7 +39,7 @@ impl Runner<'_> {
     /// Returns the result of a run, and its outputs.
     pub(super) fn run_step(
         &self,
-        script: &dyn Script,
+        script: &dyn TestScript,
         index: usize,
         state: &mut TestState,
         recorded: &Recorded,
@@ -73,7 +73,7 @@ impl Runner<'_> {
             .err()
             .map(|it| it.diagnostics().to_vec())
             .unwrap_or_default();
-        let ending = Ending {
+        let ending = RunStage {
             run: run.as_ref(),
             is_planned,
             errors: errors.clone(),
@@ -96,7 +96,7 @@ impl Runner<'_> {
 
 impl Attempt<'_> {
     /// Plans, and applies until nothing is left for a next apply.
-    fn converge(&mut self, prepared: &Prepared, state: &mut TestState) -> Result<(), Error> {
+    fn converge(&mut self, prepared: &PreparedRun, state: &mut TestState) -> Result<(), Error> {
         for _ in 0..MAX_APPLIES {
             let is_done = self.plan_and_apply(prepared, state);
             let warnings = prepared.context.take_warnings().into_iter();
@@ -117,7 +117,7 @@ impl Attempt<'_> {
     /// Returns true if no further apply is needed.
     fn plan_and_apply(
         &mut self,
-        prepared: &Prepared,
+        prepared: &PreparedRun,
         state: &mut TestState,
     ) -> Result<bool, Error> {
         let step = &self.script.steps()[self.index];
@@ -210,13 +210,13 @@ fn refuse_lost_objects(context: &Context, run: &Run, plan: &Plan) -> Result<(), 
 
 /// Starts the engine on a state of a test. No interrupt reaches it.
 pub(super) fn start(
-    prepared: &Prepared,
+    prepared: &PreparedRun,
     root: CachedConfig,
     objects: Arc<dyn ObjectStore>,
     options: Options,
 ) -> Result<Run, Error> {
     let context = &prepared.context;
-    let opened = Opened {
+    let opened = OpenedState {
         state: context.wait(State::open_read(objects))?,
         seal: None,
         is_temporary: false,

@@ -11,7 +11,7 @@ use pravo_terraform::suite::{PlanOptions, Recorded};
 use std::collections::BTreeSet;
 
 /// A sequence of runs that share their states: a `.tftest.hcl` file, or a test in CUE.
-pub(super) trait Script: Sync {
+pub(super) trait TestScript: Sync {
     /// Returns its name in reports.
     fn path(&self) -> String;
 
@@ -34,7 +34,7 @@ pub(super) trait Script: Sync {
         context: &Context,
         step: usize,
         recorded: &Recorded,
-    ) -> Result<Prepared, Error>;
+    ) -> Result<PreparedRun, Error>;
 
     /// Checks the plan of a run. Returns false if it must not be applied.
     fn review(&self, _step: usize, _run: &Run, _plan: &Plan, _verdict: &mut Verdict) -> bool {
@@ -42,7 +42,7 @@ pub(super) trait Script: Sync {
     }
 
     /// Decides which errors of a run were expected, and checks its assertions.
-    fn judge(&self, step: usize, ending: Ending<'_>, verdict: &mut Verdict) -> Result<(), Error>;
+    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error>;
 }
 
 /// The facts about a run that the runner needs.
@@ -59,7 +59,7 @@ pub(super) struct Step {
 
 /// A run that is ready to be loaded.
 #[derive(Clone)]
-pub(super) struct Prepared {
+pub(super) struct PreparedRun {
     pub(super) context: Context,
     pub(super) options: LoadOptions,
     /// The values from which another command can prepare it again.
@@ -67,7 +67,7 @@ pub(super) struct Prepared {
 }
 
 /// The point that a run has got to.
-pub(super) struct Ending<'a> {
+pub(super) struct RunStage<'a> {
     /// Its session, unless the root did not load.
     pub(super) run: Option<&'a Run>,
     /// True if its plan has succeeded.

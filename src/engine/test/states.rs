@@ -4,7 +4,7 @@
 //! directory or a bucket. Its manifest is written first and removed last, so a killed command
 //! leaves no state that the next one can't find.
 
-use super::script::{Prepared, Script};
+use super::script::{PreparedRun, TestScript};
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git;
@@ -33,12 +33,12 @@ const MANIFESTS: &str = "runs/";
 pub(super) struct TestState {
     pub(super) objects: Arc<dyn ObjectStore>,
     /// The last run that applied to it, once it is on the shelf.
-    pub(super) last_apply: Option<(Manifest, Prepared)>,
+    pub(super) last_apply: Option<(CleanupManifest, PreparedRun)>,
 }
 
 /// All that another command needs to destroy the objects of a state.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Manifest {
+pub(super) struct CleanupManifest {
     pub(super) id: String,
     /// The root, if others may share its shelf. Earlier releases did not name it.
     #[serde(default)]
@@ -58,7 +58,7 @@ pub(super) struct Manifest {
 }
 
 /// The place of the states that have to survive a kill.
-pub(super) struct Shelf {
+pub(super) struct TestStateStore {
     context: Context,
     place: StateLocation,
     /// The name of the root, unless the shelf lies in it.
@@ -86,7 +86,7 @@ impl TestState {
     }
 }
 
-impl Manifest {
+impl CleanupManifest {
     pub(super) fn holder(&self) -> Option<Holder> {
         Some(Holder::clone(
             &Lock::parse(self.holder.as_bytes()).ok()?.holder,
@@ -98,7 +98,7 @@ impl Manifest {
     }
 }
 
-impl Shelf {
+impl TestStateStore {
     pub(super) fn open(context: &Context, written: Option<&str>) -> Result<Self, Error> {
         let place = parse_place(context, written.unwrap_or(DEFAULT_PLACE))?;
         if let StateLocation::Bucket(_) = place {
@@ -114,7 +114,7 @@ impl Shelf {
     }
 
     /// Returns the root of a test, if that is not this one.
-    pub(super) fn other_root<'a>(&self, manifest: &'a Manifest) -> Option<&'a String> {
+    pub(super) fn other_root<'a>(&self, manifest: &'a CleanupManifest) -> Option<&'a String> {
         let (own, theirs) = self.root.as_ref().zip(manifest.root.as_ref())?;
         let is_copy = self.digest.is_some() && self.digest == manifest.digest;
         (own != theirs && !is_copy).then_some(theirs)
@@ -141,9 +141,9 @@ impl Shelf {
     pub(super) fn note_apply(
         &self,
         state: &mut TestState,
-        script: &dyn Script,
+        script: &dyn TestScript,
         step: usize,
-        prepared: &Prepared,
+        prepared: &PreparedRun,
     ) -> Result<(), Error> {
         let context = &prepared.context;
         let new_id = || TransactionId::make(&*context.clock()).to_string();
@@ -152,7 +152,7 @@ impl Shelf {
             holder: locker.holder().clone().into(),
             ..Lock::lost(Address::parse("test")?)
         };
-        let manifest = Manifest {
+        let manifest = CleanupManifest {
             id: state
                 .last_apply
                 .as_ref()
@@ -180,7 +180,7 @@ impl Shelf {
         Ok(())
     }
 
-    pub(super) fn manifests(&self) -> Result<Vec<Manifest>, Error> {
+    pub(super) fn manifests(&self) -> Result<Vec<CleanupManifest>, Error> {
         let mut all = Vec::new();
         for key in self.context.wait(self.manifests.list(MANIFESTS))? {
             let name = key[MANIFESTS.len()..].strip_suffix(".json");
@@ -191,7 +191,7 @@ impl Shelf {
                 continue;
             };
 
-            let manifest = serde_json::from_slice::<Manifest>(&object.bytes)
+            let manifest = serde_json::from_slice::<CleanupManifest>(&object.bytes)
                 .ok()
                 .filter(|it| it.id == id);
             all.push(manifest.ok_or_else(|| {
@@ -206,7 +206,7 @@ impl Shelf {
     }
 
     /// Removes a state that has no objects left, and then its manifest.
-    pub(super) fn remove(&self, manifest: &Manifest) -> Result<(), Error> {
+    pub(super) fn remove(&self, manifest: &CleanupManifest) -> Result<(), Error> {
         let objects = self.objects(&manifest.id)?;
         let mut keys = Vec::new();
         for directory in [RECORDS, "locks/", "txn/", "cache/"] {

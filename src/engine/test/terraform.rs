@@ -1,7 +1,7 @@
-//! Makes a `.tftest.hcl` file a [`Script`].
+//! Makes a `.tftest.hcl` file a [`TestScript`].
 
 use super::TestOptions;
-use super::script::{Ending, Prepared, Script, Step};
+use super::script::{PreparedRun, RunStage, Step, TestScript};
 use crate::context::Context;
 use crate::error::Error;
 use crate::kind::folder::Folder;
@@ -24,7 +24,7 @@ struct File {
 pub(super) fn scripts(
     context: Folder<'_>,
     options: &TestOptions,
-) -> Result<Vec<Box<dyn Script>>, Error> {
+) -> Result<Vec<Box<dyn TestScript>>, Error> {
     if let Some(directory) = options
         .directory
         .as_ref()
@@ -50,14 +50,14 @@ pub(super) fn scripts(
 }
 
 /// Reads one test file.
-pub(super) fn script(context: Folder<'_>, path: &str) -> Result<Box<dyn Script>, Error> {
+pub(super) fn script(context: Folder<'_>, path: &str) -> Result<Box<dyn TestScript>, Error> {
     let folder = context.options_for_tests();
     let suite = Suite::new(Arc::clone(&folder.host), folder.inputs.clone());
     let file = suite.file(path).map_err(Error::Specification)?;
     Ok(script_of(suite.into(), folder, file))
 }
 
-fn script_of(suite: Arc<Suite>, folder: Options, file: Arc<TestFile>) -> Box<dyn Script> {
+fn script_of(suite: Arc<Suite>, folder: Options, file: Arc<TestFile>) -> Box<dyn TestScript> {
     let steps = file.runs.iter().enumerate().map(|(index, run)| Step {
         name: run.name.clone(),
         applies: run.applies,
@@ -74,7 +74,7 @@ fn script_of(suite: Arc<Suite>, folder: Options, file: Arc<TestFile>) -> Box<dyn
     })
 }
 
-impl Script for File {
+impl TestScript for File {
     fn path(&self) -> String {
         self.file.path.clone()
     }
@@ -102,7 +102,7 @@ impl Script for File {
         context: &Context,
         step: usize,
         recorded: &Recorded,
-    ) -> Result<Prepared, Error> {
+    ) -> Result<PreparedRun, Error> {
         let locate = &mut |it: &_| self.folder.installation.module_directory(it);
         let configuration = self
             .suite
@@ -110,7 +110,7 @@ impl Script for File {
             .map_err(Error::Specification)?;
 
         let context = context.for_quiet_run(&Default::default());
-        Ok(Prepared {
+        Ok(PreparedRun {
             recorded: Recorded {
                 runs: recorded.runs.clone(),
                 variables: configuration.plain_variables(),
@@ -131,8 +131,8 @@ impl Script for File {
         })
     }
 
-    fn judge(&self, step: usize, ending: Ending<'_>, verdict: &mut Verdict) -> Result<(), Error> {
-        let Ending {
+    fn judge(&self, step: usize, ending: RunStage<'_>, verdict: &mut Verdict) -> Result<(), Error> {
+        let RunStage {
             run,
             is_planned,
             mut errors,

@@ -16,7 +16,7 @@ const TERRAFORM_VERSION: &str = "1.5.0";
 
 /// The facts of a state file that records do not hold.
 #[derive(Default)]
-pub(crate) struct Restored {
+pub(crate) struct TfstateExtras {
     /// True if the records belong to a Terraform folder.
     pub(crate) is_terraform: bool,
     /// The tool whose host a provider gets if the stamp does not have it.
@@ -45,7 +45,7 @@ pub(crate) struct Export {
 pub(crate) fn export(
     records: &[&Record],
     outputs: &Outputs,
-    restored: &Restored,
+    restored: &TfstateExtras,
     commands: &CommandHints,
 ) -> Result<Export, String> {
     let names = Names::of(

@@ -15,7 +15,7 @@ const MAX_WHOLE_BLOCK: usize = 16;
 
 /// All that a state file holds.
 #[derive(Debug, Default)]
-pub(crate) struct Whole {
+pub(crate) struct TfstateContents {
     /// Its version.
     pub(crate) stamp: TfstateVersion,
     /// The records of its resources and data sources, without their dependencies.
@@ -38,7 +38,7 @@ pub(crate) struct Whole {
     instances: HashMap<String, Vec<Address>>,
 }
 
-impl Whole {
+impl TfstateContents {
     /// Reads the text of a state file.
     ///
     /// # Errors
@@ -49,7 +49,7 @@ impl Whole {
         Ok(whole)
     }
 
-    /// Like [`Whole::parse`], but marks nothing as sensitive that the file does not.
+    /// Like [`TfstateContents::parse`], but marks nothing as sensitive that the file does not.
     pub(crate) fn parse_as_written(text: &str) -> Result<Self, String> {
         check_format(text)?;
         let file: File = serde_json::from_str(text).map_err(unreadable)?;
@@ -165,7 +165,7 @@ impl Whole {
     }
 
     /// Keeps each of the `stored` records that Terraform has left as it was, so that its hash still
-    /// spares it a plan. [`Whole::link`] has to come first.
+    /// spares it a plan. [`TfstateContents::link`] has to come first.
     pub(crate) fn keep_unchanged(
         &mut self,
         stored: &pravo_store::Records,

@@ -1,10 +1,10 @@
 //! The checks before pravo changes the objects or the records of a folder.
 
 use super::Folder;
-use super::compare::{Comparison, compare, needs_file};
+use super::compare::{TfstateStatus, compare, needs_file};
 use super::take_over::{name_of, sync_of};
 use crate::backend::lock::refuse_if_locked;
-use crate::backend::lock_share::Hold;
+use crate::backend::lock_share::TfstateLockShare;
 use crate::backend::server;
 use crate::backend::server::lacks_lock;
 use crate::cancel::CancelToken;
@@ -117,7 +117,7 @@ impl Folder<'_> {
         match &mut *lock_share {
             Some(lock_share) => lock_share.renew(&self.storage)?,
             None => {
-                *lock_share = Some(Hold::begin(
+                *lock_share = Some(TfstateLockShare::begin(
                     &self.storage,
                     backend,
                     place,
@@ -136,9 +136,9 @@ impl Folder<'_> {
         let mut before = self.current_sync(state)?;
         loop {
             match compare(self, place, &before)? {
-                Comparison::Known => return Ok(false),
-                Comparison::Missing => return Ok(needs_file(backend, place, &before)),
-                Comparison::New(_) => {}
+                TfstateStatus::Known => return Ok(false),
+                TfstateStatus::Missing => return Ok(needs_file(backend, place, &before)),
+                TfstateStatus::New(_) => {}
             }
 
             let after = self.current_sync(state)?;

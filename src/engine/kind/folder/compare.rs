@@ -6,7 +6,7 @@ use super::stored_file::read_tfstate;
 use crate::backend::server;
 use crate::context::Context;
 use crate::error::Error;
-use crate::tfstate::{Whole, version_of};
+use crate::tfstate::{TfstateContents, version_of};
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
@@ -22,12 +22,12 @@ use std::sync::atomic::Ordering;
 const MAX_NAMED: usize = 20;
 
 /// The state file, compared with a sync record.
-pub(super) enum Comparison {
+pub(super) enum TfstateStatus {
     /// The last version that pravo has imported or written.
     Known,
     /// No file, or one without bytes.
     Missing,
-    New(Box<Whole>),
+    New(Box<TfstateContents>),
 }
 
 /// Returns the text of the state file, unless it is absent or has no bytes.
@@ -57,10 +57,10 @@ pub(super) fn read_if_changed(
     context: &Context,
     place: &Tfstate,
     sync: &TfstateSync,
-) -> Result<Option<Whole>, Error> {
+) -> Result<Option<TfstateContents>, Error> {
     Ok(match compare(context, place, sync)? {
-        Comparison::New(file) => Some(*file),
-        Comparison::Known | Comparison::Missing => None,
+        TfstateStatus::New(file) => Some(*file),
+        TfstateStatus::Known | TfstateStatus::Missing => None,
     })
 }
 
@@ -69,10 +69,10 @@ pub(super) fn compare(
     context: &Context,
     place: &Tfstate,
     sync: &TfstateSync,
-) -> Result<Comparison, Error> {
+) -> Result<TfstateStatus, Error> {
     let text = if server::is_of_copy(place, sync) {
         let Some(text) = read_from_old_server(context, place, sync) else {
-            return Ok(Comparison::Known);
+            return Ok(TfstateStatus::Known);
         };
         Some(text)
     } else {
@@ -84,15 +84,15 @@ pub(super) fn compare(
                 "{place} is missing, and its import was not finished; put it back"
             )));
         }
-        return Ok(Comparison::Missing);
+        return Ok(TfstateStatus::Missing);
     };
 
     if is_known(place, &text, sync) {
-        return Ok(Comparison::Known);
+        return Ok(TfstateStatus::Known);
     }
 
     let decrypted = Folder::of(context).decrypt(place, &text, Encrypted::OwnState)?;
-    let mut file = Whole::parse(decrypted.as_ref().unwrap_or(&text))
+    let mut file = TfstateContents::parse(decrypted.as_ref().unwrap_or(&text))
         .map_err(|problem| format!("{place} {problem}"))?;
     if decrypted.is_some() {
         file.is_encrypted = true;
@@ -100,7 +100,7 @@ pub(super) fn compare(
     }
     file.stamp.is_from_server = place.server.is_some();
     Folder::of(context).decide_dialect(&mut file);
-    Ok(Comparison::New(file.into()))
+    Ok(TfstateStatus::New(file.into()))
 }
 
 /// Reads the file on a server that the team may have left. After one failure, which is a warning,
@@ -136,7 +136,7 @@ pub(super) fn read_named(
     context: &Context,
     backend: &Backend,
     copy: Option<&Path>,
-) -> Result<Option<Whole>, Error> {
+) -> Result<Option<TfstateContents>, Error> {
     let Some(path) = copy else {
         let place = backend.place.tfstate.as_ref();
         return place.map_or(Ok(None), |it| {
@@ -146,7 +146,7 @@ pub(super) fn read_named(
 
     let text = context.read_text(path)?;
     let mut file =
-        Whole::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
+        TfstateContents::parse(&text).map_err(|problem| format!("{} {problem}", path.display()))?;
     Folder::of(context).decide_dialect(&mut file);
     let place = backend
         .place
@@ -186,7 +186,7 @@ pub(crate) fn missing(place: &Tfstate, commands: &CommandHints) -> Diagnostic {
 /// Returns the error for a file that has changed and can't be imported unasked, with what differs.
 pub(super) fn conflict(
     name: &str,
-    file: &Whole,
+    file: &TfstateContents,
     records: &Records,
     commands: &CommandHints,
 ) -> Diagnostic {

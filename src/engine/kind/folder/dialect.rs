@@ -7,12 +7,12 @@
 //! reads it in the dialect that this machine knows.
 
 use super::compare::read_if_changed;
-use super::initialised::Initialised;
+use super::initialised::InitRecord;
 use super::take_over::sync_of;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
-use crate::tfstate::Whole;
+use crate::tfstate::TfstateContents;
 use pravo_actors::plugins::{Lock, TERRAFORM_LOCK_FILE};
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_spec::Settings;
@@ -44,7 +44,7 @@ impl Folder<'_> {
 
     /// Returns the dialect of a folder, as far as it is known.
     pub(super) fn dialect(&self) -> Dialect {
-        let remembered = || Initialised::read(self).ok()?.own.dialect;
+        let remembered = || InitRecord::read(self).ok()?.own.dialect;
         self.given_dialect()
             .or_else(|| self.folder_facts.dialect.get().copied())
             .or_else(remembered)
@@ -103,7 +103,7 @@ impl Folder<'_> {
     }
 
     /// Notes in a state file that is about to be imported which tool has written it.
-    pub(crate) fn decide_dialect(&self, file: &mut Whole) {
+    pub(crate) fn decide_dialect(&self, file: &mut TfstateContents) {
         file.dialect = self.locked().dialect_of(file.providers.iter());
     }
 
@@ -200,7 +200,7 @@ impl Locked {
 
 impl Folder<'_> {
     /// Warns if the release that wrote a state file gets other bytes from `base64gzip`.
-    pub(super) fn warn_of_later_gzip(&self, file: &Whole) {
+    pub(super) fn warn_of_later_gzip(&self, file: &TfstateContents) {
         let parse = pravo_actors::plugins::Version::parse;
         if file.dialect != Some(Dialect::Terraform)
             && parse(&file.release) >= parse("1.13.0-alpha1")

@@ -3,14 +3,14 @@
 //! A backend is contacted only if it has changed.
 
 use super::Folder;
-use super::installation::{Installed, wanted};
+use super::installation::{FolderInstallation, wanted};
 use super::plugins::read_lock;
 use crate::context::Context;
 use crate::error::Error;
 use crate::init::{InitOptions, InitReport, InstalledProvider, emit, options, origin};
 use crate::invocation::plugins::{lock_file, warn_of_missing_configuration};
 use crate::invocation::write;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::project::Project;
 use crate::providers::installer_for;
 use crate::storage::{IGNORE_FILE, IGNORED};
@@ -78,7 +78,7 @@ pub(crate) fn init(context: &Context, arguments: &InitOptions) -> Result<InitRep
     );
     let mut installer = Installer::new(options, &listener)?;
     let (configuration, of_tests) = if arguments.keeps_modules {
-        let installed = Installed::new(context);
+        let installed = FolderInstallation::new(context);
         let of_tests =
             test_requirements(context, arguments, &mut |it| installed.module_directory(it));
         (with_installed_modules(context)?, of_tests)
@@ -213,7 +213,7 @@ fn installing(
 
 /// Reads a folder with the modules that are installed already.
 pub(super) fn with_installed_modules(context: &Context) -> Result<Configuration, Error> {
-    let installed = Installed::new(context);
+    let installed = FolderInstallation::new(context);
     Folder::of(context)
         .read_root()?
         .with_modules(&mut |it| installed.module_directory(it))
@@ -329,7 +329,7 @@ fn local_settings(context: &Context) -> Option<Settings> {
 fn recorded_providers(context: &Context) -> BTreeSet<String> {
     let read = || {
         let settings = local_settings(context)?;
-        let opened = context.open_root(&settings, Access::Look, None).ok()?;
+        let opened = context.open_root(&settings, StateAccess::Show, None).ok()?;
         let records = context.wait(opened.state.records()).ok()?;
         Some(
             records

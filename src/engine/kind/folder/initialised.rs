@@ -11,7 +11,7 @@ use super::take_over::sync_of;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
-use crate::tfstate::Whole;
+use crate::tfstate::TfstateContents;
 use pravo_model::meta::Dialect;
 use pravo_model::{Data, Diagnostic, Entries, Mode, StateLocation, json};
 use pravo_spec::Settings;
@@ -50,7 +50,7 @@ pub(super) struct SavedSettings {
 
 /// The files of both tools.
 #[derive(Clone, Default)]
-pub(super) struct Initialised {
+pub(super) struct InitRecord {
     pub(super) own: BackendFile,
     /// True if `own` is the file of an earlier release.
     pub(super) is_earlier: bool,
@@ -80,7 +80,7 @@ impl SavedSettings {
     }
 }
 
-impl Initialised {
+impl InitRecord {
     pub(super) fn read(context: &Context) -> Result<Self, Error> {
         let mut files = Self {
             terraform: Self::read_terraform(context)?,
@@ -291,7 +291,7 @@ impl Folder<'_> {
             return Ok(());
         }
 
-        let files = Initialised::read(self)?;
+        let files = InitRecord::read(self)?;
         if files.is_doubtful(self) {
             self.warn_once(format!(
                 "{EARLIER_FILE} names {place} for every TF_DATA_DIR; run {} once for each",
@@ -315,7 +315,7 @@ impl Folder<'_> {
         dialect: Option<Dialect>,
     ) {
         let remember = || {
-            let mut files = Initialised::read(self)?;
+            let mut files = InitRecord::read(self)?;
             let before = json::pretty(&files.own);
             files.own.place = Some(place.clone());
             files.own.state = Some(state.clone());
@@ -364,7 +364,7 @@ fn file_has_resources(context: &Context, place: &Place) -> Result<bool, Error> {
     let bytes = read_tfstate(context, tfstate)?.unwrap_or_default();
     let text = pravo_spec::decode(bytes).text;
 
-    Ok(match Whole::parse(&text) {
+    Ok(match TfstateContents::parse(&text) {
         Ok(file) => file.records.values().any(|it| it.mode == Mode::Managed),
         Err(_) => !text.trim().is_empty(),
     })

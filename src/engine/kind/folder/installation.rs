@@ -15,7 +15,7 @@ use pravo_terraform::{
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-pub(crate) struct Installed {
+pub(crate) struct FolderInstallation {
     context: Context,
     modules: OnceLock<Result<Modules, InstallError>>,
     /// The plugins whose schemas were asked for, by source.
@@ -30,7 +30,7 @@ struct Plugin {
     results: HashMap<(String, Vec<Data>), Result<Data, CallError>>,
 }
 
-impl Installed {
+impl FolderInstallation {
     pub(crate) fn new(context: &Context) -> Self {
         Self {
             context: context.clone(),
@@ -71,7 +71,7 @@ impl Installed {
     }
 }
 
-impl Installation for Installed {
+impl Installation for FolderInstallation {
     fn module_directory(&self, module: &RemoteModule) -> Result<String, String> {
         let modules = self.modules.get_or_init(|| self.read_modules());
         let modules = modules.as_ref().map_err(ToString::to_string)?;

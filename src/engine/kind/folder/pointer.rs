@@ -7,7 +7,7 @@ use super::Folder;
 use crate::context::Context;
 use crate::error::Error;
 use crate::invocation::write;
-use crate::storage::Unreadable;
+use crate::storage::RemoteStateError;
 use pravo_model::{BucketLocation, Diagnostic, StateLocation, json};
 use pravo_spec::terraform::{Backend, Tfstate};
 use pravo_store::{Durability, ObjectStore};
@@ -19,7 +19,7 @@ const KEY: &str = "elsewhere.json";
 
 /// The content of a pointer. It has no endpoint, so it can't send a reader's login anywhere.
 #[derive(PartialEq, Serialize, Deserialize)]
-pub(super) struct Pointer {
+pub(super) struct StatePointer {
     /// The URL of the state, or its path. The path starts at the directory of a local file, and
     /// else at the root.
     state: String,
@@ -27,14 +27,17 @@ pub(super) struct Pointer {
     is_file_current: bool,
 }
 
-impl Pointer {
+impl StatePointer {
     /// Reads the pointer of a file. Whoever may not read there goes on without it.
-    pub(super) fn read(context: &Context, place: &Tfstate) -> Result<Option<Self>, Unreadable> {
+    pub(super) fn read(
+        context: &Context,
+        place: &Tfstate,
+    ) -> Result<Option<Self>, RemoteStateError> {
         let bytes = match place.usual_state() {
             _ if place.server.is_some() => None,
             StateLocation::Local(_) => context.read_optional(&name_of(place))?,
             StateLocation::Bucket(beside) => match context.storage.foreign_object(&beside, KEY) {
-                Err(Unreadable::Denied(_)) => None,
+                Err(RemoteStateError::Denied(_)) => None,
                 other => other?,
             },
         };
@@ -46,7 +49,10 @@ impl Pointer {
     }
 
     /// Returns the state in which a reader finds newer outputs than in the file, if there is one.
-    pub(super) fn for_reader(&self, place: &Tfstate) -> Result<Option<StateLocation>, Unreadable> {
+    pub(super) fn for_reader(
+        &self,
+        place: &Tfstate,
+    ) -> Result<Option<StateLocation>, RemoteStateError> {
         if self.is_file_current {
             return Ok(None);
         }
@@ -55,8 +61,8 @@ impl Pointer {
             .ok_or_else(|| self.out_of_reach(place))
     }
 
-    pub(super) fn out_of_reach(&self, place: &Tfstate) -> Unreadable {
-        Unreadable::Failed(format!(
+    pub(super) fn out_of_reach(&self, place: &Tfstate) -> RemoteStateError {
+        RemoteStateError::Failed(format!(
             "{place} is out of date, since pravo keeps that state in {}; set publish_tfstate in \
              that root and apply it, or delete {} if it has gone back to Terraform",
             self.state,
@@ -96,7 +102,7 @@ impl Folder<'_> {
         else {
             return Ok(());
         };
-        let pointer = Pointer::read(self, place).map_err(|it| it.to_string())?;
+        let pointer = StatePointer::read(self, place).map_err(|it| it.to_string())?;
         let Some(pointer) = pointer.filter(|it| it.state != self.as_target(place, location)) else {
             return Ok(());
         };
@@ -116,7 +122,7 @@ impl Folder<'_> {
 
     /// Returns the state that the pointer of a file leads to, if that can be reached.
     pub(super) fn pointed_state(&self, place: &Tfstate) -> Result<Option<StateLocation>, Error> {
-        let pointer = Pointer::read(self, place).map_err(|it| it.to_string())?;
+        let pointer = StatePointer::read(self, place).map_err(|it| it.to_string())?;
         Ok(pointer.and_then(|it| it.target(place)))
     }
 
@@ -143,7 +149,7 @@ impl Folder<'_> {
             && !backend.is_published
             && !self.provider_dir.join(&place.path).exists()
             && !Path::new(&usual.path).exists();
-        let pointer = (self.state_id(location) != usual && !is_bare).then(|| Pointer {
+        let pointer = (self.state_id(location) != usual && !is_bare).then(|| StatePointer {
             state: self.as_target(place, location),
             is_file_current: backend.is_published || !has_changes,
         });
@@ -153,9 +159,9 @@ impl Folder<'_> {
     pub(super) fn store_pointer(
         &self,
         place: &Tfstate,
-        pointer: Option<&Pointer>,
+        pointer: Option<&StatePointer>,
     ) -> Result<(), Error> {
-        let present = Pointer::read(self, place).map_err(|it| it.to_string())?;
+        let present = StatePointer::read(self, place).map_err(|it| it.to_string())?;
         if place.server.is_some() || present.as_ref() == pointer {
             return Ok(());
         }
@@ -175,7 +181,7 @@ impl Folder<'_> {
         match self.wait(async { Ok::<_, Error>(store(&*bucket, bytes).await) })? {
             Ok(true) => Ok(()),
             // Another job of this state may have been faster.
-            Ok(false) if Pointer::read(self, place).is_ok_and(|it| it.as_ref() == pointer) => {
+            Ok(false) if StatePointer::read(self, place).is_ok_and(|it| it.as_ref() == pointer) => {
                 Ok(())
             }
             Ok(false) => Err(Error::stale(format!(

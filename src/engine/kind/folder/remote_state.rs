@@ -3,10 +3,10 @@
 //! They come from pravo's state if pravo has applied there, and else from the state file. That
 //! state lies beside the file, or a pointer leads to it.
 
-use super::pointer::Pointer;
+use super::pointer::StatePointer;
 use crate::backend::{local_file, server};
-use crate::context::{Context, Upstream, name_of};
-use crate::storage::Unreadable;
+use crate::context::{Context, UpstreamState, name_of};
+use crate::storage::RemoteStateError;
 use crate::tfstate::version_of;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{OutputNames, PublishedOutputs, StateLocation, Type, json};
@@ -48,7 +48,7 @@ pub(super) fn outputs(
         ));
     }
 
-    let place = Upstream::File(file.into());
+    let place = UpstreamState::File(file.into());
     context.note_names(&place, read);
     let mut pinned = context.pinned_outputs(&place)?;
 
@@ -68,7 +68,7 @@ pub(super) fn outputs(
 pub(crate) fn published(
     context: &Context,
     place: &Tfstate,
-) -> Result<PublishedOutputs, Unreadable> {
+) -> Result<PublishedOutputs, RemoteStateError> {
     let outputs = read(context, place)?.into_iter();
     Ok(PublishedOutputs {
         values: outputs
@@ -99,7 +99,7 @@ fn decode(name: &str, output: Value) -> Option<RemoteOutput> {
     })
 }
 
-fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, Unreadable> {
+fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, RemoteStateError> {
     let bytes = foreign_file(context, place)?;
     let text = bytes
         .as_deref()
@@ -127,7 +127,7 @@ fn read(context: &Context, place: &Tfstate) -> Result<BTreeMap<String, Output>, 
         };
         return file.map(|it: File| it.outputs).ok_or_else(|| match text {
             Some(_) => format!("{place} is encrypted, or is not a state file of version 4").into(),
-            None => Unreadable::Missing(place.to_string()),
+            None => RemoteStateError::Missing(place.to_string()),
         });
     };
 
@@ -167,8 +167,8 @@ fn manager_of(
     context: &Context,
     place: &Tfstate,
     file: Option<&TfstateVersion>,
-) -> Result<Manager, Unreadable> {
-    let pointer = Pointer::read(context, place)?;
+) -> Result<Manager, RemoteStateError> {
+    let pointer = StatePointer::read(context, place)?;
     let beside = || Ok(Some(place.state_beside(context.host())));
     let Some(location) = pointer
         .as_ref()
@@ -186,7 +186,7 @@ fn manager_of(
     let Some(file) = file else {
         // Terraform may have destroyed all that was published there.
         if sync.expects_file() && sync.has_written() && !sync.is_ahead() {
-            return Err(Unreadable::Missing(place.to_string()));
+            return Err(RemoteStateError::Missing(place.to_string()));
         }
         return Ok(Manager::Folder(location));
     };
@@ -203,7 +203,7 @@ fn manager_of(
 }
 
 /// Reads the state file of another root, if there is one.
-fn foreign_file(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, Unreadable> {
+fn foreign_file(context: &Context, place: &Tfstate) -> Result<Option<Vec<u8>>, RemoteStateError> {
     if let Some(host) = &place.server {
         return Ok(server::read(&context.storage, place, host)?);
     }

@@ -1,7 +1,7 @@
 //! Finds the states that a folder reads and writes, even if it is broken or not initialised.
 
-use super::initialised::Initialised;
-use super::installation::Installed;
+use super::initialised::InitRecord;
+use super::installation::FolderInstallation;
 use super::{Folder, workspace};
 use crate::context::Context;
 use crate::error::Error;
@@ -28,7 +28,7 @@ pub(super) fn remote_reads(context: &Context) -> (Vec<RemoteRead>, Option<Error>
 }
 
 fn constant_blocks(context: &Context) -> Result<RemoteBlocks, Error> {
-    let installed = Installed::new(context);
+    let installed = FolderInstallation::new(context);
     Folder::of(context)
         .read_root()?
         .remote_blocks(&mut |it| installed.module_directory(it))
@@ -37,7 +37,7 @@ fn constant_blocks(context: &Context) -> Result<RemoteBlocks, Error> {
 
 /// Returns the location of the state in the backend of the last `init`.
 pub(super) fn remembered_state(context: &Context) -> Option<StateLocation> {
-    let files = Initialised::read(context).ok()?;
+    let files = InitRecord::read(context).ok()?;
     let place = files
         .own
         .place

@@ -6,7 +6,7 @@
 use super::Folder;
 use super::compare::read_if_changed;
 use super::initialised::{
-    BackendFile, FormerPlace, Initialised, SavedSettings, remove_earlier_file,
+    BackendFile, FormerPlace, InitRecord, SavedSettings, remove_earlier_file,
     set_terraform_file_aside,
 };
 use super::stored_file::read_tfstate;
@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::init::{BackendChange, InitOptions};
 use crate::kind::Variables;
-use crate::tfstate::Whole;
+use crate::tfstate::TfstateContents;
 use pravo_model::meta::TfstateSync;
 use pravo_model::{Data, StateLocation, json};
 use pravo_spec::Settings;
@@ -31,9 +31,9 @@ struct Switch<'a> {
     context: &'a Context,
     root: &'a Configuration,
     /// The files as they were.
-    before: Initialised,
+    before: InitRecord,
     /// The files as they will be.
-    after: Initialised,
+    after: InitRecord,
 }
 
 /// The way of one workspace's records to a new place.
@@ -47,7 +47,7 @@ struct Migration {
 enum Source {
     State(StateLocation),
     /// pravo has no state yet, so it takes over the file at the old place.
-    File(Box<Whole>),
+    File(Box<TfstateContents>),
 }
 
 /// Records the settings and the place of the backend.
@@ -61,11 +61,11 @@ pub(super) fn initialise(
         return Ok(());
     }
 
-    let before = match Initialised::read(context) {
+    let before = match InitRecord::read(context) {
         Ok(files) => files,
-        Err(_) if change == BackendChange::Reconfigure => Initialised {
-            terraform: Initialised::read_terraform(context).unwrap_or_default(),
-            ..Initialised::default()
+        Err(_) if change == BackendChange::Reconfigure => InitRecord {
+            terraform: InitRecord::read_terraform(context).unwrap_or_default(),
+            ..InitRecord::default()
         },
         Err(error) => return Err(error),
     };
@@ -382,14 +382,14 @@ impl Switch<'_> {
         Ok(())
     }
 
-    fn place(&self, files: &Initialised) -> Result<Place, Error> {
+    fn place(&self, files: &InitRecord) -> Result<Place, Error> {
         Ok(pravo_spec::terraform::place(
             self.root,
             &self.options(files)?,
         )?)
     }
 
-    fn settings(&self, files: &Initialised, workspace: &str) -> Result<Settings, Error> {
+    fn settings(&self, files: &InitRecord, workspace: &str) -> Result<Settings, Error> {
         let mut options = self.options(files)?;
         workspace.clone_into(&mut options.inputs.workspace);
         Ok(pravo_spec::terraform::settings(
@@ -398,7 +398,7 @@ impl Switch<'_> {
         )?)
     }
 
-    fn options(&self, files: &Initialised) -> Result<Options, Error> {
+    fn options(&self, files: &InitRecord) -> Result<Options, Error> {
         Folder::of(self.context).options_with(files, Variables::MayBeUnknown)
     }
 }

@@ -22,15 +22,15 @@
 
 use super::Folder;
 use super::compare::{
-    Comparison, compare, conflict, missing, needs_file, read_if_changed, read_named,
+    TfstateStatus, compare, conflict, missing, needs_file, read_if_changed, read_named,
 };
 use super::digest::DigestItem;
-use super::initialised::Initialised;
+use super::initialised::InitRecord;
 use crate::backend::lock::refuse_if_locked;
 use crate::context::StateEdit;
 use crate::error::Error;
-use crate::kind::{Access, Opened, Variables};
-use crate::tfstate::Whole;
+use crate::kind::{OpenedState, StateAccess, Variables};
+use crate::tfstate::TfstateContents;
 use pravo_model::hash::sha256_hex;
 use pravo_model::meta::{Dialect, TfstateSync};
 use pravo_model::terraform::TfstateVersion;
@@ -56,16 +56,16 @@ impl Folder<'_> {
     /// import takes its edges from the configuration, which has far fewer than the file.
     pub(crate) fn take_over_if_due(
         &self,
-        stored: Opened,
+        stored: OpenedState,
         backend: &Backend,
         settings: &Settings,
-        access: Access,
+        access: StateAccess,
         declared: Option<&Declarations>,
-    ) -> Result<Opened, Error> {
-        if backend.is_published && access != Access::Look {
+    ) -> Result<OpenedState, Error> {
+        if backend.is_published && access != StateAccess::Show {
             self.refuse_to_publish(backend, &stored.state)?;
         }
-        if access == Access::Write
+        if access == StateAccess::Write
             && let Some(sync) = sync_of(&stored.state)
         {
             self.register_state(backend, &settings.state, self.recorded_dialect(sync));
@@ -78,7 +78,7 @@ impl Folder<'_> {
         }
 
         let mut file = match due {
-            Err(Error::Stale(reasons)) if access == Access::Look => {
+            Err(Error::Stale(reasons)) if access == StateAccess::Show => {
                 for mut reason in reasons {
                     reason.severity = Severity::Warning;
                     self.report(reason);
@@ -89,7 +89,7 @@ impl Folder<'_> {
             other => other?,
         };
 
-        let is_only_read = matches!(access, Access::Look | Access::Export);
+        let is_only_read = matches!(access, StateAccess::Show | StateAccess::Export);
         if declared.is_some() && !is_only_read && self.planned.is_none() {
             self.refuse_missing_variables(
                 backend,
@@ -112,8 +112,8 @@ impl Folder<'_> {
             }
         }
 
-        if access != Access::Write {
-            return Ok(Opened {
+        if access != StateAccess::Write {
+            return Ok(OpenedState {
                 state: self.in_memory(file.as_ref())?,
                 seal: None,
                 is_temporary: true,
@@ -128,7 +128,7 @@ impl Folder<'_> {
     fn import_into(
         &self,
         state: State,
-        file: Option<Whole>,
+        file: Option<TfstateContents>,
         backend: &Backend,
         settings: &Settings,
     ) -> Result<(), Error> {
@@ -167,7 +167,7 @@ impl Folder<'_> {
         &self,
         backend: &Backend,
         declared: &Declarations,
-    ) -> Result<Opened, Error> {
+    ) -> Result<OpenedState, Error> {
         let name = name_of(backend);
         let place = backend.place.tfstate.as_ref();
         let file = place
@@ -181,7 +181,7 @@ impl Folder<'_> {
             "this plan is of the copy {name}, and lacks any later change in the backend"
         ));
         file.add_edges(&edges(Some(declared)));
-        Ok(Opened {
+        Ok(OpenedState {
             state: self.in_memory(Some(&file))?,
             seal: None,
             is_temporary: true,
@@ -194,8 +194,8 @@ impl Folder<'_> {
         backend: &Backend,
         settings: &Settings,
         state: &State,
-        access: Access,
-    ) -> Result<Option<Whole>, Error> {
+        access: StateAccess,
+    ) -> Result<Option<TfstateContents>, Error> {
         let sync = self.checked_sync(backend, state)?;
         if sync.workspace.is_empty() {
             self.refuse_state_left_behind(&backend.place, &settings.state)?;
@@ -214,18 +214,18 @@ impl Folder<'_> {
             )));
         };
         let check_digest = || match DigestItem::of(self, place)? {
-            Some(item) if access != Access::Look => item.refuse_other_file(),
+            Some(item) if access != StateAccess::Show => item.refuse_other_file(),
             _ => Ok(()),
         };
         let file = match compare(self, place, &sync)? {
-            Comparison::New(file) => *file,
-            Comparison::Missing if needs_file(backend, place, &sync) => {
+            TfstateStatus::New(file) => *file,
+            TfstateStatus::Missing if needs_file(backend, place, &sync) => {
                 return Err(Error::Stale(vec![missing(place, &self.commands())]));
             }
-            Comparison::Missing if sync.tfstate.is_none() && !sync.has_changes => {
+            TfstateStatus::Missing if sync.tfstate.is_none() && !sync.has_changes => {
                 return check_digest().map(|()| None);
             }
-            Comparison::Missing | Comparison::Known => return Ok(None),
+            TfstateStatus::Missing | TfstateStatus::Known => return Ok(None),
         };
 
         if !file.is_encrypted {
@@ -236,7 +236,7 @@ impl Folder<'_> {
         if sync.is_superseded_by(&file.stamp)
             && !(state.is_sealed() && self.storage.has_records(state)?)
         {
-            if access != Access::Look {
+            if access != StateAccess::Show {
                 refuse_if_locked(&self.storage, Some(place), Some(state))?;
             }
             return check_digest().map(|()| Some(file));
@@ -270,7 +270,7 @@ impl Folder<'_> {
     fn prepare_reimport(
         &self,
         backend: &Backend,
-        file: &mut Whole,
+        file: &mut TfstateContents,
         state: &State,
         declared: &HashMap<Address, Vec<Address>>,
     ) -> Result<(), Error> {
@@ -297,7 +297,7 @@ impl Folder<'_> {
     /// Fails if pravo has the records of a place in another location than `empty`, as it has after
     /// an edit of `$settings.state`.
     fn refuse_state_left_behind(&self, place: &Place, empty: &StateLocation) -> Result<(), Error> {
-        for location in Initialised::read(self)?.locations_of(self, place) {
+        for location in InitRecord::read(self)?.locations_of(self, place) {
             if location.full_name() == empty.full_name() {
                 continue;
             }
@@ -362,7 +362,7 @@ impl Folder<'_> {
     }
 
     /// Returns a state in memory with the contents of a file, and its sync record.
-    pub(crate) fn in_memory(&self, file: Option<&Whole>) -> Result<State, Error> {
+    pub(crate) fn in_memory(&self, file: Option<&TfstateContents>) -> Result<State, Error> {
         let objects = Arc::new(MemoryStore::new());
         let open = || self.wait(State::open_write(objects.clone(), &*self.clock()));
         if let Some(file) = file {
@@ -503,8 +503,8 @@ impl Folder<'_> {
 }
 
 /// Returns the empty state that a missing file stands for.
-fn empty_file(state: &State, sync: &TfstateSync) -> Whole {
-    let mut file = Whole::default();
+fn empty_file(state: &State, sync: &TfstateSync) -> TfstateContents {
+    let mut file = TfstateContents::default();
     file.stamp = last_version(state);
     file.stamp.sha256 = sha256_hex(&[]);
     file.dialect = sync.dialect;

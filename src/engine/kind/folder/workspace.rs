@@ -6,7 +6,7 @@ use super::stored_file::read_tfstate;
 use crate::context::{Context, ContextGuard};
 use crate::error::Error;
 use crate::invocation::write;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::project::Project;
 use pravo_model::meta::Cloud;
 use pravo_model::{Mode, StateLocation};
@@ -95,7 +95,7 @@ impl Workspaces {
 
         let context = &begin_in(&self.project, name);
         context
-            .open_root(&context.settings()?, Access::Write, None)
+            .open_root(&context.settings()?, StateAccess::Write, None)
             .map(drop)
     }
 
@@ -155,7 +155,7 @@ impl Workspaces {
         {
             return refuse(&format!("pravo never deletes {place}, so do that first"));
         }
-        let state = context.open_root(&settings, Access::Look, None)?.state;
+        let state = context.open_root(&settings, StateAccess::Show, None)?.state;
         let records = context.wait(state.records())?;
         let resources = records.values().filter(|it| it.mode == Mode::Managed);
         let resources = Vec::from_iter(resources.map(|it| it.terraform_address()));

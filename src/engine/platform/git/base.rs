@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// The merge base of a checkout and another branch.
 #[derive(Clone)]
-pub(crate) struct Base {
+pub(crate) struct MergeBase {
     pub(crate) commit: String,
     pub(crate) origin: BranchOrigin,
     /// The time of the branch's oldest commit, if it has any.
@@ -20,22 +20,27 @@ pub(crate) struct Base {
 
 /// The bases that the roots of one command share, by the top directory of each checkout.
 #[derive(Default)]
-pub(crate) struct Bases(Mutex<BTreeMap<PathBuf, Base>>);
+pub(crate) struct MergeBases(Mutex<BTreeMap<PathBuf, MergeBase>>);
 
-impl Bases {
-    /// Like [`Base::find`], but writes the files of a checkout's base only once.
-    pub(crate) fn find(&self, git: &Git, root: &Path, reference: &str) -> Result<Base, String> {
+impl MergeBases {
+    /// Like [`MergeBase::find`], but writes the files of a checkout's base only once.
+    pub(crate) fn find(
+        &self,
+        git: &Git,
+        root: &Path,
+        reference: &str,
+    ) -> Result<MergeBase, String> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut base = match known.entry(git.at_top()?.directory) {
             Entry::Occupied(entry) => entry.get().clone(),
-            Entry::Vacant(entry) => entry.insert(Base::find(git, root, reference)?).clone(),
+            Entry::Vacant(entry) => entry.insert(MergeBase::find(git, root, reference)?).clone(),
         };
         root.clone_into(&mut base.origin.files.root);
         Ok(base)
     }
 }
 
-impl Base {
+impl MergeBase {
     /// Finds the base for a root, and writes its files.
     ///
     /// # Errors

@@ -3,19 +3,19 @@
 use super::{Preview, needs_apply};
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::kind::folder::workspace;
 use crate::other_roots::NextOutputs;
-use crate::parallel::Ending;
-use crate::plan::{Earlier, PlanOptions, Planned, Purpose};
+use crate::parallel::AttemptOutcome;
+use crate::plan::{EarlierRounds, PlanOptions, Planned, Purpose};
 use crate::project::Project;
-use crate::retry::{self, Attempt};
-use crate::roots::former_readers::Past;
-use crate::roots::handover::Objects;
-use crate::roots::link::Link;
-use crate::roots::marks::Markable;
+use crate::retry::{self, AttemptScope};
+use crate::roots::former_readers::RootHistory;
+use crate::roots::handover::HandoverObjects;
+use crate::roots::link::RootConnection;
+use crate::roots::marks::MarkInputs;
 use crate::roots::reasons::Origins;
-use crate::roots::survey::Written;
+use crate::roots::survey::WrittenState;
 use crate::roots::{RootEvent, Roots, Status};
 use crate::search::Reads;
 use pravo_model::Diagnostic;
@@ -27,28 +27,28 @@ pub(super) struct Previewer<'a> {
     pub(super) roots: &'a Roots,
     pub(super) index: usize,
     pub(super) options: &'a PlanOptions,
-    pub(super) written: &'a Written,
-    pub(super) earlier: &'a Earlier,
-    pub(super) link: Arc<Link>,
+    pub(super) written: &'a WrittenState,
+    pub(super) earlier: &'a EarlierRounds,
+    pub(super) link: Arc<RootConnection>,
 }
 
 impl Previewer<'_> {
     /// Fills in a preview that has only the results of the survey.
-    pub(super) fn run(&self, mut preview: Preview) -> Ending<Preview> {
+    pub(super) fn run(&self, mut preview: Preview) -> AttemptOutcome<Preview> {
         self.roots.emit(self.index, RootEvent::Planning);
         let outputs = self.plan(&mut preview);
         if let Some(awaited) = self.link.awaited() {
-            return Ending::Again(awaited);
+            return AttemptOutcome::Again(awaited);
         }
 
         let ending = match outputs {
             Ok(outputs) => {
                 self.link.hand_on(outputs);
-                Ending::Done
+                AttemptOutcome::Done
             }
             Err(error) => {
                 preview.report.fail(error);
-                Ending::Blocking
+                AttemptOutcome::Blocking
             }
         };
         self.roots
@@ -66,10 +66,10 @@ impl Previewer<'_> {
         }
 
         let mut planned = self.plan_as_job(&project)?;
-        preview.markable = Some(Markable::of(&planned));
+        preview.markable = Some(MarkInputs::of(&planned));
         self.complete_reads(&planned, &mut preview.reads)?;
-        preview.past = Past::of(&planned);
-        preview.objects = Objects::of(&planned)?;
+        preview.past = RootHistory::of(&planned);
+        preview.objects = HandoverObjects::of(&planned)?;
         let origins = Origins::of(&planned)?;
         let refusal = self.refusal(&mut planned)?;
 
@@ -104,15 +104,20 @@ impl Previewer<'_> {
     fn plan_as_job(&self, project: &Project) -> Result<Planned, Error> {
         let options = self.roots.plan_options(self.index, self.options);
         let (timeout, cancel) = (options.lock_timeout, &options.cancel);
-        let planned = retry::within(timeout, cancel, Attempt::PlanAndApply, |lock_timeout| {
-            let options = PlanOptions {
-                read_only: true,
-                purpose: Purpose::Show,
-                lock_timeout,
-                ..options.clone()
-            };
-            project.plan_after(&options, self.earlier.clone())
-        })?;
+        let planned = retry::within(
+            timeout,
+            cancel,
+            AttemptScope::PlanAndApply,
+            |lock_timeout| {
+                let options = PlanOptions {
+                    read_only: true,
+                    purpose: Purpose::Show,
+                    lock_timeout,
+                    ..options.clone()
+                };
+                project.plan_after(&options, self.earlier.clone())
+            },
+        )?;
 
         match planned.as_document().plan().seen.undone.clone() {
             Some(sentence) => Err(pravo_actors::older_commit(sentence).into()),
@@ -145,7 +150,7 @@ impl Previewer<'_> {
         }
 
         let context = Context::begin(project);
-        let state = context.open_root(settings, Access::Plan, None)?.state;
+        let state = context.open_root(settings, StateAccess::Plan, None)?.state;
         Ok(!context.storage.has_records(&state)?
             && context
                 .wait(state.outputs())?

@@ -2,13 +2,13 @@
 
 use super::imports::may_import_more;
 use super::sources::Sources;
-use super::unit::Unit;
+use super::unit::TerragruntUnit;
 use crate::context::Context;
 use crate::error::Error;
 use crate::platform::git::{Edit, Git, Snapshot, Step, is_source};
 use crate::platform::real_path;
 use crate::run::commits;
-use crate::run::start::Start;
+use crate::run::start::PendingRun;
 use pravo_actors::{CommitContent, CommitRole, HistoryGap, Replay, SkippedText};
 use pravo_model::Diagnostic;
 use pravo_spec::codes;
@@ -19,25 +19,25 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 /// Reads other commits for one job.
-pub(super) struct Reader<'a> {
+pub(super) struct CommitReader<'a> {
     context: &'a Context,
-    start: &'a Start<'a>,
+    start: &'a PendingRun<'a>,
     git: &'a Git,
     /// The files and submodules of the checkout that git tracks.
     tracked: BTreeSet<PathBuf>,
     /// The unit, if Terragrunt has put the root together.
-    unit: Option<Unit>,
+    unit: Option<TerragruntUnit>,
     /// True if no job has finished on this state.
     is_first: bool,
 }
 
 /// The result of reading a commit, which also holds for a later commit with the same sources.
-pub(super) struct Read {
+pub(super) struct EvaluatedCommit {
     pub(super) content: Rc<CommitContent>,
     sources: Sources,
 }
 
-impl Read {
+impl EvaluatedCommit {
     pub(super) fn has_text(&self) -> bool {
         matches!(*self.content, CommitContent::Text(_))
     }
@@ -51,10 +51,10 @@ impl Read {
     }
 }
 
-impl<'a> Reader<'a> {
+impl<'a> CommitReader<'a> {
     pub(super) fn new(
         context: &'a Context,
-        start: &'a Start<'a>,
+        start: &'a PendingRun<'a>,
         git: &'a Git,
         is_first: bool,
     ) -> Self {
@@ -63,14 +63,14 @@ impl<'a> Reader<'a> {
             context,
             start,
             git,
-            unit: Unit::around(&context.root, &tracked),
+            unit: TerragruntUnit::around(&context.root, &tracked),
             tracked,
             is_first,
         }
     }
 
     /// Returns true if a commit with these edits has to be read anew.
-    pub(super) fn is_outdated(&self, read: &Read, edits: &[Edit]) -> bool {
+    pub(super) fn is_outdated(&self, read: &EvaluatedCommit, edits: &[Edit]) -> bool {
         match &self.unit {
             _ if matches!(read.sources, Sources::Unknown) => true,
             Some(unit) => edits.iter().any(|it| unit.is_changed_by(it)),
@@ -84,7 +84,7 @@ impl<'a> Reader<'a> {
         step: &Step,
         role: CommitRole,
         is_finished: bool,
-    ) -> Read {
+    ) -> EvaluatedCommit {
         let (mut content, sources) = self.try_read(replay, step).unwrap_or_else(|problem| {
             (
                 unread(step, &Error::failed(problem), true),
@@ -99,7 +99,7 @@ impl<'a> Reader<'a> {
         // The part that a failed read has not reached may differ in the next commit.
         let is_partial =
             is_finished && self.unit.is_none() && !matches!(content, CommitContent::Text(_));
-        Read {
+        EvaluatedCommit {
             content: content.into(),
             sources: if is_partial {
                 Sources::Unknown

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 const UNIT_FILE: &str = "terragrunt.hcl";
 
 /// A unit of Terragrunt.
-pub(super) struct Unit {
+pub(super) struct TerragruntUnit {
     home: PathBuf,
     /// The target of each link that was copied, and the place of that link in the cache.
     links: Vec<(PathBuf, PathBuf)>,
@@ -24,7 +24,7 @@ pub(super) struct Unit {
     is_local: bool,
 }
 
-impl Unit {
+impl TerragruntUnit {
     /// Returns `None` for a root that git tracks itself.
     pub(super) fn around(root: &Path, tracked: &BTreeSet<PathBuf>) -> Option<Self> {
         let home = Some(home_of(root)).filter(|it| *it != root)?;

@@ -1,16 +1,16 @@
 //! Writes the state as a file for OpenTofu or Terraform.
 
-use super::confirmed::Confirmed;
+use super::confirmed::ConfirmedRecords;
 use super::transfer;
 use crate::context::Context;
 use crate::error::Error;
-use crate::kind::Access;
+use crate::kind::StateAccess;
 use crate::kind::folder::take_over::{last_version, sync_of};
 use crate::kind::folder::{dialect_for_export, recorded};
 use crate::state::StateEditor;
 use crate::storage::Storage;
 
-use crate::tfstate::{self, Restored};
+use crate::tfstate::{self, TfstateExtras};
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{Address, AttributePath, Mode, Outputs, PathStep, Record, json};
 use pravo_store::State;
@@ -38,18 +38,18 @@ impl StateEditor {
     /// after Terraform has changed its own state.
     pub fn export_tfstate(&self, path: &Path) -> Result<TfstateExport, Error> {
         let context = &Context::begin(&self.project);
-        let opened = context.open_root(&context.settings()?, Access::Export, None)?;
+        let opened = context.open_root(&context.settings()?, StateAccess::Export, None)?;
         if opened.is_temporary {
             return Err(Error::failed(
                 "Terraform's state is up to date, so there is nothing to export",
             ));
         }
         let state = Storage::existing(opened.state)?;
-        let Contents {
+        let ExportContents {
             records,
             outputs,
             restored,
-        } = Contents::read(context, &state, next_stamp(context, &state)?)?;
+        } = ExportContents::read(context, &state, next_stamp(context, &state)?)?;
         context.storage.refuse_during_apply(&state, "apply")?;
 
         let records = Vec::from_iter(&records);
@@ -98,19 +98,19 @@ impl StateEditor {
 }
 
 /// All that goes into a state file.
-pub(super) struct Contents {
+pub(super) struct ExportContents {
     records: Vec<Record>,
     outputs: Outputs,
-    restored: Restored,
+    restored: TfstateExtras,
 }
 
-impl Contents {
+impl ExportContents {
     pub(super) fn read(
         context: &Context,
         state: &State,
         stamp: TfstateVersion,
     ) -> Result<Self, Error> {
-        let restored = Restored {
+        let restored = TfstateExtras {
             is_terraform: sync_of(state).is_some(),
             dialect: sync_of(state)
                 .map(|it| dialect_for_export(context, it))
@@ -119,7 +119,7 @@ impl Contents {
         };
 
         let records = context.wait(state.records())?;
-        let mut records = Confirmed::of(&records).records;
+        let mut records = ConfirmedRecords::of(&records).records;
         let mut outputs = context.wait(state.outputs())?.unwrap_or_default();
         match sync_of(state) {
             Some(_) => restore(context, state, &mut records, &mut outputs),

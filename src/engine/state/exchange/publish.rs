@@ -20,10 +20,10 @@
 //!   Terraform's later changes only if they are based on a complete version.
 //! - If publishing fails and the file is out of date, Terraform's lock stays.
 
-use super::export::Contents;
+use super::export::ExportContents;
 use super::transfer::stamp;
 use crate::applied::Applied;
-use crate::backend::lock_share::{Hold, takes_turns};
+use crate::backend::lock_share::{TfstateLockShare, takes_turns};
 use crate::cancel::CancelToken;
 use crate::error::Error;
 use crate::kind::folder::Folder;
@@ -31,7 +31,7 @@ use crate::kind::folder::compare::{is_known, missing};
 use crate::kind::folder::digest::DigestItem;
 use crate::kind::folder::stored_file::StoredFile;
 use crate::kind::folder::take_over::sync_of;
-use crate::retry::{self, Attempt};
+use crate::retry::{self, AttemptScope};
 use crate::tfstate::{is_encrypted, version_of};
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::{LockInfo, TfstateVersion};
@@ -113,7 +113,7 @@ impl Folder<'_> {
             "the changes are recorded, but Terraform's state file is not up to date",
         )
         .with_causes(cause.diagnostics());
-        let is_ahead = |share: &Hold| {
+        let is_ahead = |share: &TfstateLockShare| {
             self.current_sync(share.locker.state())
                 .map_or(true, |it| it.is_ahead())
         };
@@ -137,7 +137,7 @@ impl Folder<'_> {
 /// Sets `stopped` to the stopped jobs whose changes the file then includes.
 fn publish(
     folder: Folder<'_>,
-    share: &mut Option<Hold>,
+    share: &mut Option<TfstateLockShare>,
     stopped: &mut StoppedJobs,
     timeout: Duration,
 ) -> Result<(), Error> {
@@ -162,10 +162,10 @@ fn publish(
         state: &state,
     };
     let cancel = CancelToken::default();
-    retry::within(timeout, &cancel, Attempt::OneStep, |_| {
+    retry::within(timeout, &cancel, AttemptScope::OneStep, |_| {
         let share = match share {
             Some(share) => share.renew(&folder.storage).map(|()| share)?,
-            None if publisher.is_due()? => share.insert(Hold::begin(
+            None if publisher.is_due()? => share.insert(TfstateLockShare::begin(
                 &folder.storage,
                 backend,
                 place,
@@ -216,7 +216,8 @@ impl Publisher<'_> {
                 .is_some_and(|it| it.has_replaced_import);
             !sync.is_ahead() && (is_only_version || self.is_in_each_checkout())
         };
-        let pulled = || Contents::read(context, &state, stamp(context, &state)?)?.text(context);
+        let pulled =
+            || ExportContents::read(context, &state, stamp(context, &state)?)?.text(context);
         if !sync_of(&state).is_some_and(is_confirmed) || file.text() != Some(pulled()?) {
             return Ok(true);
         }
@@ -378,7 +379,7 @@ impl Publisher<'_> {
         // An apply that took them earlier still holds them, so `running_apply` finds it.
         let read_at = TransactionId::make(&*context.clock());
         let is_idle = context.storage.running_apply(&locker)?.is_none();
-        let mut contents = Contents::read(context, state, pulled)?;
+        let mut contents = ExportContents::read(context, state, pulled)?;
 
         let version = match current.version {
             Some(old)

@@ -4,15 +4,15 @@
 //! taken over or published, plus the number of transactions that have ended since. So a push
 //! notices whatever was written in between.
 
-use super::confirmed::Confirmed;
-use super::export::Contents;
+use super::confirmed::ConfirmedRecords;
+use super::export::ExportContents;
 use crate::context::{Context, StateEdit};
 use crate::error::Error;
 use crate::kind::Variables;
 use crate::kind::folder::take_over::{edges, last_version, sync_of};
-use crate::state::edited::Edited;
+use crate::state::edited::EditTarget;
 use crate::state::{State, StateEditor};
-use crate::tfstate::Whole;
+use crate::tfstate::TfstateContents;
 use pravo_model::meta::TfstateSync;
 use pravo_model::terraform::TfstateVersion;
 use pravo_model::{OutputEdits, Record, TransactionId};
@@ -30,7 +30,7 @@ impl State {
             return Ok(None);
         }
         let stamp = stamp(&self.context, &self.state)?;
-        Contents::read(&self.context, &self.state, stamp)?
+        ExportContents::read(&self.context, &self.state, stamp)?
             .text(&self.context)
             .map(Some)
     }
@@ -86,7 +86,7 @@ impl StateEditor {
             // The state takes the same way as the file, so that only real differences are left.
             let stamp = stamp(context, &edited.state)?;
             let mut present =
-                parse(&Contents::read(context, &edited.state, stamp)?.text(context)?)?;
+                parse(&ExportContents::read(context, &edited.state, stamp)?.text(context)?)?;
             present.add_edges(&edges);
             push(context, edited, &file, present, force)
         })
@@ -95,9 +95,9 @@ impl StateEditor {
 
 fn push(
     context: &Context,
-    edited: &Edited<'_>,
-    file: &Whole,
-    present: Whole,
+    edited: &EditTarget<'_>,
+    file: &TfstateContents,
+    present: TfstateContents,
     force: bool,
 ) -> Result<usize, Error> {
     let differs = |record: &Record| {
@@ -113,7 +113,7 @@ fn push(
 
     // The file lacks what plans have noted, so the push takes that back.
     let stored = context.wait(edited.state.records())?;
-    let rewritten = Confirmed::of(&stored).rewritten;
+    let rewritten = ConfirmedRecords::of(&stored).rewritten;
     let removed = stored
         .values()
         .filter(|it| !file.records.contains_key(&it.addr));
@@ -157,8 +157,9 @@ fn push(
     Ok(count)
 }
 
-fn parse(text: &str) -> Result<Whole, Error> {
-    Whole::parse(text).map_err(|problem| Error::failed(format!("the state file {problem}")))
+fn parse(text: &str) -> Result<TfstateContents, Error> {
+    TfstateContents::parse(text)
+        .map_err(|problem| Error::failed(format!("the state file {problem}")))
 }
 
 /// Returns the lineage and the serial that a pull has now.
