@@ -12,13 +12,13 @@ mod state;
 mod terraform;
 pub(crate) mod test;
 
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use clap::{ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 pub(crate) use folder::{Metadata, Providers, ProvidersLock, Refresh, Workspace};
 pub(crate) use keys::{Id, Protect};
 pub(crate) use plans::{
-    AllRoots, Apply, Applying, Destroy, Drift, Format, Formatting, Plan, Planning, Policy, Show,
-    Stored, View, Why,
+    AllRoots, Apply, ApplyFlags, Destroy, Drift, Format, FormatFlags, Plan, PlanningFlags, Policy,
+    Show, StoredPlanCommand, View, Why,
 };
 use pravo_engine::{Address, Category};
 pub(crate) use refusal::EarlyExit;
@@ -33,7 +33,7 @@ pub(crate) use terraform::flags::FolderFlags;
 pub(crate) struct Cli {
     /// Flags of every command.
     #[command(flatten)]
-    pub(crate) global: Global,
+    pub(crate) global: GlobalFlags,
     /// The command to run.
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -42,7 +42,7 @@ pub(crate) struct Cli {
 /// Flags of every command. They are hidden so that the help of a command begins with its own
 /// flags; `refusal` puts these at its end.
 #[derive(Clone, Debug, Args)]
-pub(crate) struct Global {
+pub(crate) struct GlobalFlags {
     /// Run in this directory; a Terraform folder also takes -chdir
     #[arg(short = 'C', global = true, hide = true, value_name = "DIR")]
     #[arg(default_value = ".", hide_default_value = true)]
@@ -87,7 +87,7 @@ pub(crate) struct Global {
         hide_default_value = true,
         hide_possible_values = true
     )]
-    pub(crate) color: When,
+    pub(crate) color: ColorMode,
     /// True if the command line was read as that of a Terraform folder.
     #[arg(skip)]
     pub(crate) is_terraform: bool,
@@ -96,13 +96,13 @@ pub(crate) struct Global {
     pub(crate) folder: FolderFlags,
     /// The program whose manners the command has.
     #[arg(skip)]
-    pub(crate) compat_mode: Voice,
+    pub(crate) compat_mode: CompatMode,
 }
 
-impl Global {
+impl GlobalFlags {
     /// Returns true if results have OpenTofu's forms. Only those can show sensitive values.
     pub(crate) fn prints_as_opentofu(&self) -> bool {
-        self.compat_mode == Voice::OpenTofu || self.folder.shows_secrets
+        self.compat_mode == CompatMode::OpenTofu || self.folder.shows_secrets
     }
 }
 
@@ -174,7 +174,7 @@ pub(crate) struct Mcp {
 
 /// The values of `--color`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum When {
+pub(crate) enum ColorMode {
     /// On a terminal.
     #[default]
     Auto,
@@ -186,10 +186,10 @@ pub(crate) enum When {
 
 impl Command {
     /// Returns the flags for the format of a plan, if the command prints one.
-    pub(crate) fn formatting(&self) -> Option<&Formatting> {
+    pub(crate) fn formatting(&self) -> Option<&FormatFlags> {
         match self {
             Self::Plan(Plan {
-                stored: Some(Stored::Show { formatting, .. }),
+                stored: Some(StoredPlanCommand::Show { formatting, .. }),
                 ..
             })
             | Self::Plan(Plan { formatting, .. })
@@ -446,7 +446,7 @@ pub(crate) enum Plugin {
 
 /// A parsed command line.
 #[derive(Debug)]
-pub(crate) struct Parsed {
+pub(crate) struct ParsedCommand {
     /// The parsed arguments.
     pub(crate) cli: Cli,
     /// The command line as it is recorded in locks and the log.
@@ -460,10 +460,10 @@ pub(crate) fn whole_grammar() -> clap::Command {
 }
 
 /// Returns the mode that a command line gets if this one is asked for.
-pub(crate) fn compat_mode(arguments: &[String], wanted: Voice) -> Voice {
+pub(crate) fn compat_mode(arguments: &[String], wanted: CompatMode) -> CompatMode {
     match wanted {
-        Voice::Pravo => wanted,
-        Voice::OpenTofu => terraform::compat_mode(&built_grammar(), arguments, wanted),
+        CompatMode::Pravo => wanted,
+        CompatMode::OpenTofu => terraform::compat_mode(&built_grammar(), arguments, wanted),
     }
 }
 
@@ -489,7 +489,10 @@ fn built_grammar() -> clap::Command {
 ///
 /// # Errors
 /// Returns the help text if that was requested, or the usage error.
-pub(crate) fn parse(arguments: &[String], compat_mode: Voice) -> Result<Parsed, EarlyExit> {
+pub(crate) fn parse(
+    arguments: &[String],
+    compat_mode: CompatMode,
+) -> Result<ParsedCommand, EarlyExit> {
     let mut grammar = built_grammar();
     let translated =
         terraform::translate(&grammar, arguments, compat_mode).map_err(EarlyExit::Usage)?;
@@ -542,7 +545,7 @@ pub(crate) fn parse(arguments: &[String], compat_mode: Voice) -> Result<Parsed, 
 
     refusal::missing_in_cue(&cli)?;
     refusal::unfit_for_json(&cli)?;
-    Ok(Parsed {
+    Ok(ParsedCommand {
         cli,
         recorded: line.recorded(),
     })

@@ -34,7 +34,7 @@ mod why;
 mod workspace;
 
 use crate::args::{Command, Metadata, Plugin, Policy, Providers};
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 
@@ -54,7 +54,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Result<Code, Failure> 
     }
 
     dispatch(context, command).map_err(|failure| match failure.code {
-        Code::Locked if context.global.compat_mode == Voice::OpenTofu => {
+        Code::Locked if context.global.compat_mode == CompatMode::OpenTofu => {
             unlock::with_id(context, failure)
         }
         _ => failure,

@@ -7,13 +7,13 @@ use std::path::Path;
 
 /// The program whose command lines, output and exit codes a command has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Voice {
+pub(crate) enum CompatMode {
     #[default]
     Pravo,
     OpenTofu,
 }
 
-impl Voice {
+impl CompatMode {
     /// Returns the mode that is asked for. `program` is the first argument of the process.
     ///
     /// # Errors
@@ -45,7 +45,7 @@ impl Voice {
 
 #[cfg(test)]
 mod tests {
-    use super::Voice;
+    use super::CompatMode;
 
     #[test]
     fn only_the_two_names_with_an_optional_version_switch() {
@@ -55,10 +55,10 @@ mod tests {
             "tofu1.11.5",
             "terraform_v1.9.0-rc1",
         ] {
-            assert_eq!(Voice::of_name(name), Voice::OpenTofu, "{name}");
+            assert_eq!(CompatMode::of_name(name), CompatMode::OpenTofu, "{name}");
         }
         for name in ["pravo", "/tofu/pravo", "tofuenv", "terraform-docs", ""] {
-            assert_eq!(Voice::of_name(name), Voice::Pravo, "{name}");
+            assert_eq!(CompatMode::of_name(name), CompatMode::Pravo, "{name}");
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The context of a command: its flags, its screen and its project.
 
-use crate::args::{Command, Global};
+use crate::args::{Command, GlobalFlags};
 use crate::exit::Failure;
 use crate::interrupt::Interrupts;
 use pravo_render::Spelling;
 
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use crate::report::Reporter;
 use crate::system;
 use crate::ui::Ui;
@@ -24,7 +24,7 @@ const LOCK_PAUSE: Duration = Duration::from_secs(1);
 /// The context of one command.
 pub(crate) struct Context {
     /// The flags of every command.
-    pub(crate) global: Global,
+    pub(crate) global: GlobalFlags,
     pub(crate) ui: Ui,
     pub(crate) reporter: Arc<dyn Reporter>,
     pub(crate) project: Project,
@@ -37,7 +37,7 @@ pub(crate) struct Context {
 impl Context {
     /// Opens the project, and connects its events to the screen.
     pub(crate) fn enter(
-        global: Global,
+        global: GlobalFlags,
         command: &Command,
         recorded: String,
         ui: Ui,
@@ -58,7 +58,7 @@ impl Context {
         options.variables = global.folder.variables.clone();
         options.workspace = global.folder.workspace.clone();
         options.state_file = global.folder.state_file.clone();
-        options.shares_lock_file = global.compat_mode == Voice::OpenTofu;
+        options.shares_lock_file = global.compat_mode == CompatMode::OpenTofu;
         options.actor = global.actor.clone();
         options.reason = global.reason.clone();
         options.command = recorded;

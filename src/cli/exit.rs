@@ -1,6 +1,6 @@
 //! The exit codes, and the failures that lead to them.
 
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use pravo_engine::Diagnostic;
 use pravo_render::text::pretty_json;
 
@@ -46,10 +46,10 @@ impl Failure {
 impl Code {
     /// Returns the code that ends the process. Clients of OpenTofu take any code but 1 for a
     /// success.
-    pub(crate) fn in_mode(self, compat_mode: Voice) -> Self {
+    pub(crate) fn in_mode(self, compat_mode: CompatMode) -> Self {
         match (self, compat_mode) {
-            (Self::Done | Self::Changes, _) | (_, Voice::Pravo) => self,
-            (_, Voice::OpenTofu) => Self::Error,
+            (Self::Done | Self::Changes, _) | (_, CompatMode::Pravo) => self,
+            (_, CompatMode::OpenTofu) => Self::Error,
         }
     }
 

@@ -22,9 +22,9 @@ const ECHO: Duration = Duration::from_millis(400);
 
 /// A question that may wait for its answer.
 #[derive(Default)]
-pub(crate) struct Question(Mutex<Option<Sender<()>>>);
+pub(crate) struct PendingPrompt(Mutex<Option<Sender<()>>>);
 
-impl Question {
+impl PendingPrompt {
     fn open(&self) -> MutexGuard<'_, Option<Sender<()>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -59,7 +59,7 @@ impl Question {
 
 /// Handles signals, from the start of the first run on.
 pub(crate) struct Interrupts {
-    pub(crate) question: Question,
+    pub(crate) question: PendingPrompt,
     ui: Ui,
     reporter: Arc<dyn Reporter>,
     cancel: CancelToken,
@@ -75,7 +75,7 @@ type Running = BTreeMap<String, BTreeSet<Address>>;
 impl Interrupts {
     pub(crate) fn new(ui: Ui, reporter: Arc<dyn Reporter>, cancel: CancelToken) -> Arc<Self> {
         Arc::new(Self {
-            question: Question::default(),
+            question: PendingPrompt::default(),
             ui,
             reporter,
             cancel,

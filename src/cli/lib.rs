@@ -24,8 +24,8 @@ mod report;
 mod system;
 mod ui;
 
-use args::{Command, EarlyExit, Global, Parsed, Plugin};
-use compat_mode::Voice;
+use args::{Command, EarlyExit, GlobalFlags, ParsedCommand, Plugin};
+use compat_mode::CompatMode;
 use context::Context;
 use exit::{Code, Failure};
 use pravo_engine::LogMask;
@@ -55,9 +55,9 @@ fn dispatch(ui: Ui, arguments: &[String], commit: Option<&str>) -> u8 {
         return command::plugin::serve(name);
     }
 
-    let started = Voice::asked_for(program).and_then(|it| Ok((it, logging::start()?)));
+    let started = CompatMode::asked_for(program).and_then(|it| Ok((it, logging::start()?)));
     match started {
-        Ok((Voice::Pravo, log_mask)) => run(ui, words, Voice::Pravo, log_mask, commit),
+        Ok((CompatMode::Pravo, log_mask)) => run(ui, words, CompatMode::Pravo, log_mask, commit),
         // "tofu -install-autocomplete" makes the shell start the program for each Tab.
         Ok(_) if system::variable("COMP_LINE").is_some() => Code::Done as u8,
         Ok((wanted, log_mask)) => run(
@@ -74,7 +74,7 @@ fn dispatch(ui: Ui, arguments: &[String], commit: Option<&str>) -> u8 {
 fn run(
     ui: Ui,
     words: &[String],
-    wanted: Voice,
+    wanted: CompatMode,
     log_mask: Option<LogMask>,
     commit: Option<&str>,
 ) -> u8 {
@@ -86,7 +86,7 @@ fn run(
     }
 
     let compat_mode = args::compat_mode(words, wanted);
-    let Parsed { cli, recorded } = match args::parse(words, compat_mode) {
+    let ParsedCommand { cli, recorded } = match args::parse(words, compat_mode) {
         Ok(parsed) => parsed,
         Err(early) => return exit_early(ui, early, words, compat_mode) as u8,
     };
@@ -105,7 +105,7 @@ fn run(
             Ok(flags) => run_cue(ui, &[flags, inner.arguments].concat()),
             Err(failure) => fail(ui, &failure) as u8,
         },
-        Command::Version if wanted == Voice::OpenTofu => {
+        Command::Version if wanted == CompatMode::OpenTofu => {
             command::version::as_opentofu(ui, &cli.global, commit);
             Code::Done as u8
         }
@@ -123,7 +123,7 @@ fn run(
 /// Opens the project and runs a command on it. `recorded` is the command line for locks and the
 /// log.
 fn run_in_root(
-    mut global: Global,
+    mut global: GlobalFlags,
     recorded: String,
     command: Command,
     log_mask: Option<LogMask>,
@@ -152,7 +152,7 @@ fn run_in_root(
 }
 
 /// Prints the help, or the mistake in the command line.
-fn exit_early(ui: Ui, early: EarlyExit, words: &[String], compat_mode: Voice) -> Code {
+fn exit_early(ui: Ui, early: EarlyExit, words: &[String], compat_mode: CompatMode) -> Code {
     match early {
         EarlyExit::Help(text) => {
             ui.result(&text);
@@ -161,7 +161,7 @@ fn exit_early(ui: Ui, early: EarlyExit, words: &[String], compat_mode: Voice) ->
         EarlyExit::Usage(text) => {
             // The flags did not parse, but a script still expects JSON.
             let json = words.iter().any(|word| word == "--json" || word == "-json");
-            report::plain(ui, json && compat_mode == Voice::Pravo).failure(&Failure::new(text))
+            report::plain(ui, json && compat_mode == CompatMode::Pravo).failure(&Failure::new(text))
         }
     }
 }
@@ -193,7 +193,7 @@ fn run_cue(ui: Ui, arguments: &[String]) -> u8 {
 ///
 /// # Errors
 /// Fails on tags, which belong after `cue`.
-fn flags_for_cue(global: &Global) -> Result<Vec<String>, Failure> {
+fn flags_for_cue(global: &GlobalFlags) -> Result<Vec<String>, Failure> {
     if !global.tags.is_empty() || global.inject_vars {
         let text = "tags for \"pravo cue\" go after its subcommand: pravo cue eval -t NAME=VALUE";
         return Err(Failure::new(text));

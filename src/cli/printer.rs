@@ -1,7 +1,7 @@
 //! Prints the events of a project as text.
 
 use crate::progress::download::Progress;
-use crate::progress::live::{self, Live};
+use crate::progress::live::{self, LiveView};
 use crate::progress::{lines, steps};
 use crate::system;
 use crate::ui::Ui;
@@ -25,7 +25,7 @@ struct Terminal {
     /// True if a line of progress was printed since the last empty line.
     printed: bool,
     /// The running calls, where a terminal shows them.
-    live: Option<Live>,
+    live: Option<LiveView>,
     /// True if the terminal shows them at the moment.
     drawn: bool,
     has_shown_plan: bool,
@@ -60,7 +60,7 @@ impl Printer {
         let ui = terminal.ui;
         match event {
             Event::RunStarted if !ui.quiet && ui.is_for_people() && system::window().is_some() => {
-                terminal.live = Some(Live::default());
+                terminal.live = Some(LiveView::default());
                 let printer = self.clone();
                 std::thread::spawn(move || printer.draw_frames());
             }

@@ -13,10 +13,10 @@ mod stream;
 mod text;
 mod validation;
 
-use crate::args::{Command, Global};
+use crate::args::{Command, GlobalFlags};
 use crate::exit::{Code, Failure};
 use crate::ui::Ui;
-use json::Json;
+use json::JsonReporter;
 pub(crate) use many_roots::ManyRoots;
 use opentofu::OpenTofu;
 pub(crate) use outputs::TypedOutputs;
@@ -26,8 +26,8 @@ use pravo_engine::{
 use pravo_render::text::{counted, pretty_json};
 use serde_json::Value;
 use std::sync::Arc;
-use stream::Stream;
-use text::Text;
+use stream::StreamReporter;
+use text::TextReporter;
 
 /// The result of a command that OpenTofu has its own words for.
 pub(crate) enum Outcome<'a> {
@@ -129,15 +129,15 @@ pub(crate) trait Reporter: Send + Sync {
 }
 
 /// Returns the reporter that the flags of a command ask for.
-pub(crate) fn pick(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> {
+pub(crate) fn pick(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn Reporter> {
     let formatting = command.formatting().copied().unwrap_or_default();
     match command {
         // Tools read OpenTofu's messages, so a test has them under either name.
-        Command::Test(_) if global.json => return Arc::new(Stream::new(ui)),
+        Command::Test(_) if global.json => return Arc::new(StreamReporter::new(ui)),
         Command::Test(_)
         | Command::Validate(crate::args::Validate {
             format: Some(_), ..
-        }) => return Arc::new(Text::new(ui, formatting)),
+        }) => return Arc::new(TextReporter::new(ui, formatting)),
         _ => {}
     }
     if global.prints_as_opentofu() {
@@ -145,13 +145,19 @@ pub(crate) fn pick(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Report
     }
 
     match command {
-        _ if !global.json => Arc::new(Text::new(ui, formatting)),
-        Command::Apply(_) | Command::Destroy(_) | Command::Refresh(_) => Arc::new(Json::stream(ui)),
-        _ => Arc::new(Json::document(ui, formatting.redact, global.is_terraform)),
+        _ if !global.json => Arc::new(TextReporter::new(ui, formatting)),
+        Command::Apply(_) | Command::Destroy(_) | Command::Refresh(_) => {
+            Arc::new(JsonReporter::stream(ui))
+        }
+        _ => Arc::new(JsonReporter::document(
+            ui,
+            formatting.redact,
+            global.is_terraform,
+        )),
     }
 }
 
-fn of_opentofu(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> {
+fn of_opentofu(ui: Ui, global: &GlobalFlags, command: &Command) -> Arc<dyn Reporter> {
     let text = OpenTofu::new(ui, global, command);
     match command {
         _ if !global.json => Arc::new(text),
@@ -162,7 +168,7 @@ fn of_opentofu(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> 
         | Command::Plan(_)
         | Command::Apply(_)
         | Command::Destroy(_)
-        | Command::Refresh(_) => Arc::new(Stream::new(ui)),
+        | Command::Refresh(_) => Arc::new(StreamReporter::new(ui)),
         _ => Arc::new(text),
     }
 }
@@ -170,9 +176,9 @@ fn of_opentofu(ui: Ui, global: &Global, command: &Command) -> Arc<dyn Reporter> 
 /// Returns the reporter for a command line that has not been parsed.
 pub(crate) fn plain(ui: Ui, wants_json: bool) -> Box<dyn Reporter> {
     if wants_json {
-        Box::new(Json::document(ui, false, false))
+        Box::new(JsonReporter::document(ui, false, false))
     } else {
-        Box::new(Text::new(ui, Default::default()))
+        Box::new(TextReporter::new(ui, Default::default()))
     }
 }
 

@@ -5,7 +5,7 @@
 //! the terminal. Line breaks are escaped where text is put into a line, by
 //! [`pravo_render::text::one_line`].
 
-use crate::args::{Command, Global, When};
+use crate::args::{ColorMode, Command, GlobalFlags};
 use crate::exit::Code;
 
 use crate::system;
@@ -59,7 +59,7 @@ pub(crate) enum ErrorForm {
 }
 
 impl ErrorForm {
-    fn of(global: &Global, command: &Command) -> Self {
+    fn of(global: &GlobalFlags, command: &Command) -> Self {
         match command {
             Command::Test(_) => Self::Excerpt,
             Command::Validate(it) if it.format.is_some() => Self::Line,
@@ -72,12 +72,12 @@ impl ErrorForm {
 
 impl Ui {
     /// Returns the streams that a command and its flags ask for.
-    pub(crate) fn new(global: &Global, command: &Command) -> Self {
+    pub(crate) fn new(global: &GlobalFlags, command: &Command) -> Self {
         let colour = |terminal: bool| match global.color {
             _ if global.no_color => false,
-            When::Always => true,
-            When::Never => false,
-            When::Auto => terminal && system::variable("NO_COLOR").is_none(),
+            ColorMode::Always => true,
+            ColorMode::Never => false,
+            ColorMode::Auto => terminal && system::variable("NO_COLOR").is_none(),
         };
         Self {
             paint: Paint {

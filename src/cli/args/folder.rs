@@ -1,6 +1,6 @@
 //! The grammar of the commands that come from OpenTofu, and that a root in CUE does not have.
 
-use super::plans::{Planning, SelectionFlags};
+use super::plans::{PlanningFlags, SelectionFlags};
 use clap::{Args, Subcommand};
 
 /// The first words of those commands.
@@ -55,7 +55,7 @@ pub(crate) enum Workspace {
 pub(crate) struct Refresh {
     /// The flags for refreshing and locking.
     #[command(flatten)]
-    pub(crate) planning: Planning,
+    pub(crate) planning: PlanningFlags,
     /// The flags that select a part.
     #[command(flatten)]
     pub(crate) part: SelectionFlags,

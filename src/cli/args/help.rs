@@ -1,6 +1,6 @@
 //! Lays out the help: an overview that fits one screen, and a page for each command.
 
-use super::{Cli, Global};
+use super::{Cli, GlobalFlags};
 use clap::{Args, CommandFactory, Error};
 
 /// The commands that the overview describes, in the order in which people use them.
@@ -62,7 +62,7 @@ pub(super) fn page(help: &Error) -> String {
 
 /// Returns the flags of every command, for the end of a help text.
 fn shared_flags() -> String {
-    let flags = Global::augment_args(clap::Command::new("pravo"))
+    let flags = GlobalFlags::augment_args(clap::Command::new("pravo"))
         .mut_args(|arg| arg.hide(false))
         .disable_help_flag(true)
         .help_template("Flags of every command:\n{options}\n")

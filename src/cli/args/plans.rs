@@ -25,7 +25,7 @@ const OUTPUT: &str = "Output";
 
 /// The flags for refreshing and locking, which every planning command has.
 #[derive(Debug, Args)]
-pub(crate) struct Planning {
+pub(crate) struct PlanningFlags {
     /// What to refresh: all, false, expired (past their refresh age), or age (as -minimal-refresh)
     #[arg(long, value_name = "WHICH", num_args(0..=1), default_missing_value = "all")]
     pub(crate) refresh: Option<Refresh>,
@@ -40,7 +40,7 @@ pub(crate) struct Planning {
 
 /// The flags that select what is planned.
 #[derive(Debug, Args)]
-pub(crate) struct Scope {
+pub(crate) struct ScopeFlags {
     /// Destroy everything that the state records
     #[arg(long, help_heading = SELECTING)]
     pub(crate) destroy: bool,
@@ -88,7 +88,7 @@ pub(crate) struct AllRoots {
 
 /// The flags that select the output format of a plan.
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct Formatting {
+pub(crate) struct FormatFlags {
     /// Print the plan as markdown, html or terraform-json, and all else on standard error
     #[arg(long, value_enum, hide_possible_values = true, conflicts_with = "json")]
     #[arg(help_heading = OUTPUT)]
@@ -116,13 +116,13 @@ pub(crate) enum Format {
 pub(crate) struct Plan {
     /// A command on stored plans, in place of a new plan.
     #[command(subcommand)]
-    pub(crate) stored: Option<Stored>,
+    pub(crate) stored: Option<StoredPlanCommand>,
     /// The flags for refreshing and locking.
     #[command(flatten)]
-    pub(crate) planning: Planning,
+    pub(crate) planning: PlanningFlags,
     /// The flags that select what is planned.
     #[command(flatten)]
-    pub(crate) scope: Scope,
+    pub(crate) scope: ScopeFlags,
     /// The flags for many roots.
     #[command(flatten)]
     pub(crate) roots: AllRoots,
@@ -161,12 +161,12 @@ pub(crate) struct Plan {
     pub(crate) include_skipped: bool,
     /// The output format.
     #[command(flatten)]
-    pub(crate) formatting: Formatting,
+    pub(crate) formatting: FormatFlags,
 }
 
 /// Commands below `plan`.
 #[derive(Debug, Subcommand)]
-pub(crate) enum Stored {
+pub(crate) enum StoredPlanCommand {
     /// List the stored plans, newest first
     #[command(after_help = "Example:\n  pravo plan list --all")]
     List {
@@ -181,7 +181,7 @@ pub(crate) enum Stored {
         id: String,
         /// The output format.
         #[command(flatten)]
-        formatting: Formatting,
+        formatting: FormatFlags,
     },
     /// Sign a stored plan of a sealed state as approved
     #[command(after_help = "Example:\n  pravo plan approve plan-3fa9c1d2")]
@@ -223,10 +223,10 @@ pub(crate) struct Why {
     pub(crate) addresses: Vec<Address>,
     /// The flags for refreshing and locking.
     #[command(flatten)]
-    pub(crate) planning: Planning,
+    pub(crate) planning: PlanningFlags,
     /// The flags that select what is planned.
     #[command(flatten)]
-    pub(crate) scope: Scope,
+    pub(crate) scope: ScopeFlags,
     /// The flags for many roots.
     #[command(flatten)]
     pub(crate) roots: AllRoots,
@@ -239,7 +239,7 @@ pub(crate) struct Show {
     pub(crate) file: Option<PathBuf>,
     /// The output format.
     #[command(flatten)]
-    pub(crate) formatting: Formatting,
+    pub(crate) formatting: FormatFlags,
 }
 
 /// Arguments of `view`.
@@ -290,10 +290,10 @@ pub(crate) struct Apply {
     pub(crate) allow_skipped: bool,
     /// The flags that it shares with `destroy`.
     #[command(flatten)]
-    pub(crate) doing: Applying,
+    pub(crate) doing: ApplyFlags,
     /// The flags that select what is planned.
     #[command(flatten)]
-    pub(crate) scope: Scope,
+    pub(crate) scope: ScopeFlags,
     /// The flags for many roots.
     #[command(flatten)]
     pub(crate) roots: AllRoots,
@@ -304,7 +304,7 @@ pub(crate) struct Apply {
 pub(crate) struct Destroy {
     /// The flags that it shares with `apply`.
     #[command(flatten)]
-    pub(crate) doing: Applying,
+    pub(crate) doing: ApplyFlags,
     /// The flags that select a part.
     #[command(flatten)]
     pub(crate) part: SelectionFlags,
@@ -315,7 +315,7 @@ pub(crate) struct Destroy {
 
 /// The flags of both `apply` and `destroy`.
 #[derive(Debug, Args)]
-pub(crate) struct Applying {
+pub(crate) struct ApplyFlags {
     /// Do not ask
     #[arg(long)]
     pub(crate) auto_approve: bool,
@@ -327,10 +327,10 @@ pub(crate) struct Applying {
     pub(crate) reserve: Option<Duration>,
     /// The flags for refreshing and locking.
     #[command(flatten)]
-    pub(crate) planning: Planning,
+    pub(crate) planning: PlanningFlags,
 }
 
-impl Planning {
+impl PlanningFlags {
     /// Returns the mode that a flag asks for.
     pub(crate) fn asked_refresh(&self) -> Option<Refresh> {
         self.refresh
@@ -349,9 +349,9 @@ impl Planning {
     }
 }
 
-impl Scope {
+impl ScopeFlags {
     /// Returns the options of the engine.
-    pub(crate) fn options(&self, project: &Project, planning: &Planning) -> PlanOptions {
+    pub(crate) fn options(&self, project: &Project, planning: &PlanningFlags) -> PlanOptions {
         let mut options = planning.options(project, self.destroy);
         options.refresh_only = self.refresh_only;
         options.full = self.full;

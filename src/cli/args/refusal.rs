@@ -1,6 +1,6 @@
 //! Formats help texts and usage errors.
 
-use super::spelling::Line;
+use super::spelling::CommandLine;
 use super::terraform::nearest_flag;
 use super::{Cli, Command, Show, State, help, hints};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -17,7 +17,7 @@ pub(crate) enum EarlyExit {
 }
 
 /// Converts an error of clap.
-pub(super) fn of(error: &Error, line: &Line, arguments: &[String]) -> EarlyExit {
+pub(super) fn of(error: &Error, line: &CommandLine, arguments: &[String]) -> EarlyExit {
     EarlyExit::Usage(match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             return EarlyExit::Help(match line.command.as_str() {
@@ -134,7 +134,7 @@ fn name(flag: &str) -> &str {
 }
 
 /// Returns the name by which a flag of the grammar was typed.
-fn typed_name<'a>(flag: &'a str, line: &Line) -> &'a str {
+fn typed_name<'a>(flag: &'a str, line: &CommandLine) -> &'a str {
     match name(flag) {
         "only" if line.has_targets => "target",
         "except" if line.has_targets => "exclude",
@@ -143,7 +143,7 @@ fn typed_name<'a>(flag: &'a str, line: &Line) -> &'a str {
 }
 
 /// Describes two arguments that exclude each other.
-fn conflict(error: &Error, line: &Line) -> String {
+fn conflict(error: &Error, line: &CommandLine) -> String {
     let name = |flag| typed_name(flag, line);
     match (
         text(error, ContextKind::InvalidArg),
@@ -159,7 +159,7 @@ fn conflict(error: &Error, line: &Line) -> String {
 }
 
 /// Describes an invalid value, and what was expected.
-fn invalid_value(error: &Error, line: &Line) -> String {
+fn invalid_value(error: &Error, line: &CommandLine) -> String {
     let (Some(argument), Some(value)) = (
         text(error, ContextKind::InvalidArg),
         text(error, ContextKind::InvalidValue),
@@ -189,7 +189,7 @@ fn invalid_value(error: &Error, line: &Line) -> String {
 }
 
 /// Returns the command as it is called: `pravo state show`.
-fn called(line: &Line) -> String {
+fn called(line: &CommandLine) -> String {
     format!("pravo {}", line.command).trim_end().to_owned()
 }
 
@@ -197,7 +197,7 @@ fn absent(what: &str) -> String {
     format!("{what} is not part of this version of pravo")
 }
 
-fn unknown_command(error: &Error, line: &Line) -> String {
+fn unknown_command(error: &Error, line: &CommandLine) -> String {
     let name = text(error, ContextKind::InvalidSubcommand).unwrap_or_default();
     let full = format!("{} {name}", line.command).trim_start().to_owned();
     let above = called(line);
@@ -213,7 +213,7 @@ fn unknown_command(error: &Error, line: &Line) -> String {
     format!("there is no command \"pravo {full}\"; {advice}")
 }
 
-fn unknown_flag(error: &Error, flag: &str, line: &Line, arguments: &[String]) -> String {
+fn unknown_flag(error: &Error, flag: &str, line: &CommandLine, arguments: &[String]) -> String {
     let wanted = name(flag);
     let given = arguments
         .iter()
@@ -242,7 +242,7 @@ fn unknown_flag(error: &Error, flag: &str, line: &Line, arguments: &[String]) ->
     format!("\"{command}\" has no flag {dashes}{wanted}; {advice}")
 }
 
-fn unknown_word(word: &str, line: &Line) -> String {
+fn unknown_word(word: &str, line: &CommandLine) -> String {
     format!(
         "\"{}\" takes no argument \"{word}\"; run \"{0} --help\" to see what it takes",
         called(line)

@@ -8,7 +8,7 @@ use pravo_render::text::shell_word;
 
 /// A command line as the grammar takes it.
 #[derive(Debug, Default)]
-pub(super) struct Line {
+pub(super) struct CommandLine {
     /// The words, long flags with two dashes.
     pub(super) words: Vec<String>,
     /// The names of the command that they call, such as `state show`.
@@ -20,10 +20,10 @@ pub(super) struct Line {
 }
 
 /// Normalises the arguments, using the flags of the command that each belongs to.
-pub(super) fn read(grammar: &Command, arguments: &[String], is_terraform: bool) -> Line {
-    let mut line = Line {
+pub(super) fn read(grammar: &Command, arguments: &[String], is_terraform: bool) -> CommandLine {
+    let mut line = CommandLine {
         is_terraform,
-        ..Line::default()
+        ..CommandLine::default()
     };
     let mut command = grammar;
     let mut rest = arguments.iter();
@@ -71,7 +71,7 @@ pub(crate) fn asks_for_help(words: &[String]) -> bool {
     flags.any(|word| matches!(word.as_str(), "-h" | "-help" | "--help"))
 }
 
-impl Line {
+impl CommandLine {
     /// Appends a flag, given without its first dash. Returns true if its value is the next
     /// argument.
     fn push_flag(&mut self, command: &Command, flag: &str) -> bool {

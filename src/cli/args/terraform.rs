@@ -15,14 +15,14 @@ mod tests;
 mod words;
 
 use super::plans::between_commas;
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use crate::system;
 use clap::Command;
 use flags::FolderFlags;
 use pravo_engine::{parse_duration, parse_terraform_address};
 use std::path::Path;
 pub(super) use table::nearest_flag;
-use table::{Effect, Form};
+use table::{FlagEffect, FlagForm};
 use words::{Word, command_of, root_of, split};
 
 /// The commands whose arguments are addresses. `import` has only one.
@@ -40,7 +40,7 @@ const WITH_ADDRESSES: [&str; 10] = [
 ];
 
 /// A command line of a Terraform folder, in the words of pravo's grammar.
-pub(super) struct Translated {
+pub(super) struct TranslatedArgs {
     pub(super) words: Vec<String>,
     /// The flags that only a folder has. They are kept apart, so that no log records them.
     pub(super) folder_words: Vec<String>,
@@ -49,11 +49,15 @@ pub(super) struct Translated {
 }
 
 /// Returns the mode of a command line. `-all` and a root in CUE have only pravo's own.
-pub(super) fn compat_mode(grammar: &Command, arguments: &[String], wanted: Voice) -> Voice {
+pub(super) fn compat_mode(
+    grammar: &Command,
+    arguments: &[String],
+    wanted: CompatMode,
+) -> CompatMode {
     let words = split(grammar, arguments);
     match system::plain_project(root_of(&words)) {
-        _ if all::is_given(&words) => Voice::Pravo,
-        Some(project) if project.is_cue() => Voice::Pravo,
+        _ if all::is_given(&words) => CompatMode::Pravo,
+        Some(project) if project.is_cue() => CompatMode::Pravo,
         _ => wanted,
     }
 }
@@ -67,8 +71,8 @@ pub(super) fn has_command(grammar: &Command, arguments: &[String]) -> bool {
 pub(super) fn translate(
     grammar: &Command,
     arguments: &[String],
-    compat_mode: Voice,
-) -> Result<Option<Translated>, String> {
+    compat_mode: CompatMode,
+) -> Result<Option<TranslatedArgs>, String> {
     let words = split(grammar, arguments);
     let command = command_of(&words);
     let root = root_of(&words);
@@ -78,7 +82,7 @@ pub(super) fn translate(
     let has_opentofu_flags = match command.as_str() {
         "adopt" | "cue" => false,
         "fmt" => true,
-        _ if compat_mode == Voice::OpenTofu || all::is_given(&words) => true,
+        _ if compat_mode == CompatMode::OpenTofu || all::is_given(&words) => true,
         _ => system::plain_project(&root).is_some_and(|it| {
             it.is_terraform() || (names_file || command == "console") && !it.is_cue()
         }),
@@ -123,7 +127,7 @@ pub(super) fn translate(
             }
         }
     }
-    Ok(Some(Translated {
+    Ok(Some(TranslatedArgs {
         words: line,
         folder_words: translator.folder_words,
         flags: translator.flags,
@@ -135,7 +139,7 @@ pub(super) fn translate(
 struct Translator<'a> {
     command: &'a str,
     root: &'a Path,
-    compat_mode: Voice,
+    compat_mode: CompatMode,
     has_saved_plan: bool,
     folder_words: Vec<String>,
     flags: FolderFlags,
@@ -152,12 +156,12 @@ impl Translator<'_> {
 
         let known = table::find(self.command, name).map(|it| (it.effect, it.form));
         match (known, value, words::is_on(value)) {
-            (Some((Effect::Ignored, _)), ..) => Ok(None),
-            (Some((Effect::Refused(reason), _)), ..) => Err(format!(
+            (Some((FlagEffect::Ignored, _)), ..) => Ok(None),
+            (Some((FlagEffect::Refused(reason), _)), ..) => Err(format!(
                 "pravo does not support -{name} of {}: {reason}",
                 self.command
             )),
-            (Some((Effect::Folder, Form::Value)), Some(text), _) => {
+            (Some((FlagEffect::Folder, FlagForm::Value)), Some(text), _) => {
                 let text = if name == "lock-timeout" {
                     &own_duration(text)
                 } else {
@@ -166,20 +170,20 @@ impl Translator<'_> {
                 self.folder_words.push(format!("--{name}={text}"));
                 Ok(None)
             }
-            (Some((Effect::Folder, Form::Switch)), _, Some(is_on)) => {
+            (Some((FlagEffect::Folder, FlagForm::Switch)), _, Some(is_on)) => {
                 self.folder_words.extend(flags::switch_word(name, is_on));
                 Ok(None)
             }
-            (Some((_, Form::Value)), Some(text), _) if name == "config" => {
+            (Some((_, FlagForm::Value)), Some(text), _) if name == "config" => {
                 self.require_root(text).map(|()| None)
             }
-            (Some((_, Form::Value)), Some(text), _) => self.rewritten(name, text).map(Some),
+            (Some((_, FlagForm::Value)), Some(text), _) => self.rewritten(name, text).map(Some),
 
             // pravo's own value may follow as the next word.
-            (_, None, _) if name == "refresh" && self.compat_mode == Voice::Pravo => {
+            (_, None, _) if name == "refresh" && self.compat_mode == CompatMode::Pravo => {
                 Ok(Some(flag.into()))
             }
-            (Some((_, Form::Switch)), _, Some(is_on)) => Ok(self.switch(name, is_on)),
+            (Some((_, FlagForm::Switch)), _, Some(is_on)) => Ok(self.switch(name, is_on)),
             _ => Ok(Some(own_flag(flag, value))),
         }
     }
@@ -188,7 +192,7 @@ impl Translator<'_> {
         match (name, is_on) {
             ("refresh" | "minimal-refresh", _) if self.has_saved_plan => None,
             // Clients write out this default, which must not overrule the settings of the folder.
-            ("refresh", true) if self.compat_mode == Voice::OpenTofu => None,
+            ("refresh", true) if self.compat_mode == CompatMode::OpenTofu => None,
             ("refresh", true) => Some("--refresh=all".to_owned()),
             ("refresh", false) => Some("--refresh=false".to_owned()),
             ("list" | "write", false) => Some(format!("--no-{name}")),

@@ -6,13 +6,13 @@ mod reference;
 use super::*;
 use pravo_engine::Refresh;
 
-fn take(line: &str) -> Result<Parsed, String> {
+fn take(line: &str) -> Result<ParsedCommand, String> {
     let arguments: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
     take_words(&arguments)
 }
 
-fn take_words(arguments: &[String]) -> Result<Parsed, String> {
-    parse(arguments, crate::compat_mode::Voice::Pravo).map_err(|refusal| match refusal {
+fn take_words(arguments: &[String]) -> Result<ParsedCommand, String> {
+    parse(arguments, crate::compat_mode::CompatMode::Pravo).map_err(|refusal| match refusal {
         EarlyExit::Help(text) => format!("help: {text}"),
         EarlyExit::Usage(text) => text,
     })
@@ -55,7 +55,7 @@ fn long_flags_take_one_dash_or_two_and_are_recorded_with_two() {
 fn arguments_are_quoted_as_a_shell_needs() {
     let arguments = ["state", "show", "a[\"b c\"]'"].map(str::to_owned);
     assert_eq!(
-        parse(&arguments, crate::compat_mode::Voice::Pravo)
+        parse(&arguments, crate::compat_mode::CompatMode::Pravo)
             .unwrap()
             .recorded,
         "pravo state show 'a[\"b c\"]'\\'''"

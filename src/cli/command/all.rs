@@ -5,9 +5,9 @@
 //!
 //! Read next: `src/engine/roots.rs`.
 
-use super::job::{Extent, Job};
-use super::why::Answers;
-use crate::args::{self, AllRoots, Planning};
+use super::job::{ApplyExtent, TrunkJob};
+use super::why::Explanations;
+use crate::args::{self, AllRoots, PlanningFlags};
 use crate::context::Context;
 use crate::exit::{self, Code, Failure};
 use crate::report::ManyRoots;
@@ -23,7 +23,7 @@ use std::sync::Arc;
 fn open(
     context: &Context,
     flags: &AllRoots,
-    planning: Option<&Planning>,
+    planning: Option<&PlanningFlags>,
     screen: &Arc<ManyRoots>,
 ) -> Result<Roots, Failure> {
     let names = &context.global.folder.roots;
@@ -141,7 +141,7 @@ pub(super) fn why(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
     let mut report = roots.plan(&options)?.report();
 
-    let mut answers = Answers::default();
+    let mut answers = Explanations::default();
     let explained = report.explain();
     for (dir, address) in &asked {
         if let Some((_, all)) = explained.iter().find(|(root, _)| root.dir == *dir) {
@@ -192,7 +192,7 @@ pub(super) fn apply(context: &Context, arguments: &args::Apply) -> Result<Code, 
     let mut options = arguments
         .scope
         .options(&context.project, &arguments.doing.planning);
-    let job = Job::new(arguments.sequence, || Ok(Extent::of_options(&options)))?;
+    let job = TrunkJob::new(arguments.sequence, || Ok(ApplyExtent::of_options(&options)))?;
     options.sequence = job.number;
     options.allow_older = arguments.allow_older;
     options.allow_skipped = arguments.allow_skipped;
@@ -217,7 +217,7 @@ pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Co
 fn preview_and_apply(
     context: &Context,
     flags: &AllRoots,
-    doing: &args::Applying,
+    doing: &args::ApplyFlags,
     options: PlanOptions,
 ) -> Result<(Code, Vec<Project>), Failure> {
     let options = super::apply::prepare(context, doing, options)?;

@@ -6,9 +6,9 @@
 //!
 //! Read next: `Project::plan_and_apply` in `src/engine/plan.rs`, and `src/engine/saved.rs`.
 
-use super::job::{Extent, Job};
+use super::job::{ApplyExtent, TrunkJob};
 use crate::args;
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::system;
@@ -39,7 +39,7 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
         None => None,
     };
 
-    let job = Job::new(arguments.sequence, || {
+    let job = TrunkJob::new(arguments.sequence, || {
         // A pipe can be read only once.
         let is_pipe = |it: &&PlanRef| match it {
             PlanRef::File(path) => !project.root().join(path).is_file(),
@@ -50,8 +50,10 @@ pub(super) fn run(context: &Context, arguments: &args::Apply) -> Result<Code, Fa
             .filter(|it| !is_pipe(it))
             .map(|it| it.read(project))
             .transpose()?;
-        let of_plan = saved.map_or(Extent::Whole, |it| Extent::of_plan(it.as_document()));
-        Ok(of_plan.min(Extent::of_options(&planning)))
+        let of_plan = saved.map_or(ApplyExtent::Whole, |it| {
+            ApplyExtent::of_plan(it.as_document())
+        });
+        Ok(of_plan.min(ApplyExtent::of_options(&planning)))
     })?;
     planning.sequence = job.number;
 
@@ -75,7 +77,7 @@ enum Ending {
 }
 
 impl Ending {
-    fn report(self, context: &Context, job: Job, timeout: Duration) -> Result<Code, Failure> {
+    fn report(self, context: &Context, job: TrunkJob, timeout: Duration) -> Result<Code, Failure> {
         match self {
             Self::Applied(applied) => succeeded(context, &applied, job, timeout),
             Self::Reported(code) => Ok(code),
@@ -85,7 +87,7 @@ impl Ending {
 
 fn apply_saved(
     context: &Context,
-    arguments: &args::Applying,
+    arguments: &args::ApplyFlags,
     plan: &PlanRef,
     planning: PlanOptions,
 ) -> Result<Ending, Failure> {
@@ -124,8 +126,8 @@ pub(super) fn destroy(context: &Context, arguments: &args::Destroy) -> Result<Co
 
     // To destroy everything is no step of a pipeline that applies commits.
     let job = match options.selection {
-        Selection::All => Job::default(),
-        _ => Job::new(None, || Ok(Extent::Part))?,
+        Selection::All => TrunkJob::default(),
+        _ => TrunkJob::new(None, || Ok(ApplyExtent::Part))?,
     };
     options.sequence = job.number;
 
@@ -139,13 +141,17 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
     options.refresh_only = true;
     options.selection = arguments.part.selection();
 
-    let applying = args::Applying {
+    let applying = args::ApplyFlags {
         auto_approve: true,
         policy: Vec::new(),
         reserve: None,
         planning: arguments.planning,
     };
-    plan_and_apply(context, &applying, options)?.report(context, Job::default(), Duration::ZERO)
+    plan_and_apply(context, &applying, options)?.report(
+        context,
+        TrunkJob::default(),
+        Duration::ZERO,
+    )
 }
 
 /// Fails if Terragrunt reads the outputs of other units from their state files, and pravo
@@ -158,7 +164,7 @@ fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
     let Some(name) = FETCH_VARIABLES.into_iter().find(is_on) else {
         return Ok(());
     };
-    if context.global.compat_mode != Voice::OpenTofu || context.project.publishes_tfstate() {
+    if context.global.compat_mode != CompatMode::OpenTofu || context.project.publishes_tfstate() {
         return Ok(());
     }
 
@@ -171,13 +177,13 @@ fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
 /// Completes the options of a plan that is to be applied. Fails if nobody can approve it.
 pub(super) fn prepare(
     context: &Context,
-    arguments: &args::Applying,
+    arguments: &args::ApplyFlags,
     mut options: PlanOptions,
 ) -> Result<PlanOptions, Failure> {
     refuse_mock_outputs(context)?;
 
     // OpenTofu takes the answer from a pipe too.
-    let can_ask = system::stdin_is_terminal() || context.global.compat_mode == Voice::OpenTofu;
+    let can_ask = system::stdin_is_terminal() || context.global.compat_mode == CompatMode::OpenTofu;
     if !arguments.auto_approve && !can_ask {
         let command = if options.destroy { "destroy" } else { "apply" };
         return Err(Failure::new(format!(
@@ -194,7 +200,7 @@ pub(super) fn prepare(
         Purpose::Confirm
     };
     options.unattended = arguments.auto_approve;
-    options.until_done = context.global.compat_mode == Voice::OpenTofu;
+    options.until_done = context.global.compat_mode == CompatMode::OpenTofu;
     options.policies = arguments.policy.clone();
     options.cancel = context.cancel.clone();
     Ok(options)
@@ -202,14 +208,14 @@ pub(super) fn prepare(
 
 fn plan_and_apply(
     context: &Context,
-    arguments: &args::Applying,
+    arguments: &args::ApplyFlags,
     options: PlanOptions,
 ) -> Result<Ending, Failure> {
     let options = prepare(context, arguments, options)?;
     let approve = |planned: &mut Planned| show_and_ask(context, arguments, planned);
     match context.project.plan_and_apply(&options, approve) {
         Ok(Some(applied)) => Ok(Ending::Applied(applied.into())),
-        Ok(None) if context.global.compat_mode == Voice::OpenTofu => {
+        Ok(None) if context.global.compat_mode == CompatMode::OpenTofu => {
             Err(Failure::new("the apply is cancelled; nothing was changed"))
         }
         Ok(None) => {
@@ -225,19 +231,19 @@ fn plan_and_apply(
 fn succeeded(
     context: &Context,
     applied: &Applied,
-    job: Job,
+    job: TrunkJob,
     timeout: Duration,
 ) -> Result<Code, Failure> {
     // Terragrunt goes on to read the outputs, so those have to be the newer job's.
     if let Some(own) = job.number.filter(|_| applied.superseded.is_some())
-        && context.global.compat_mode == Voice::OpenTofu
+        && context.global.compat_mode == CompatMode::OpenTofu
     {
         context
             .project
             .wait_for_newer_job(own, timeout, &context.cancel)?;
     }
 
-    let must_be_done = job.is_whole || context.global.compat_mode == Voice::OpenTofu;
+    let must_be_done = job.is_whole || context.global.compat_mode == CompatMode::OpenTofu;
     if must_be_done && applied.needs_another_apply {
         let names = applied.left.as_ref().map(|names| format!(": {names}"));
         let mut failure = Failure::new(format!(
@@ -266,7 +272,7 @@ fn failed(context: &Context, error: Error) -> Result<Code, Failure> {
 /// Shows a plan, and returns true if it is to be applied.
 fn show_and_ask(
     context: &Context,
-    arguments: &args::Applying,
+    arguments: &args::ApplyFlags,
     planned: &mut Planned,
 ) -> Result<bool, Error> {
     context.reporter.preview(planned.as_document());

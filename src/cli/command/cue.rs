@@ -12,7 +12,7 @@ mod vet;
 pub(crate) use diff::unified;
 pub(crate) use fmt::{formatted, replace};
 
-use flags::{Flags, Word};
+use flags::{CueCommand, Flags};
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -97,7 +97,7 @@ fn dispatch(args: &[String], context: &mut CueContext<'_>) -> Result<(), Message
     };
     let command = command.as_str();
     if command.starts_with('-') {
-        return match flags::parse(Word::None, &args) {
+        return match flags::parse(CueCommand::None, &args) {
             Err(text) => Err(Message(text)),
             Ok(_) => Err(Message(
                 "want one of eval, export, vet, def, fmt".to_owned(),
@@ -105,11 +105,11 @@ fn dispatch(args: &[String], context: &mut CueContext<'_>) -> Result<(), Message
         };
     }
     let word = match command {
-        "eval" => Word::Eval,
-        "export" => Word::Export,
-        "vet" => Word::Vet,
-        "def" => Word::Def,
-        "fmt" => Word::Fmt,
+        "eval" => CueCommand::Eval,
+        "export" => CueCommand::Export,
+        "vet" => CueCommand::Vet,
+        "def" => CueCommand::Def,
+        "fmt" => CueCommand::Fmt,
         _ if ABSENT.contains(&command) => {
             return Err(Message(format!(
                 "the command \"cue {command}\" is not built in"
@@ -123,8 +123,8 @@ fn dispatch(args: &[String], context: &mut CueContext<'_>) -> Result<(), Message
     };
     let flags: Flags = flags::parse(word, rest).map_err(Message)?;
     let done = match word {
-        Word::Vet => vet::run(&flags, context),
-        Word::Fmt => fmt::run(&flags, context),
+        CueCommand::Vet => vet::run(&flags, context),
+        CueCommand::Fmt => fmt::run(&flags, context),
         _ => evaluate::run(word, &flags, context),
     };
     done.map_err(|Failed| Message(String::new()))

@@ -3,8 +3,8 @@
 mod stray;
 
 use super::cue;
-use crate::args::{Fmt, Global};
-use crate::compat_mode::Voice;
+use crate::args::{Fmt, GlobalFlags};
+use crate::compat_mode::CompatMode;
 use crate::exit::Code;
 use crate::ui::{self, Ui};
 use pravo_cue_load::path::{clean, relative};
@@ -32,7 +32,7 @@ struct Formatter<'a> {
 }
 
 /// Runs the command, and returns its exit code.
-pub(crate) fn run(ui: Ui, global: &Global, arguments: &Fmt) -> u8 {
+pub(crate) fn run(ui: Ui, global: &GlobalFlags, arguments: &Fmt) -> u8 {
     let mut formatter = Formatter {
         ui,
         arguments,
@@ -40,7 +40,7 @@ pub(crate) fn run(ui: Ui, global: &Global, arguments: &Fmt) -> u8 {
             .root
             .canonicalize()
             .unwrap_or_else(|_| global.root.clone()),
-        takes_cue: global.compat_mode == Voice::Pravo,
+        takes_cue: global.compat_mode == CompatMode::Pravo,
         has_stray_bytes: false,
         has_changes: false,
         has_failed: false,

@@ -10,7 +10,7 @@ const SEQUENCE: &str = "PRAVO_SEQUENCE";
 
 /// The share of its commit that a command applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Extent {
+pub(super) enum ApplyExtent {
     /// The command is no step of a trunk's job, as with `-base`.
     Outside,
     /// The command gives way to a newer job, and supersedes none.
@@ -20,13 +20,13 @@ pub(super) enum Extent {
 
 /// The place of a command among the jobs of a trunk.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Job {
+pub(super) struct TrunkJob {
     pub(super) number: Option<u64>,
     /// True if it has a number, and answers for all of its commit.
     pub(super) is_whole: bool,
 }
 
-impl Extent {
+impl ApplyExtent {
     pub(super) fn of_options(options: &PlanOptions) -> Self {
         if options.base.is_some() || options.refresh_only {
             Self::Outside
@@ -48,11 +48,11 @@ impl Extent {
     }
 }
 
-impl Job {
+impl TrunkJob {
     /// Takes the number from `-sequence`, or else from the environment.
     pub(super) fn new(
         flag: Option<u64>,
-        extent: impl FnOnce() -> Result<Extent, Error>,
+        extent: impl FnOnce() -> Result<ApplyExtent, Error>,
     ) -> Result<Self, Failure> {
         let Some(text) = flag
             .map(|it| it.to_string())
@@ -62,20 +62,20 @@ impl Job {
         };
 
         let extent = extent()?;
-        if extent != Extent::Whole && flag.is_some() {
+        if extent != ApplyExtent::Whole && flag.is_some() {
             return Err(Failure::new(format!(
                 "-sequence is for a plan of the whole root, because only that can take over the \
                  work of an older job; leave the flag out, or set {SEQUENCE} for all steps"
             )));
         }
-        if extent == Extent::Outside {
+        if extent == ApplyExtent::Outside {
             return Ok(Self::default());
         }
 
         let wrong = |_| format!("{SEQUENCE} is {text:?}; want the number of the pipeline");
         Ok(Self {
             number: Some(text.trim().parse().map_err(wrong)?),
-            is_whole: extent == Extent::Whole,
+            is_whole: extent == ApplyExtent::Whole,
         })
     }
 

@@ -1,7 +1,7 @@
 //! `pravo show`: prints a saved plan, or the state of a Terraform folder.
 
 use super::state::show::as_opentofu;
-use crate::args::{self, Format, Formatting};
+use crate::args::{self, Format, FormatFlags};
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use crate::report::TypedOutputs;
@@ -52,7 +52,7 @@ fn is_state_file(path: &Path) -> bool {
     document.is_ok_and(|it| it["version"].is_number() && it["serial"].is_number())
 }
 
-fn state(context: &Context, project: &Project, formatting: Formatting) -> Result<Code, Failure> {
+fn state(context: &Context, project: &Project, formatting: FormatFlags) -> Result<Code, Failure> {
     let state = project.state()?;
     match formatting.format {
         None => {}

@@ -11,12 +11,12 @@ use pravo_render::text::{counted, one_line};
 use serde_json::json;
 
 /// Runs one of the commands.
-pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Failure> {
+pub(super) fn run(context: &Context, command: args::StoredPlanCommand) -> Result<Code, Failure> {
     let plans = &context.project.stored_plans()?;
     match command {
-        args::Stored::List { all } => list::run(context, plans, all)?,
-        args::Stored::Show { id, formatting } => show(context, plans, &id, &formatting)?,
-        args::Stored::Approve { id, withdraw } => {
+        args::StoredPlanCommand::List { all } => list::run(context, plans, all)?,
+        args::StoredPlanCommand::Show { id, formatting } => show(context, plans, &id, &formatting)?,
+        args::StoredPlanCommand::Approve { id, withdraw } => {
             let plan = plans.find(&id)?;
             let id = plan.id();
             if withdraw {
@@ -33,13 +33,13 @@ pub(super) fn run(context: &Context, command: args::Stored) -> Result<Code, Fail
                 );
             }
         }
-        args::Stored::Drop { id } => {
+        args::StoredPlanCommand::Drop { id } => {
             let plan = plans.find(&id)?;
             plan.remove()?;
             let id = plan.id();
             context.report(&format!("Removed {id}.\n"), &json!({"removed": [id]}));
         }
-        args::Stored::Gc { dry_run } => collect(context, plans, dry_run)?,
+        args::StoredPlanCommand::Gc { dry_run } => collect(context, plans, dry_run)?,
     }
     Ok(Code::Done)
 }
@@ -48,7 +48,7 @@ fn show(
     context: &Context,
     plans: &StoredPlans,
     id: &str,
-    formatting: &args::Formatting,
+    formatting: &args::FormatFlags,
 ) -> Result<(), Failure> {
     let plan = plans.find(id)?.review()?;
 

@@ -1,6 +1,6 @@
 //! `pravo version`, in its own form and in OpenTofu's.
 
-use crate::args::Global;
+use crate::args::GlobalFlags;
 use crate::system;
 use crate::ui::Ui;
 use pravo_render::terraform_json::TERRAFORM_VERSION;
@@ -10,7 +10,7 @@ use std::env::consts::{ARCH, OS};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-pub(crate) fn print(ui: Ui, global: &Global, commit: Option<&str>) {
+pub(crate) fn print(ui: Ui, global: &GlobalFlags, commit: Option<&str>) {
     if global.json {
         return ui.result(&pretty_json(&json!({"version": VERSION, "commit": commit})));
     }
@@ -23,7 +23,7 @@ pub(crate) fn print(ui: Ui, global: &Global, commit: Option<&str>) {
 
 /// Prints the release of OpenTofu that pravo stands in for, and its own. Clients ask this first and
 /// in any directory, so nothing can make it fail.
-pub(crate) fn as_opentofu(ui: Ui, global: &Global, commit: Option<&str>) {
+pub(crate) fn as_opentofu(ui: Ui, global: &GlobalFlags, commit: Option<&str>) {
     let project = system::plain_project(&global.root).filter(|it| !it.is_cue());
     let project = project.map(|it| it.with_options(|options| options.shares_lock_file = true));
     let providers = project.and_then(|it| it.locked_providers().ok());

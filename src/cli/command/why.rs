@@ -16,7 +16,7 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
     options.cancel = context.cancel.clone();
 
     let all = context.project.why(&options)?;
-    let mut answers = Answers::default();
+    let mut answers = Explanations::default();
     answers.add(&context.project, None, &all, &arguments.addresses)?;
     answers.report(context);
     Ok(Code::Done)
@@ -24,14 +24,14 @@ pub(super) fn run(context: &Context, arguments: &args::Why) -> Result<Code, Fail
 
 /// The answers so far, in both forms.
 #[derive(Default)]
-pub(super) struct Answers {
+pub(super) struct Explanations {
     text: String,
     /// The texts of the unchanged resources of folders, if nobody has asked for them.
     unchanged: Vec<String>,
     documents: Vec<Value>,
 }
 
-impl Answers {
+impl Explanations {
     /// Adds the resources of a root that are asked for. One of many roots has a `dir`.
     pub(super) fn add(
         &mut self,

@@ -16,14 +16,14 @@ const MOST: usize = 10;
 
 /// The state of the live view.
 #[derive(Debug, Default)]
-pub(crate) struct Live {
+pub(crate) struct LiveView {
     /// The calls, the oldest first.
     calls: Vec<(Address, Operation, Instant)>,
     /// In an apply: when it began, how many nodes are done, and of how many.
     apply: Option<(Instant, usize, usize)>,
 }
 
-impl Live {
+impl LiveView {
     /// Updates the view with an event. Returns true if the event needs no line of its own.
     pub(crate) fn take(&mut self, event: &Event, now: Instant) -> bool {
         match event {
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn the_view_fits_any_window_however_long_the_run() {
-        let (mut live, began) = (Live::default(), Instant::now());
+        let (mut live, began) = (LiveView::default(), Instant::now());
         live.take(&Event::LocksAcquired { count: 500 }, began);
         live.take(
             &Event::Advanced {

@@ -1,6 +1,6 @@
 //! Prints a plan in the format that `-format` names, for `plan`, `show` and `plan show`.
 
-use crate::args::{Format, Formatting};
+use crate::args::{Format, FormatFlags};
 use crate::ui::Ui;
 use pravo_engine::{Markdown, PlanDocument, Project};
 use pravo_render::text::counted;
@@ -10,7 +10,7 @@ use serde_json::Value;
 const MAX_BYTES: usize = 65_000;
 
 /// Prints nothing if no format is named.
-pub(super) fn print(ui: Ui, project: &Project, formatting: Formatting, plan: PlanDocument) {
+pub(super) fn print(ui: Ui, project: &Project, formatting: FormatFlags, plan: PlanDocument) {
     let json = |document: Value| format!("{document:#}\n");
 
     let text = match formatting.format {
@@ -28,7 +28,7 @@ pub(super) fn print(ui: Ui, project: &Project, formatting: Formatting, plan: Pla
 /// Renders Markdown within `-max-bytes`, and warns if that hides a destroy.
 pub(super) fn markdown(
     ui: Ui,
-    formatting: Formatting,
+    formatting: FormatFlags,
     render: impl FnOnce(usize) -> Markdown,
 ) -> String {
     let limit = formatting

@@ -11,7 +11,7 @@ use pravo_engine::{
 use pravo_render::text::pretty_json;
 use serde_json::{Value, json};
 
-pub(super) struct Json {
+pub(super) struct JsonReporter {
     ui: Ui,
     printer: Printer,
     /// True if events are printed, and false if one document is.
@@ -22,7 +22,7 @@ pub(super) struct Json {
     has_typed_outputs: bool,
 }
 
-impl Json {
+impl JsonReporter {
     pub(super) fn document(ui: Ui, redact: bool, has_typed_outputs: bool) -> Self {
         Self {
             ui,
@@ -50,7 +50,7 @@ impl Json {
     }
 }
 
-impl Reporter for Json {
+impl Reporter for JsonReporter {
     fn begin(&self) {
         self.emit([events::version()]);
     }

@@ -1,7 +1,7 @@
 //! Reports a command that runs in many roots. Each line and each event names its root.
 
 use super::{applied, events, export};
-use crate::args::{Formatting, Global};
+use crate::args::{FormatFlags, GlobalFlags};
 use crate::context::Context;
 
 use crate::progress::{download, lines, steps};
@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub(crate) struct ManyRoots {
     ui: Ui,
-    global: Global,
+    global: GlobalFlags,
     /// True if standard output gets one event a line.
     is_stream: bool,
     /// A thread holds this while it prints, so no line of another root gets in between.
@@ -120,7 +120,7 @@ impl ManyRoots {
     }
 
     /// Prints the previews as the one document of the command, if the flags ask for one.
-    pub(crate) fn document(&self, report: &Report, formatting: Formatting) {
+    pub(crate) fn document(&self, report: &Report, formatting: FormatFlags) {
         let ui = self.ui;
         if self.global.json {
             ui.result(&format!("{:#}\n", report.to_json()));

@@ -8,7 +8,7 @@
 
 use super::validation::{self, in_source_order};
 use super::{Outcome, Reporter, TypedOutputs, applied, export};
-use crate::args::{Command, Format, Formatting, Global};
+use crate::args::{Command, Format, FormatFlags, GlobalFlags};
 use crate::exit::{Code, Failure};
 use crate::printer::Printer;
 use crate::ui::Ui;
@@ -22,7 +22,7 @@ use std::sync::{Mutex, PoisonError};
 pub(super) struct OpenTofu {
     ui: Ui,
     printer: Printer,
-    formatting: Formatting,
+    formatting: FormatFlags,
     wants_json: bool,
     shows_secrets: bool,
     /// The diagnostics that are kept for the document, if the command prints one that takes them.
@@ -32,7 +32,7 @@ pub(super) struct OpenTofu {
 }
 
 impl OpenTofu {
-    pub(super) fn new(ui: Ui, global: &Global, command: &Command) -> Self {
+    pub(super) fn new(ui: Ui, global: &GlobalFlags, command: &Command) -> Self {
         let formatting = command.formatting().copied().unwrap_or_default();
         let prints_document = formatting.format == Some(Format::TerraformJson);
         Self {

@@ -15,12 +15,12 @@ use pravo_render::{Spelling, results};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
-pub(super) struct Stream {
+pub(super) struct StreamReporter {
     ui: Ui,
     spelling: Mutex<Spelling>,
 }
 
-impl Stream {
+impl StreamReporter {
     pub(super) fn new(ui: Ui) -> Self {
         Self {
             ui,
@@ -52,7 +52,7 @@ fn placed(mut message: Value, place: TestPlace<'_>) -> Value {
     message
 }
 
-impl Reporter for Stream {
+impl Reporter for StreamReporter {
     fn begin(&self) {
         let message = json!({
             "@message": format!("OpenTofu {TERRAFORM_VERSION}"),

@@ -2,7 +2,7 @@
 //! else.
 
 use super::{Reporter, TypedOutputs, applied, export};
-use crate::args::Formatting;
+use crate::args::FormatFlags;
 use crate::exit::{Code, Failure};
 use crate::printer::Printer;
 use crate::ui::Ui;
@@ -12,14 +12,14 @@ use pravo_engine::{
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-pub(super) struct Text {
+pub(super) struct TextReporter {
     ui: Ui,
-    formatting: Formatting,
+    formatting: FormatFlags,
     printer: Printer,
 }
 
-impl Text {
-    pub(super) fn new(ui: Ui, formatting: Formatting) -> Self {
+impl TextReporter {
+    pub(super) fn new(ui: Ui, formatting: FormatFlags) -> Self {
         Self {
             ui,
             formatting,
@@ -28,7 +28,7 @@ impl Text {
     }
 }
 
-impl Reporter for Text {
+impl Reporter for TextReporter {
     fn event(&self, event: &Event) {
         self.printer.show(event);
     }

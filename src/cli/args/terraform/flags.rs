@@ -4,7 +4,7 @@
 //! leaves these flags out, because the value of a `-var` may be a secret.
 
 use super::all::RootNames;
-use super::table::{self, Effect};
+use super::table::{self, FlagEffect};
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use pravo_engine::{Assignment, BackendChange, parse_duration};
 use std::path::PathBuf;
@@ -219,7 +219,7 @@ pub(in crate::args) fn declare(mut command: Command, path: &str) -> Command {
     }
 
     for flag in DECLARED {
-        if table::find(path, flag.name).is_some_and(|it| matches!(it.effect, Effect::Folder)) {
+        if table::find(path, flag.name).is_some_and(|it| matches!(it.effect, FlagEffect::Folder)) {
             command = command.arg(flag.argument(path));
         }
     }
@@ -317,7 +317,7 @@ impl Given<'_> {
     /// with the same name.
     fn with(&self, name: &str) -> Option<&ArgMatches> {
         let flag = table::find(&self.command, name)?;
-        matches!(flag.effect, Effect::Folder).then_some(self.matches)
+        matches!(flag.effect, FlagEffect::Folder).then_some(self.matches)
     }
 
     fn switch(&self, name: &str) -> Option<bool> {

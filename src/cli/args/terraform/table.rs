@@ -1,19 +1,19 @@
 //! The flags of OpenTofu 1.11, each with its commands and its effect in pravo. A test compares the
 //! table with OpenTofu's help.
 
-use Effect::{Folder, Ignored, Kept, Refused};
-use Form::{Switch, Value};
+use FlagEffect::{Folder, Ignored, Kept, Refused};
+use FlagForm::{Switch, Value};
 
 /// A flag of some commands.
 pub(super) struct Flag {
     name: &'static str,
-    pub(super) form: Form,
-    pub(super) effect: Effect,
+    pub(super) form: FlagForm,
+    pub(super) effect: FlagEffect,
     commands: &'static [&'static str],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum FlagForm {
     /// It is on unless `=false` follows.
     Switch,
     /// Its value follows an `=`, or is the next argument.
@@ -21,7 +21,7 @@ pub(super) enum Form {
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Effect {
+pub(super) enum FlagEffect {
     /// It has the meaning that it has in OpenTofu.
     Kept,
     /// It has that meaning, and only a folder has the flag. `flags.rs` declares it.
@@ -196,8 +196,8 @@ const FLAGS: &[Flag] = &[
 
 const fn flag(
     name: &'static str,
-    form: Form,
-    effect: Effect,
+    form: FlagForm,
+    effect: FlagEffect,
     commands: &'static [&'static str],
 ) -> Flag {
     Flag {

@@ -2,7 +2,7 @@
 
 use super::table;
 use crate::args::{EarlyExit, parse};
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use pravo_engine::Assignment;
 use std::process::Command;
 
@@ -46,7 +46,7 @@ const COMMANDS: [(&str, &str); 33] = [
 /// Returns the command line as it is recorded, or the usage error.
 fn recorded(line: &str) -> String {
     let words = Vec::from_iter(line.split_whitespace().map(str::to_owned));
-    match parse(&words, Voice::OpenTofu) {
+    match parse(&words, CompatMode::OpenTofu) {
         Ok(parsed) => parsed.recorded,
         Err(EarlyExit::Usage(text) | EarlyExit::Help(text)) => text,
     }
@@ -75,7 +75,7 @@ fn flags_follow_the_rules_of_go() {
 fn variables_keep_their_order_and_stay_out_of_the_recorded_line() {
     let line = "-var a=-1 plan -var-file x.tfvars -out p --var=b=hunter2";
     let words = Vec::from_iter(line.split(' ').map(str::to_owned));
-    let parsed = parse(&words, Voice::OpenTofu).unwrap();
+    let parsed = parse(&words, CompatMode::OpenTofu).unwrap();
 
     let value = |name: &str, text: &str| Assignment::Value(name.to_owned(), text.to_owned());
     let file = Assignment::File("x.tfvars".to_owned());
@@ -100,7 +100,7 @@ fn tofu_has_no_flag_that_the_table_lacks() {
             let name = line.split([' ', '=', ',']).next().unwrap();
             let flag = table::find(command, name).unwrap_or_else(|| panic!("{command} -{name}"));
             let value = match (name, flag.form) {
-                (_, table::Form::Switch) => "true",
+                (_, table::FlagForm::Switch) => "true",
                 ("var", _) => "a=b",
                 ("lock-timeout", _) => "1s",
                 ("parallelism", _) => "1",

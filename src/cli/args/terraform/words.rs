@@ -1,6 +1,6 @@
 //! Cuts a command line into commands, flags and arguments, by the rules of Go's flags.
 
-use super::table::{self, Form};
+use super::table::{self, FlagForm};
 use clap::Command;
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -55,7 +55,7 @@ pub(super) fn split(grammar: &Command, arguments: &[String]) -> Vec<Word> {
 /// Returns true if a flag that pravo's grammar may lack needs a value.
 pub(super) fn takes_value(command: &str, name: &str) -> bool {
     command == "init" && matches!(name, "only" | "except")
-        || table::find(command, name).is_some_and(|it| it.form == Form::Value)
+        || table::find(command, name).is_some_and(|it| it.form == FlagForm::Value)
 }
 
 /// Keeps only the last of each switch, so that `-flag=false` turns off an earlier `-flag`.
@@ -67,7 +67,7 @@ pub(super) fn keep_last_switches(words: &mut Vec<Word>, command: &str) {
             return true;
         };
         let name = flag.trim_start_matches('-');
-        let is_switch = table::find(command, name).is_some_and(|it| it.form == Form::Switch);
+        let is_switch = table::find(command, name).is_some_and(|it| it.form == FlagForm::Switch);
 
         // A bare `-refresh` may have pravo's own value as its next word.
         !is_switch || seen.insert(name.to_owned()) || name == "refresh" && value.is_none()

@@ -1,7 +1,7 @@
 //! Encodes values in the output formats of `cue`.
 
-use super::flags::{Flags, Word};
-use super::plan::{Item, Plan};
+use super::flags::{CueCommand, Flags};
+use super::plan::{CueInputs, Item};
 use pravo_cue::builtin::Data;
 use pravo_cue::eval::value::{Data as Of, Val};
 use pravo_cue::print::{
@@ -76,8 +76,8 @@ fn scope(text: &str) -> Result<Encoding, String> {
 
 /// Encodes a value, or returns the errors that prevent that.
 pub(super) fn encode(
-    plan: &mut Plan,
-    word: Word,
+    plan: &mut CueInputs,
+    word: CueCommand,
     flags: &Flags,
     item: &Item,
     encoding: Encoding,
@@ -115,8 +115,8 @@ pub(super) fn encode(
 }
 
 fn cue(
-    plan: &mut Plan,
-    word: Word,
+    plan: &mut CueInputs,
+    word: CueCommand,
     flags: &Flags,
     item: &Item,
     value: Val,
@@ -125,9 +125,9 @@ fn cue(
     let concrete = flags.concrete == Some(true);
     let clause = flags.package.clone();
     let (profile, style) = match word {
-        Word::Export | Word::Def => {
+        CueCommand::Export | CueCommand::Def => {
             let printed = match word {
-                Word::Def => Profile::def(&package),
+                CueCommand::Def => Profile::def(&package),
                 _ => Profile::export(&package),
             };
             let profile = Profile {
@@ -171,7 +171,7 @@ fn cue(
     print_value(&mut plan.ev, value, &profile, style).map_err(|e| plan.ev.reports(e))
 }
 
-fn data(plan: &Plan, item: &Item, value: Val, style: DataStyle) -> Result<Data, Vec<Report>> {
+fn data(plan: &CueInputs, item: &Item, value: Val, style: DataStyle) -> Result<Data, Vec<Report>> {
     match to_data(&plan.ev, value, style) {
         Ok(data) => Ok(data),
         Err(DataError::Error(e)) => Err(plan.ev.reports_of(item.value, e)),
@@ -213,13 +213,13 @@ fn unplaced(message: String) -> Report {
     }
 }
 
-fn labels(plan: &Plan, v: pravo_cue::eval::vertex::VId) -> Vec<String> {
+fn labels(plan: &CueInputs, v: pravo_cue::eval::vertex::VId) -> Vec<String> {
     let path = plan.ev.path(v);
     path.iter().map(|l| plan.ev.label_text(*l)).collect()
 }
 
 /// Builds an error at the path of a value.
-fn report(plan: &Plan, item: &Item, message: String) -> Report {
+fn report(plan: &CueInputs, item: &Item, message: String) -> Report {
     let mut positions = plan.ev.positions(item.value);
     let primary = if positions.is_empty() {
         pravo_cue::syntax::source::Pos::NONE
@@ -235,7 +235,12 @@ fn report(plan: &Plan, item: &Item, message: String) -> Report {
     }
 }
 
-fn raw(plan: &Plan, item: &Item, data: &Data, encoding: Encoding) -> Result<Vec<u8>, Vec<Report>> {
+fn raw(
+    plan: &CueInputs,
+    item: &Item,
+    data: &Data,
+    encoding: Encoding,
+) -> Result<Vec<u8>, Vec<Report>> {
     match (data, encoding) {
         (Data::String(text), Encoding::Text) => Ok(format!("{text}\n").into_bytes()),
         (Data::String(text), _) => Ok(text.clone().into_bytes()),

@@ -1,16 +1,20 @@
 //! `cue eval`, `cue export` and `cue def`.
 
 use super::encode::{Output, encode};
-use super::flags::{Flags, Word};
+use super::flags::{CueCommand, Flags};
 use super::place::wrap;
-use super::plan::{Item, Plan};
+use super::plan::{CueInputs, Item};
 use super::{CueContext, Failed};
 use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
 
 /// Prints the values of all instances.
-pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
-    let default = if word == Word::Export {
+pub(super) fn run(
+    word: CueCommand,
+    flags: &Flags,
+    context: &mut CueContext<'_>,
+) -> Result<(), Failed> {
+    let default = if word == CueCommand::Export {
         Encoding::Json
     } else {
         Encoding::Cue
@@ -30,7 +34,7 @@ pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Re
         return Err(Failed);
     }
     // The process is about to exit, so freeing the memory would only take time.
-    let mut plan = ManuallyDrop::new(Plan::load(word, flags, context, Encoding::Cue)?);
+    let mut plan = ManuallyDrop::new(CueInputs::load(word, flags, context, Encoding::Cue)?);
     if flags.schema.is_some() || (!flags.merge && !plan.set.data.is_empty()) {
         if plan.set.data.is_empty() {
             context.report("-d checks data files, and none is given\n");
@@ -50,9 +54,9 @@ pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Re
     let several = packages.len() > 1;
     let mut printer = Printer::new(word, flags, output, several);
     for built in packages {
-        let (items, done) = plan.items(&built, several && word == Word::Eval, context);
+        let (items, done) = plan.items(&built, several && word == CueCommand::Eval, context);
         for mut item in items {
-            if word == Word::Export {
+            if word == CueCommand::Export {
                 wrap(&mut plan, &mut item, context)?;
             }
             printer.item(&mut plan, &item, context)?;
@@ -63,7 +67,7 @@ pub(super) fn run(word: Word, flags: &Flags, context: &mut CueContext<'_>) -> Re
 }
 
 struct Printer<'a> {
-    word: Word,
+    word: CueCommand,
     flags: &'a Flags,
     output: Output,
     /// True if there are several packages, so that errors name the package.
@@ -75,7 +79,7 @@ struct Printer<'a> {
 }
 
 impl<'a> Printer<'a> {
-    fn new(word: Word, flags: &'a Flags, output: Output, several: bool) -> Printer<'a> {
+    fn new(word: CueCommand, flags: &'a Flags, output: Output, several: bool) -> Printer<'a> {
         Printer {
             word,
             flags,
@@ -90,13 +94,13 @@ impl<'a> Printer<'a> {
     /// Prints one value, or why it cannot be printed.
     fn item(
         &mut self,
-        plan: &mut Plan,
+        plan: &mut CueInputs,
         item: &Item,
         context: &mut CueContext<'_>,
     ) -> Result<(), Failed> {
         let is_cue = self.output.encoding == Encoding::Cue;
-        let export = self.word != Word::Eval;
-        if self.word == Word::Def
+        let export = self.word != CueCommand::Eval;
+        if self.word == CueCommand::Def
             && is_cue
             && let Some(e) = plan.fatal(item.value)
         {
@@ -110,7 +114,8 @@ impl<'a> Printer<'a> {
             plan.report_error(context, item.value, e, false);
             return Err(Failed);
         }
-        let concrete = self.word == Word::Export || !is_cue || self.flags.concrete == Some(true);
+        let concrete =
+            self.word == CueCommand::Export || !is_cue || self.flags.concrete == Some(true);
         if concrete
             && !(self.flags.ignore && !export && is_cue)
             && let Some(e) = plan.not_concrete(item.value)
@@ -140,7 +145,7 @@ impl<'a> Printer<'a> {
     }
 
     fn header(&self, item: &Item, context: &mut CueContext<'_>) {
-        if self.several && self.word == Word::Eval {
+        if self.several && self.word == CueCommand::Eval {
             context.report(&format!("// {}\n", item.import_path));
         }
     }
@@ -149,7 +154,7 @@ impl<'a> Printer<'a> {
         let first = std::mem::replace(&mut self.first, false);
         let several = self.flags.expressions.len() > 1;
         let text = match (self.output.encoding, &item.expression) {
-            (Encoding::Cue, Some(e)) if several && self.word == Word::Eval => {
+            (Encoding::Cue, Some(e)) if several && self.word == CueCommand::Eval => {
                 format!("// {}\n", e.rsplit('/').next().unwrap_or(e))
             }
             (Encoding::Cue, _) if !first => "// ---\n".to_owned(),

@@ -2,7 +2,7 @@
 
 /// A command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Word {
+pub(super) enum CueCommand {
     None,
     Eval,
     Export,
@@ -101,20 +101,20 @@ const FLAGS: &[(&str, &str, Takes, &str)] = &[
 
 type Flag = &'static (&'static str, &'static str, Takes, &'static str);
 
-fn belongs(flag: Flag, word: Word) -> bool {
+fn belongs(flag: Flag, word: CueCommand) -> bool {
     let letter = match word {
-        Word::None => 'g',
-        Word::Eval => 'e',
-        Word::Export => 'x',
-        Word::Vet => 'v',
-        Word::Def => 'd',
-        Word::Fmt => 'f',
+        CueCommand::None => 'g',
+        CueCommand::Eval => 'e',
+        CueCommand::Export => 'x',
+        CueCommand::Vet => 'v',
+        CueCommand::Def => 'd',
+        CueCommand::Fmt => 'f',
     };
     flag.3 == "g" || flag.3.contains(letter)
 }
 
 /// Reads flags and arguments in any order; `--` ends the flags.
-pub(super) fn parse(word: Word, args: &[String]) -> Result<Flags, String> {
+pub(super) fn parse(word: CueCommand, args: &[String]) -> Result<Flags, String> {
     let mut flags = Flags {
         merge: true,
         ..Flags::default()
@@ -154,7 +154,7 @@ pub(super) fn parse(word: Word, args: &[String]) -> Result<Flags, String> {
 
 /// `-abc`, `-evalue`, `-e value`, `-c=false`.
 fn shorthands(
-    word: Word,
+    word: CueCommand,
     group: &str,
     rest: &mut std::slice::Iter<'_, String>,
     flags: &mut Flags,

@@ -1,7 +1,7 @@
 //! Implements `-l`, `--list` and `--with-context`, which place the documents of data files.
 
 use super::flags::Flags;
-use super::plan::{Item, Plan, expression, format_report};
+use super::plan::{CueInputs, Item, expression, format_report};
 use super::{CueContext, Failed};
 use pravo_cue::builtin::Data as Of;
 use pravo_cue::eval::error::MsgId;
@@ -26,7 +26,7 @@ pub(super) enum Label {
 
 /// Puts the documents of all data files where the flags say.
 pub(super) fn place(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     flags: &Flags,
     context: &mut CueContext<'_>,
 ) -> Result<(), Failed> {
@@ -86,7 +86,7 @@ pub(super) fn place(
 
 /// Puts a value at the path of `-l`, if it has no data files to go to.
 pub(super) fn wrap(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     item: &mut Item,
     context: &mut CueContext<'_>,
 ) -> Result<(), Failed> {
@@ -133,14 +133,14 @@ pub(super) fn wrap(
 }
 
 /// Returns true if a value is written as a literal.
-fn is_literal(plan: &mut Plan, v: VId) -> bool {
+fn is_literal(plan: &mut CueInputs, v: VId) -> bool {
     let value = Val::bare(Data::Vertex(v));
     let text = print_value(&mut plan.ev, value, &Profile::def("_"), Style::default());
     text.is_ok_and(|text| text.trim_start().starts_with(['"', '#', '\'']))
 }
 
 /// Returns the string that a label expression evaluates to, or the reason why it is not one.
-fn named(plan: &mut Plan, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
+fn named(plan: &mut CueInputs, found: Result<VId, Vec<MsgId>>) -> Result<String, String> {
     let first = |reports: Vec<Report>| reports.first().map(format_report).unwrap_or_default();
     let v = match found {
         Ok(v) => v,
@@ -163,7 +163,11 @@ fn fail<T>(context: &mut CueContext<'_>, text: &str) -> Result<T, Failed> {
 }
 
 /// Reads one `-l`. Labels with colons are a file that lacks only its last value.
-fn read(plan: &mut Plan, context: &mut CueContext<'_>, text: &str) -> Result<Vec<Label>, Failed> {
+fn read(
+    plan: &mut CueInputs,
+    context: &mut CueContext<'_>,
+    text: &str,
+) -> Result<Vec<Label>, Failed> {
     let ev = &mut plan.ev;
     let forms = [
         (parse_expr as fn(&_, _, &mut _, &_) -> _, ""),
@@ -207,7 +211,7 @@ fn read(plan: &mut Plan, context: &mut CueContext<'_>, text: &str) -> Result<Vec
 }
 
 fn label(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     tree: &Tree,
     x: ExprId,
@@ -229,7 +233,7 @@ fn label(
 
 /// Returns the path of a document; `None` for an empty one that no label fits.
 fn resolve(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     labels: &[Label],
     scope: &Arc<Tree>,
@@ -275,7 +279,7 @@ fn is_null(tree: &Tree) -> bool {
 
 /// Builds the context that labels see with `--with-context`.
 fn with_context(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     document: &Tree,
     name: &str,
@@ -291,7 +295,7 @@ fn with_context(
 }
 
 /// Returns the value of a document as an expression.
-fn value_text(plan: &Plan, document: &Tree) -> String {
+fn value_text(plan: &CueInputs, document: &Tree) -> String {
     let text = format(document, &plan.ev.names, Node::File, Style::default());
     match *document.decl_list(document.decls) {
         [only] if matches!(document.decl(only), Decl::Embed(_)) => text.trim().to_owned(),
@@ -300,7 +304,7 @@ fn value_text(plan: &Plan, document: &Tree) -> String {
 }
 
 fn reparsed(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     text: String,
 ) -> Result<Arc<Tree>, Failed> {
@@ -314,7 +318,7 @@ fn reparsed(
 
 /// The documents of one file as lists, one for each path.
 fn lists(
-    plan: &mut Plan,
+    plan: &mut CueInputs,
     context: &mut CueContext<'_>,
     placed: Vec<(Vec<String>, Arc<Tree>)>,
 ) -> Result<Vec<Arc<Tree>>, Failed> {

@@ -1,6 +1,6 @@
 //! Loads and evaluates the instances and expressions that the arguments name.
 
-use super::flags::{Flags, Word};
+use super::flags::{CueCommand, Flags};
 use super::place::{Label, place};
 use super::{CueContext, Failed};
 use pravo_cue::builtin::StandardLibrary;
@@ -20,7 +20,7 @@ use pravo_cue_load::{Encoding, Request, Set};
 use std::sync::Arc;
 
 /// Everything a command works on.
-pub(super) struct Plan {
+pub(super) struct CueInputs {
     pub(super) ev: Evaluator,
     pub(super) set: Set,
     /// Expressions to be printed instead of the whole, with their texts.
@@ -31,7 +31,7 @@ pub(super) struct Plan {
 }
 
 /// An instance as a value.
-pub(super) struct Built {
+pub(super) struct BuiltInstance {
     pub(super) package: PackageId,
     pub(super) import_path: String,
     /// The value, with data that was given beside it.
@@ -48,16 +48,16 @@ pub(super) struct Item {
     pub(super) expression: Option<String>,
 }
 
-impl Plan {
+impl CueInputs {
     /// Loads what the arguments name, and prints any errors.
     pub(super) fn load(
-        word: Word,
+        word: CueCommand,
         flags: &Flags,
         context: &mut CueContext<'_>,
         stdin: Encoding,
-    ) -> Result<Plan, Failed> {
+    ) -> Result<CueInputs, Failed> {
         let mut ev = Evaluator::new(Arc::new(StandardLibrary));
-        ev.eager_optional = word == Word::Def || flags.shows_optional();
+        ev.eager_optional = word == CueCommand::Def || flags.shows_optional();
         let dir = context.dir.to_string_lossy().into_owned();
         let reads_stdin = flags.args.iter().any(|a| a == "-");
         let request = Request {
@@ -76,7 +76,7 @@ impl Plan {
             modules: crate::system::plain_project(".").and_then(|it| it.module_cache_dir()),
             strict: false,
             no_registry: crate::system::has_no_registry(),
-            data_needs_schema: word == Word::Vet && flags.schema.is_none(),
+            data_needs_schema: word == CueCommand::Vet && flags.schema.is_none(),
         };
         let mut expressions = Vec::new();
         for text in &flags.expressions {
@@ -87,7 +87,7 @@ impl Plan {
         }
         match pravo_cue_load::load(&mut ev, &request) {
             Ok(set) => {
-                let mut plan = Plan {
+                let mut plan = CueInputs {
                     ev,
                     set,
                     expressions,
@@ -109,7 +109,7 @@ impl Plan {
     /// files of a folder, which are not read.
     fn check_flags(
         &self,
-        word: Word,
+        word: CueCommand,
         flags: &Flags,
         context: &mut CueContext<'_>,
     ) -> Result<(), Failed> {
@@ -122,7 +122,8 @@ impl Plan {
                 text = Some(e.to_string());
             }
         }
-        if let (Word::Def, Some(given), Some(instance)) = (word, &flags.package, instances.first())
+        if let (CueCommand::Def, Some(given), Some(instance)) =
+            (word, &flags.package, instances.first())
             && !instance.name.is_empty()
             && instance.name != *given
         {
@@ -142,7 +143,7 @@ impl Plan {
         &mut self,
         flags: &Flags,
         context: &mut CueContext<'_>,
-    ) -> Result<Vec<Built>, Failed> {
+    ) -> Result<Vec<BuiltInstance>, Failed> {
         let mut out = Vec::new();
         let documents = self.documents();
         for i in 0..self.set.instances.len().max(1) {
@@ -155,7 +156,7 @@ impl Plan {
             if !documents.is_empty() && instance.is_some() && self.expressions.is_empty() {
                 root = self.checked(flags, context, &documents, instance)?;
             }
-            out.push(Built {
+            out.push(BuiltInstance {
                 package,
                 import_path: path,
                 root,
@@ -255,7 +256,7 @@ impl Plan {
                 Some(schema) => self.both(root, schema),
             };
             self.ev.finalize(value);
-            let built = Built {
+            let built = BuiltInstance {
                 package,
                 import_path: String::new(),
                 root: value,
@@ -295,7 +296,7 @@ impl Plan {
     /// invalid expression is reported and ends the list.
     pub(super) fn items(
         &mut self,
-        built: &Built,
+        built: &BuiltInstance,
         several: bool,
         context: &mut CueContext<'_>,
     ) -> (Vec<Item>, Result<(), Failed>) {

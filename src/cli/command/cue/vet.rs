@@ -1,7 +1,7 @@
 //! `cue vet`.
 
-use super::flags::{Flags, Word};
-use super::plan::Plan;
+use super::flags::{CueCommand, Flags};
+use super::plan::CueInputs;
 use super::{CueContext, Failed};
 use pravo_cue_load::Encoding;
 use std::mem::ManuallyDrop;
@@ -11,7 +11,12 @@ const INCOMPLETE: &str = "some values are not concrete; -c lists them, and -c=fa
 /// Checks all instances, and goes on after one that fails.
 pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
     // The process is about to exit, so freeing the memory would only take time.
-    let mut plan = ManuallyDrop::new(Plan::load(Word::Vet, flags, context, Encoding::Cue)?);
+    let mut plan = ManuallyDrop::new(CueInputs::load(
+        CueCommand::Vet,
+        flags,
+        context,
+        Encoding::Cue,
+    )?);
     if !plan.set.data.is_empty() {
         return documents(&mut plan, flags, context);
     }
@@ -42,7 +47,11 @@ pub(super) fn run(flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Fai
 
 /// Checks that each document is concrete. Every incomplete document is reported, and an invalid one
 /// ends the run.
-fn documents(plan: &mut Plan, flags: &Flags, context: &mut CueContext<'_>) -> Result<(), Failed> {
+fn documents(
+    plan: &mut CueInputs,
+    flags: &Flags,
+    context: &mut CueContext<'_>,
+) -> Result<(), Failed> {
     let mut failed = false;
     for item in plan.checked_documents(flags, context)? {
         if let Some(e) = plan.not_concrete(item.value) {

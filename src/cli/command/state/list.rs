@@ -1,6 +1,6 @@
 //! `pravo state list`: the addresses of the records.
 
-use crate::compat_mode::Voice;
+use crate::compat_mode::CompatMode;
 use crate::context::Context;
 use crate::exit::{Code, Failure};
 use pravo_engine::state::{Attribute, RecordedResource};
@@ -58,7 +58,7 @@ pub(super) fn run(context: &Context, filter: &Filter) -> Result<Code, Failure> {
             record.address().as_str().starts_with(prefix)
         }
     };
-    if context.global.compat_mode == Voice::OpenTofu
+    if context.global.compat_mode == CompatMode::OpenTofu
         && let Some(unknown) =
             (filter.prefixes.iter()).find(|prefix| !records.iter().any(|it| is_below(it, prefix)))
     {
