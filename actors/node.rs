@@ -116,7 +116,7 @@ impl Actor for Node {
     }
 }
 
-/// A dependency has changed. The node only notes that, as others may still be at work.
+/// A dependency has changed. The node only notes that, as others may still be running.
 impl Handler<DependencyChanged> for Node {
     type Result = ();
 

@@ -242,7 +242,7 @@ pub struct Applied {
     pub done: BTreeMap<Address, Revision>,
     /// The names of what is left for the next apply, if anything is.
     pub left: Option<String>,
-    /// True if other jobs were at work, so that only another plan can tell what is left to do.
+    /// True if other jobs were running, so that only another plan can tell what is left to do.
     pub plans_again: bool,
     /// The errors, in the order of the plan. `None` after a success.
     pub error: Option<RunError>,

@@ -7,7 +7,7 @@ use actix::{Actor, Addr, Context, Handler, Message, Recipient};
 use pravo_model::Address;
 
 /// The mailbox capacity of an actor that all nodes ask. It is larger than the usual number of nodes
-/// at work, so that none has to wait.
+/// running, so that none has to wait.
 pub(crate) const MAILBOX_CAPACITY: usize = 1024;
 
 /// Sends a message that has no response, also into a full mailbox. The caller limits their number.

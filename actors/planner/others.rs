@@ -122,10 +122,10 @@ pub(super) fn digest<'a>(
     hash::sha256_hex(text.as_bytes())
 }
 
-/// Says who is at work on what.
+/// Says who is working on what.
 pub(super) fn at_work(apply: &RunningApply, spelling: &Spelling) -> String {
     let nodes = spelling.few(&apply.nodes, MAX_NAMED);
-    format!("{apply}, which is at work on {nodes}")
+    format!("{apply}, which is working on {nodes}")
 }
 
 /// Returns the error for an apply that can't go on before another one has ended.

@@ -84,7 +84,7 @@ pub(super) async fn make_plan(
 struct PlanRun<'a> {
     context: &'a RunContext,
     options: Options,
-    /// The actors of the nodes that are waiting or at work.
+    /// The actors of the nodes that are waiting or running.
     active: ActiveNodes<'a>,
     transaction: Addr<Transaction>,
     txn: TransactionId,

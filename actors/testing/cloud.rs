@@ -214,7 +214,7 @@ fn lost() -> CallError {
     }
 }
 
-/// A call that is at work until this is dropped.
+/// A call that is running until this is dropped.
 struct AtWork<'a>(&'a Cloud);
 
 impl Drop for AtWork<'_> {

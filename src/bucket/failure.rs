@@ -19,7 +19,7 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
-    /// Returns the cause of a refusal that no retry would mend.
+    /// Returns the cause of a refusal that no retry would fix.
     pub(crate) fn of_refusal(status: u16) -> Self {
         if status == 403 {
             Self::Denied

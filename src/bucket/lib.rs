@@ -55,7 +55,7 @@ pub struct Options {
     pub variables: HashMap<String, String>,
     /// The directory from which the paths of credentials start.
     pub directory: PathBuf,
-    /// The logins that the buckets of one command share.
+    /// The credentials that the buckets of one command share.
     pub logins: Logins,
     /// The clock and randomness.
     pub clock: Arc<dyn ClockAndRng>,

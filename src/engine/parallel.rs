@@ -82,7 +82,7 @@ pub(crate) fn each<I: Sync, T: Send>(
     results.into_iter().flatten().collect()
 }
 
-/// Returns the roots in the order in which they would run one at a time. Those of a circle go last.
+/// Returns the roots in the order in which they would run one at a time. Those of a cycle go last.
 pub(crate) fn order(edges: &Edges) -> Vec<usize> {
     let mut queue = Queue::new(edges.len());
     let mut order = Vec::new();

@@ -85,7 +85,7 @@ impl Project {
 pub struct Planned {
     document: PlanDocument,
     options: PlanOptions,
-    /// The rules of [`PlanOptions::policies`], and those that have judged the earlier rounds.
+    /// The rules of [`PlanOptions::policies`], and those that have checked the earlier rounds.
     given_rules: NamedRules,
     pub(crate) earlier: EarlierRounds,
     /// True once a check has let the plan pass.

@@ -349,7 +349,7 @@ impl Run {
     }
 
     /// Accepts the drift of resources, each given with true if it was gone. One that an apply has
-    /// mended since is left alone.
+    /// fixed since is left alone.
     fn accept_drift(&self, drift: &BTreeMap<Address, bool>) -> Result<(), Error> {
         let records = self.context.wait(self.locker.state().records())?;
         let unchanged = records

@@ -122,7 +122,7 @@ fn apply_selection(
     }
     request.repeat_warnings(context, &saved.plan);
 
-    // The policies judge all that is left, so that a plan can't slip past them in small parts.
+    // The policies check all that is left, so that a plan can't slip past them in small parts.
     let approved = run.approvals_of_caller(source.approved())?;
     let mut options = run
         .judge(&saved.rest().plan, &[], &request.given_rules)?

@@ -64,7 +64,7 @@ impl Options {
         }
     }
 
-    /// Returns the logins that the environment and a CLI configuration give.
+    /// Returns the credentials that the environment and a CLI configuration give.
     pub(crate) fn tokens(&self, config: &Config) -> Tokens {
         let home = self.plugins.config.home.iter();
         let helpers = Vec::from_iter(home.map(|home| home.join(".terraform.d/plugins")));

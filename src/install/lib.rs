@@ -3,7 +3,7 @@
 //!
 //! - `registry`, `mirror` and `directory` list the available versions.
 //! - [`modules`] installs Terraform modules, and the dependencies of a CUE module.
-//! - [`states`] reads and writes the state file on a server, with the same logins.
+//! - [`states`] reads and writes the state file on a server, with the same credentials.
 //! - `web` and `tokens` make the requests.
 //! - `fetch`, `archive`, `signature` and `plugin_dir` turn an archive into an installed package.
 

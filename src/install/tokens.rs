@@ -1,6 +1,6 @@
-//! The logins for servers. Tokens come from the variables `TF_TOKEN_…`, the CLI configuration or a
-//! credentials helper, and passwords from `.netrc`. A login goes only to the host that it is for,
-//! and only where nobody can listen.
+//! The credentials for servers. Tokens come from the variables `TF_TOKEN_…`, the CLI configuration
+//! or a credentials helper, and passwords from `.netrc`. A login goes only to the host that it is
+//! for, and only where nobody can listen.
 
 mod netrc;
 
@@ -18,7 +18,7 @@ use url::Url;
 /// becomes `__`.
 const VARIABLE: &str = "TF_TOKEN_";
 
-/// Says which login a request may carry.
+/// Says which credentials a request may carry.
 #[derive(Clone, Copy)]
 pub(crate) enum CredentialScope<'a> {
     None,
@@ -40,7 +40,7 @@ pub(crate) enum Credential {
     Basic(String, Secret),
 }
 
-/// The sources of logins.
+/// The sources of credentials.
 pub(crate) struct Tokens {
     /// The file, or why it can't be read. That matters only to a request that may need it.
     netrc: Result<Netrc, String>,
@@ -104,7 +104,7 @@ impl Tokens {
         Ok(self.token(&normal(host))?.is_some())
     }
 
-    /// Returns the login for a request. None is sent without TLS, except to this machine.
+    /// Returns the credentials for a request. None is sent without TLS, except to this machine.
     ///
     /// # Errors
     /// Fails if the credentials helper does, or if `.netrc` can't be read.

@@ -154,8 +154,8 @@ impl<'a> HttpClient<'a> {
         })
     }
 
-    /// Runs a download with the login in `.netrc`. If the server refuses it and a token is known,
-    /// it is run again with that. A signed address must not get a token at once.
+    /// Runs a download with the credentials in `.netrc`. If the server refuses it and a token is
+    /// known, it is run again with that. A signed address must not get a token at once.
     pub(crate) fn with_either_login<T>(
         &self,
         url: &Url,
@@ -339,8 +339,8 @@ impl<'a> HttpClient<'a> {
                 };
             };
             let next = next.to_str().ok().and_then(|next| url.join(next).ok());
-            // Anything that is read without a login has a signed checksum, so its transport need
-            // not be safe.
+            // Anything that is read without credentials has a signed checksum, so its transport
+            // need not be safe.
             let needs_tls = is_safe(&url) && !matches!(login, CredentialScope::None);
             let next = next.filter(|next| is_safe(next) || !needs_tls && next.scheme() == "http");
             url =
@@ -441,7 +441,7 @@ fn refused(
             format!("; is the login for {host} in .netrc still valid?")
         }
         (401 | 403, CredentialScope::Netrc, false) => {
-            format!("; if it needs a login, add {host} to .netrc")
+            format!("; if it needs credentials, add {host} to .netrc")
         }
         (401 | 403, _, true) => format!("; is the token for {host} still valid?"),
         (401 | 403, _, false) => format!(

@@ -78,7 +78,7 @@ pub(crate) fn all() -> Vec<Tool> {
         ),
         tool(
             "list_plans",
-            "List the stored plans, judged by the state alone.",
+            "List the stored plans, according to the state alone.",
             plans::list,
         ),
         tool(

@@ -6,7 +6,7 @@
 //! - [`Schema`] describes a resource type.
 //! - [`Record`] is the state of one node, and [`Revision`] is its version.
 //! - [`Lock`], [`Transaction`], [`Outputs`], [`NewestJobMark`] and [`Meta`] are the other objects
-//! in a
+//!   in a
 //!   state. [`Holder`] says who took a lock or ran a transaction.
 //! - [`policy`] has the rules for plans, and the approvals that they require.
 //! - [`Event`] and [`Diagnostic`] report progress and problems.

@@ -20,7 +20,7 @@ pub struct NewestJobMark {
     pub attempts: Vec<UnfinishedJob>,
 }
 
-/// A job that has had its turn and has not finished. It is at work, has failed or was killed.
+/// A job that has had its turn and has not finished. It is running, has failed or was killed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnfinishedJob {
     /// The value of `-sequence`.

@@ -45,7 +45,7 @@ pub struct Summary {
     /// paths.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
-    /// Nodes that other applies are at work on.
+    /// Nodes that other applies are working on.
     #[serde(default)]
     pub in_flight: usize,
     /// Records of resources.
@@ -143,7 +143,7 @@ impl Summary {
         let matches = format!("No changes. The {} matches the state.", syntax.noun());
         match self.not_read {
             _ if self.in_flight > 0 => {
-                "No changes for now, but another apply is still at work.".to_owned()
+                "No changes for now, but another apply is still running.".to_owned()
             }
             _ if self.refresh_only && self.drifted > 0 => {
                 "The records now hold what was changed outside pravo. No output changes.".to_owned()

@@ -129,7 +129,7 @@ impl Client {
         let path = "/plugin.GRPCController/Shutdown".to_owned();
         let shutdown =
             wire::unary::<_, plugin::Empty>(self.0.channel.clone(), path, plugin::Empty {});
-        // A plugin that obeys closes the connection before it answers.
+        // A plugin that complies closes the connection before it answers.
         let _ = tokio::time::timeout(GRACE, shutdown).await;
         if let Some(end) = self.0.process.wait_up_to(GRACE).await {
             return end;

@@ -1,7 +1,7 @@
 //! Renders a plan in the format of `terraform show -json`, for the tools that read that.
 //!
 //! As in Terraform, sensitive values are in the document, with marks beside them. A rule that finds
-//! nothing passes in silence, so each field has to be where OpenTofu puts it.
+//! nothing passes silently, so each field has to be where OpenTofu puts it.
 //! `docs/reference/terraform-json.md` lists the differences that are left.
 
 mod changes;

@@ -479,7 +479,7 @@ fn without_links(host: &dyn Host, path: &str) -> Result<String, String> {
 
         links += 1;
         if links > MAX_LINKS {
-            return Err(format!("the symbolic links in {path} lead in a circle"));
+            return Err(format!("the symbolic links in {path} lead in a cycle"));
         }
         real = start_of(&target).unwrap_or(real);
         names.extend(target.rsplit('/').map(str::to_owned));

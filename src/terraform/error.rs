@@ -25,7 +25,7 @@ pub(crate) struct Error {
     /// True if it may go away once an unknown is known, so `try` and `can` have no answer yet.
     pub(crate) is_provisional: bool,
     /// True if no `try` or condition may drop it. OpenTofu might have a value here, or would fail
-    /// as a whole, so the result would differ in silence.
+    /// as a whole, so the result would differ silently.
     is_fatal: bool,
     /// True if the message names the block that it arose in.
     has_owner: bool,

@@ -145,8 +145,8 @@ impl Evaluation {
         }
     }
 
-    /// Lets [`Evaluation::declare`] pass over wrong locals and outputs, so that the console can
-    /// help to mend them.
+    /// Lets [`Evaluation::declare`] skip wrong locals and outputs, so that the console can
+    /// help to fix them.
     pub fn make_lenient(&mut self) {
         self.is_lenient = true;
     }

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 const MAX_NAMED: usize = 10;
 
 impl ResourceGraph {
-    /// Returns warnings about the commits that were passed over, or for which no proof is needed.
+    /// Returns warnings about the commits that were skipped, or for which no proof is needed.
     ///
     /// # Errors
     /// Fails if a job with a number lacks the proof for a change.
@@ -242,7 +242,7 @@ impl Check<'_> {
     fn warnings_of_broken_commits(&self) -> Vec<String> {
         let warning = |commit: &String| {
             let commit = short_hash(commit);
-            format!("the skipped commit {commit} has errors, and is passed over")
+            format!("the skipped commit {commit} has errors, and is skipped")
         };
         let matters = self.given_up().next().is_some();
         self.skipped

@@ -1,7 +1,7 @@
 //! Chooses the changes that a job applies while it waits for other applies.
 //!
 //! Two addresses may mean one object, so creates and destroys keep their order. A create waits
-//! while any destroy waits or is at work. A removal, a move or an import waits for all those
+//! while any destroy waits or is running. A removal, a move or an import waits for all those
 //! applies. Any other change waits only for what the graph ties it to.
 
 use crate::planner::context::RunContext;

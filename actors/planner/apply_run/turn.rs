@@ -101,7 +101,7 @@ impl<'a> NewestClaim<'a> {
 /// For a saved plan, `later` has the changes that are not selected.
 ///
 /// # Errors
-/// Fails if a newer job has come. Also fails if an older one is or was at work, unless this job can
+/// Fails if a newer job has come. Also fails if an older one is or was running, unless this job can
 /// plan again.
 pub(super) async fn take(
     context: &RunContext,
@@ -150,7 +150,7 @@ pub(super) async fn take(
         others::wait_for_any(context, &awaited, lock_timeout).await?;
     }
     if !rank.trunk.is_unattended {
-        let reason = "another job has been at work since the plan was made";
+        let reason = "another job has been running since the plan was made";
         return Err(RunError::stale(
             later.is_some(),
             &[reason],
@@ -215,7 +215,7 @@ async fn claim_root(context: &RunContext, plan: &Plan) -> Result<bool, RunError>
     }
 }
 
-/// Returns the number of older jobs that are at work, and all applies that this one has to wait
+/// Returns the number of older jobs that are running, and all applies that this one has to wait
 /// for.
 fn find_awaited(
     context: &RunContext,

@@ -37,7 +37,11 @@ pub(in crate::planner) async fn stopped_creates(
             .warnings
             .entry(lock.addr.clone())
             .or_default()
-            .push(lock.cut_off_create(&context.graph.spelling));
+            .push(format!(
+                "{}. The resource may exist without being in the state. Import it if it does; \
+                 otherwise apply again.",
+                lock.cut_off_create(&context.graph.spelling)
+            ));
     }
     finished
 }

@@ -1,4 +1,4 @@
-//! Keeps a plan from passing over the nodes that other applies are at work on.
+//! Keeps a plan from skipping the nodes that other applies are working on.
 
 use super::PlanRun;
 use crate::node::plan::Entry;
@@ -108,7 +108,7 @@ impl PlanRun<'_> {
         match others::wait_for_any(self.context, &older, self.options.lock_timeout).await {
             Ok(()) => RunError::stale(
                 false,
-                &["an older job has been at work"],
+                &["an older job has been running"],
                 &self.context.graph.spelling.commands,
             ),
             Err(reason) if reason.has_given_way() => reason,
@@ -150,7 +150,7 @@ impl PlanRun<'_> {
     /// Returns warnings of the applies that this job does not wait for.
     ///
     /// # Errors
-    /// Fails if an older job is at work, and the apply of this plan could not plan again after it.
+    /// Fails if an older job is running, and the apply of this plan could not plan again after it.
     pub(super) async fn check_running(
         &self,
         running: ConcurrentApplies,
@@ -219,7 +219,7 @@ impl PlanRun<'_> {
 
         let warning = |(name, nodes)| {
             let nodes = self.context.graph.spelling.few(nodes, MAX_NAMED);
-            format!("{name} is at work on {nodes}; this plan does not know the result")
+            format!("{name} is working on {nodes}; this plan does not know the result")
         };
         found.into_iter().map(warning).collect()
     }

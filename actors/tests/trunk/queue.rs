@@ -50,7 +50,7 @@ impl Queue {
         self.failures.insert((commit, name.to_owned()));
     }
 
-    /// Judges the objects that have come and gone since the last call, as the work of a commit.
+    /// Checks the objects that have come and gone since the last call, as the work of a commit.
     pub(super) fn check_turn(&mut self, world: &World, commit: usize) -> Result<(), Fault> {
         let things = world.cloud.lock().things.clone();
         let gone = self

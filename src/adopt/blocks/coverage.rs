@@ -1,5 +1,5 @@
 //! Says what becomes of each block and argument of Terraform's own language. Whatever is not known
-//! to be translated gets a remark, so nothing is dropped in silence.
+//! to be translated gets a remark, so nothing is dropped silently.
 
 use crate::scope::Scope;
 use pravo_hcl::{Block, Item};

@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex};
 /// The credentials for one bucket, once a request has needed them.
 pub(super) type Login = Arc<tokio::sync::Mutex<Option<Grant>>>;
 
-/// The logins to Azure and Google, so that a command logs in once for each bucket. Clones share
-/// them.
+/// The credentials to Azure and Google, so that a command logs in once for each bucket. Clones
+/// share them.
 #[derive(Clone, Default)]
 pub struct Logins {
     pub(crate) secrets: Secrets,

@@ -1,4 +1,4 @@
-//! Authorises, sends and meters the requests of OpenDAL, and judges the answers.
+//! Authorises, sends and meters the requests of OpenDAL, and checks the answers.
 //!
 //! An object counts as missing, and a race as lost, only if the store says just that.
 

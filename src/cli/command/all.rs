@@ -231,7 +231,7 @@ fn preview_and_apply(
         return Err(Failure {
             code: Code::of(report.exit_code()),
             ..Failure::new(
-                "nothing was changed, because not every root can go ahead; mend those, or leave \
+                "nothing was changed, because not every root can go ahead; fix those, or leave \
                  them out with -except",
             )
         });

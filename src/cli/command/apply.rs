@@ -155,7 +155,7 @@ pub(super) fn refresh(context: &Context, arguments: args::Refresh) -> Result<Cod
 }
 
 /// Fails if Terragrunt reads the outputs of other units from their state files, and pravo
-/// does not write those. Terragrunt would pass on its mock outputs in silence.
+/// does not write those. Terragrunt would pass on its mock outputs silently.
 fn refuse_mock_outputs(context: &Context) -> Result<(), Failure> {
     let is_on = |name: &&str| {
         let value = system::variable(name).unwrap_or_default().to_lowercase();

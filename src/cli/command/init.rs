@@ -71,7 +71,7 @@ fn text(report: &InitReport) -> String {
     out.push_str(if report.loads {
         "\npravo has been initialised. Run \"pravo plan\" to see what it would do.\n"
     } else {
-        "\nThe providers are there. Mend the errors above, then run \"pravo \
+        "\nThe providers are there. Fix the errors above, then run \"pravo \
              plan\".\n"
     });
     out

@@ -57,7 +57,7 @@ fn confirm(
     holder: &str,
 ) -> Result<(), Failure> {
     let question = format!(
-        "This releases {} of {}, who may still be at work.\nOnly 'yes' is accepted.\n\n  \
+        "This releases {} of {}, who may still be running.\nOnly 'yes' is accepted.\n\n  \
          Enter a value: ",
         counted(locks, "lock"),
         one_line(holder)

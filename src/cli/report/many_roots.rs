@@ -57,10 +57,8 @@ impl ManyRoots {
             }
         }
         for it in roots.passed_over() {
-            self.ui.note(&one_line(&format!(
-                "{} is passed over: {}.",
-                it.dir, it.reason
-            )));
+            self.ui
+                .note(&one_line(&format!("{} is skipped: {}.", it.dir, it.reason)));
         }
     }
 

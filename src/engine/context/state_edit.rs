@@ -1,6 +1,6 @@
 //! The one check that every write without a plan passes.
 //!
-//! The policies judge plans, and can't see these writes. So a command needs one role, whatever its
+//! The policies check plans, and can't see these writes. So a command needs one role, whatever its
 //! arguments, and a policy that asks for approvals leaves the edits to the admins.
 
 use super::Context;

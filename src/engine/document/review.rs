@@ -26,7 +26,7 @@ pub struct Review {
     pub expires: Time,
     /// The numbers of objects that it adds, changes and destroys.
     pub counts: Counts,
-    /// Its status, judged by the state.
+    /// Its status, according to the state.
     pub status: PlanStatus,
     /// The changes that can't be applied any more.
     pub conflicts: Vec<Address>,

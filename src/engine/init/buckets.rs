@@ -7,8 +7,8 @@ use pravo_model::BucketLocation;
 use pravo_store::ObjectStore;
 use std::fmt;
 
-/// The logins that are meant for the backend or the provider. Any module may name any bucket, so it
-/// gets only the access token or the default credentials, as in OpenTofu.
+/// The credentials that are meant for the backend or the provider. Any module may name any bucket,
+/// so it gets only the access token or the default credentials, as in OpenTofu.
 const OF_BACKEND: &[&str] = &[
     "GOOGLE_BACKEND_CREDENTIALS",
     "GOOGLE_CREDENTIALS",

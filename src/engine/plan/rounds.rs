@@ -20,7 +20,7 @@ use std::time::Instant;
 pub(crate) const MAX_ROUNDS: usize = 10;
 
 /// The work of the earlier rounds of a command. A later plan does not repeat it, and the policies
-/// judge all of it together.
+/// check all of it together.
 #[derive(Clone, Default)]
 pub(crate) struct EarlierRounds {
     /// The time at which the first plan was made, which `plantimestamp` keeps returning.
@@ -28,7 +28,7 @@ pub(crate) struct EarlierRounds {
     /// The nodes that were applied, with their revisions.
     pub(crate) revisions: Arc<BTreeMap<Address, Revision>>,
     pub(super) changes: Vec<Change>,
-    /// The recorded rules that have judged them. The command can't lift those for its own rest.
+    /// The recorded rules that have checked them. The command can't lift those for its own rest.
     pub(super) rules: NamedRules,
     /// The saved plan that gives each round its inputs, and that no round may go beyond.
     pub(super) limit: Option<Arc<SavedPlanData>>,
@@ -55,7 +55,7 @@ pub(super) struct Round {
 /// Says what follows a round.
 pub(super) enum NextRound {
     Nothing,
-    /// Another plan, because other jobs have been at work.
+    /// Another plan, because other jobs have been running.
     PlanAfterWait,
     /// Another plan for the parts that this one could not know, which are named here.
     PlanOfRest(String),

@@ -389,7 +389,7 @@ impl Applier<'_> {
 
 /// The decision about a new plan.
 enum Verdict {
-    /// The root fails for this reason, which no further attempt can mend.
+    /// The root fails for this reason, which no further attempt can fix.
     Refuse(String),
     Apply,
     /// It destroys what has not been shown, so all roots get new previews first.

@@ -30,7 +30,7 @@ pub(super) enum MarkOutcome {
     None,
     /// The preview still holds.
     Own,
-    /// An older job has been at work since the preview, or still is.
+    /// An older job has been running since the preview, or still is.
     Overtaken,
     /// The root can't be marked, for example because a newer job has come.
     Failed(Error),

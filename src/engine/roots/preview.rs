@@ -52,7 +52,7 @@ impl Roots {
     /// as refused.
     ///
     /// # Errors
-    /// Fails if two roots write one state, or if some read each other in a circle. The errors of
+    /// Fails if two roots write one state, or if some read each other in a cycle. The errors of
     /// single roots are in [`Previews::report`].
     pub fn plan(&self, options: &PlanOptions) -> Result<Previews<'_>, Error> {
         self.plan_after(

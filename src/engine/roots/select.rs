@@ -56,7 +56,7 @@ impl FoundRoots {
     fn no_root(&self, summary: String) -> Error {
         let mut detail = String::new();
         for Ignored { dir, reason } in &self.passed_over {
-            detail += &format!("  {dir} is passed over: {reason}\n");
+            detail += &format!("  {dir} is skipped: {reason}\n");
         }
         detail += "  A root holds a state, or names one with a backend block or in its settings.";
         Error::detailed(summary, detail)

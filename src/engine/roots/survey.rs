@@ -125,7 +125,7 @@ impl Roots {
         Error::failed_if_any(errors).map(|()| writers)
     }
 
-    /// Fails if some roots read each other in a circle.
+    /// Fails if some roots read each other in a cycle.
     pub(super) fn refuse_cycles(&self, edges: &Edges) -> Result<(), Error> {
         let lists = Vec::from_iter(edges.iter().map(|it| it.iter().copied().collect()));
         let describe = |cycle: Vec<usize>| {
@@ -134,7 +134,7 @@ impl Roots {
                 writers.map(|writer| format!("{} reads {}", self.dir(*reader), self.dir(*writer)))
             });
             Diagnostic::error(format!(
-                "roots read each other in a circle: {}",
+                "roots read each other in a cycle: {}",
                 Vec::from_iter(steps).join(", ")
             ))
             .with_help("leave one of them out with -except; the others then read its state")

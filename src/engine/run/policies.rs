@@ -1,8 +1,8 @@
 //! Plans changes to the policies, checks a plan against them, and enforces their approvals.
 //!
 //! `plan.rs` and `saved.rs` call this before they keep or apply a plan. The policies in force are
-//! those in the state, so a plan can't weaken the rules that judge it. A job that may have skipped
-//! a commit is also judged by the rules that a queue would have recorded. An apply needs
+//! those in the state, so a plan can't weaken the rules that check it. A job that may have skipped
+//! a commit is also checked by the rules that a queue would have recorded. An apply needs
 //! [`ApplyOptions`], and gets them only from [`PolicyResults::admit`].
 //!
 //! Read next: `actors/graph/policy.rs` evaluates the rules, also during the apply.
@@ -37,7 +37,7 @@ impl Run {
     /// The `earlier` changes of the same command count as a part of it.
     ///
     /// # Errors
-    /// Fails only if the policies can't be read. A refusal is a part of the judgement.
+    /// Fails only if the policies can't be read. A refusal is a part of the results.
     pub(crate) fn judge(
         &self,
         plan: &Plan,
@@ -90,7 +90,7 @@ impl Run {
         })
     }
 
-    /// Returns the recorded rules that have judged a plan.
+    /// Returns the recorded rules that have checked a plan.
     ///
     /// # Errors
     /// Fails if the policies can't be read.
@@ -101,7 +101,7 @@ impl Run {
         Ok(plan.rules_to_check(&self.recorded_policies()?))
     }
 
-    /// Returns all rules that judge a plan, each once.
+    /// Returns all rules that check a plan, each once.
     fn rules_for(&self, plan: &Plan, recorded: &Policies, given: &NamedRules) -> NamedRules {
         let mut rules = plan.rules_to_check(recorded);
         if !plan.has_rules_to_check() {
@@ -177,7 +177,7 @@ impl Run {
             return self.call(Session::plan);
         }
 
-        // These are not kept, since a plan is judged by the policies as they are after it is made.
+        // These are not kept, since a plan is checked by the policies as they are after it is made.
         let recorded = self.read_policies()?;
         if recorded.is_empty() && given.is_empty() && self.session().skipped().is_none() {
             return self.call(Session::plan);

@@ -100,7 +100,7 @@ pub(super) fn refuse_if_overtaken(
         preview: plan,
     };
     if context.wait(turn.is_overtaken(run.session().rules()))? {
-        return Err(Error::stale("another job has been at work"));
+        return Err(Error::stale("another job has been running"));
     }
     Ok(())
 }

@@ -156,7 +156,7 @@ fn typed_path(caller: &Project, directory: &Path) -> String {
 }
 
 impl Candidate {
-    /// Returns `None` for a directory with no sign of a root. An error says why it is passed over.
+    /// Returns `None` for a directory with no sign of a root. An error says why it is skipped.
     fn read(caller: &Project, directory: &Path) -> Result<Option<Self>, String> {
         if directory.join("terragrunt.hcl").exists() {
             return Err("it belongs to Terragrunt".to_owned());

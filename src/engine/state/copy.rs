@@ -196,7 +196,7 @@ fn report(
         let how = if locker.lease_status(lock) == LeaseStatus::Stale {
             "stopped"
         } else {
-            "is at work"
+            "is running"
         };
         context.warn(&format!(
             "an apply {how} on {}, so the copy may lack what it did",

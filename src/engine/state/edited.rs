@@ -110,7 +110,7 @@ impl EditTarget<'_> {
 
     /// Finishes the moves of a command that was killed.
     fn finish_moves(&self) -> Result<(), Error> {
-        // An edit may be meant to mend a state that can't be read as a whole.
+        // An edit may be meant to fix a state that can't be read as a whole.
         let records = self.context.wait(self.state.records()).unwrap_or_default();
         if let Some((record, _)) = moves::unfinished(&records).next() {
             self.context.warn(&format!(

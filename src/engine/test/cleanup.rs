@@ -92,7 +92,7 @@ impl Runner<'_> {
         if let Err(error) = self.empty(manifest, prepared, cleanup) {
             cleanup.diagnostics.extend_from_slice(error.diagnostics());
             cleanup.diagnostics.push(Diagnostic::warning(format!(
-                "the state of {} stays in {}; mend the cause, and run {}",
+                "the state of {} stays in {}; fix the cause, and run {}",
                 manifest.path,
                 self.shelf.place_of(&manifest.id),
                 self.context.command("test -cleanup")

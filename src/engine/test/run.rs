@@ -1,4 +1,4 @@
-//! Plans and applies one run, and has its script judge the result.
+//! Plans and applies one run, and has its script check the result.
 
 use super::script::{PreparedRun, RunStage, Step, TestScript};
 use super::states::{self, TestState};
@@ -23,7 +23,7 @@ use std::time::Instant;
 /// The maximum number of applies of a run in which each leaves work for the next.
 const MAX_APPLIES: usize = 10;
 
-/// One run while it is at work.
+/// One run while it is running.
 struct Attempt<'a> {
     runner: &'a Runner<'a>,
     script: &'a dyn TestScript,
@@ -100,7 +100,7 @@ impl Attempt<'_> {
         for _ in 0..MAX_APPLIES {
             let is_done = self.plan_and_apply(prepared, state);
             let warnings = prepared.context.take_warnings().into_iter();
-            // A false condition is for the script to judge.
+            // A false condition is for the script to check.
             self.result.add(
                 Status::Pass,
                 warnings.filter(|it| it.code() != Some("condition")),

@@ -147,7 +147,7 @@ pub(super) fn format_of(url: &mut Url) -> Option<String> {
 pub(super) fn warn_without_tls(installer: &Installer<'_>, url: &Url) {
     if !is_safe(url) {
         installer.emit(Event::Warning(&format!(
-            "{} has no TLS, so others can change what it sends, and it gets no login; use https",
+            "{} has no TLS, so others can change what it sends, and it gets no credentials; use https",
             shown(url)
         )));
     }

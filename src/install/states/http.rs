@@ -116,7 +116,7 @@ impl StateServer for HttpState {
         let reply = self.send(from, String::new(), &[200, 204, 404])?;
         if reply.status != 200 && reply.has_lost_login {
             return Err(ServerError::Failed(format!(
-                "{} sends on to another host, which gets no login and shows no state; name that \
+                "{} sends on to another host, which gets no credentials and shows no state; name that \
                  host in address",
                 shown(&self.update.url)
             )));
@@ -177,7 +177,7 @@ fn endpoint(
     }))
 }
 
-/// Returns the headers of every request, with the login.
+/// Returns the headers of every request, with the credentials.
 fn headers(settings: &HttpSettings<'_>) -> Result<HeaderMap, ServerError> {
     let mut all = settings.headers.clone();
     if let Some(user) = (settings.text)("username") {

@@ -173,8 +173,8 @@ fn logins_come_from_cue_or_docker() {
         "a: 1"
     );
 
-    assert_refused(with_token("other.test", "hunter2"), "wants a login");
-    assert_refused(with_token(host, "hunter2-old"), "refused your login");
+    assert_refused(with_token("other.test", "hunter2"), "needs credentials");
+    assert_refused(with_token(host, "hunter2-old"), "refused your credentials");
     assert_refused(with_token(host, "hunter2\n"), "control characters");
     assert_refused(
         with_file("logins.json", json!({"registries": "hunter2"})),

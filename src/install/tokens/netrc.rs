@@ -57,7 +57,7 @@ impl Netrc {
         Self(machines)
     }
 
-    /// Returns the login for the host of a URL, with or without its port.
+    /// Returns the credentials for the host of a URL, with or without its port.
     pub(super) fn login(&self, url: &Url) -> Option<Credential> {
         let find = |name: &str| self.0.iter().find(|it| it.name.eq_ignore_ascii_case(name));
         let machine = find(&host(url)?).or(find(url.host_str()?))?;

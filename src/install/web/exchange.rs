@@ -1,4 +1,4 @@
-//! Requests of any method, whose caller judges the status.
+//! Requests of any method, whose caller checks the status.
 
 use super::{HttpClient, REDIRECTS, RequestError, RetryBudget, Retryable, host, is_safe, refused};
 use crate::tokens::{Credential, CredentialScope};

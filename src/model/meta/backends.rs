@@ -42,9 +42,9 @@ pub enum SettingKind {
 pub enum SettingSupport {
     /// It says which state is meant.
     Place,
-    /// It says how to reach the state, and pravo obeys it.
+    /// It says how to reach the state, and pravo uses it.
     Access,
-    /// The setting says how Terraform's file is locked or written, and pravo obeys it when it
+    /// The setting says how Terraform's file is locked or written, and pravo uses it when it
     /// publishes.
     Publishing,
     /// The setting guards nothing, and concerns only Terraform's own retries and checks.

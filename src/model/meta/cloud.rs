@@ -31,8 +31,8 @@ impl Cloud {
         }
     }
 
-    /// Returns the optional settings of its logins that `$settings.state` has too. Those of AWS are
-    /// fields of the location.
+    /// Returns the optional settings of its credentials that `$settings.state` has too. Those of
+    /// AWS are fields of the location.
     pub fn settings(self) -> impl Iterator<Item = &'static BackendSetting> {
         let all = match self {
             Self::Aws => None,

@@ -24,7 +24,7 @@ pub struct ObservedJobs {
     /// begun since.
     #[serde(skip)]
     pub is_settled: bool,
-    /// True if an older job was at work, so that another plan has to follow this one.
+    /// True if an older job was running, so that another plan has to follow this one.
     #[serde(skip)]
     pub has_older_applies: bool,
     /// The running applies of older jobs that have no edit left to apply.

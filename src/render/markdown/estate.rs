@@ -64,7 +64,7 @@ impl Estate<'_> {
             .iter()
             .map(|line| format!("- {}\n", code(line)));
         page.within(page.budget() / 8, |page| {
-            page.section("#### Passed over\n\n", "passed-over path", passed_over)
+            page.section("#### Skipped\n\n", "passed-over path", passed_over)
         });
 
         let plans = self.plans(style, page.budget().saturating_sub(1));

@@ -2,7 +2,7 @@
 //!
 //! The engine calls [`Specification::load`], mostly through the evaluation cache in `saved.rs`.
 //!
-//! No file may be passed over in silence, because its resources would be planned for destruction.
+//! No file may be silently skipped, because its resources would be planned for destruction.
 //! So a file of another package is an error here, although CUE would skip it. Files are read
 //! through one [`Disk`], which tells the cache what the result depends on.
 //!

@@ -54,7 +54,7 @@ impl Backend {
     /// Returns the backend of a root.
     ///
     /// # Errors
-    /// Fails if a setting is missing, wrong, or one that pravo can't obey.
+    /// Fails if a setting is missing, wrong, or one that pravo does not support.
     pub(super) fn of(root: &Configuration, options: &Options) -> Result<Self, SpecErrors> {
         let mut block = Block::of(root, options.completion.as_ref())?;
         if let Some(path) = &options.state_file {

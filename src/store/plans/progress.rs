@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// The applied changes of a plan, the commands at work on it, and its approvals.
+/// The applied changes of a plan, the commands working on it, and its approvals.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PlanProgress {
     /// The changes that are applied.
@@ -46,7 +46,7 @@ pub enum ClaimKind {
     Remove,
 }
 
-/// A command at work on a plan. It is renewed and goes stale as a lock does.
+/// A command working on a plan. It is renewed and goes stale as a lock does.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Claim {
     /// A random string that identifies this claim.

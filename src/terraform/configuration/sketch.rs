@@ -1,4 +1,4 @@
-//! Judges a folder by its text and its constants, so that nothing has to be installed.
+//! Checks a folder by its text and its constants, so that nothing has to be installed.
 
 use super::constants::Constants;
 use super::{Configuration, Inputs, Locate, ROOT};

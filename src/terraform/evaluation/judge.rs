@@ -1,4 +1,4 @@
-//! Judges the run of a test by the objects that its plan or its apply has left.
+//! Checks the run of a test by the objects that its plan or its apply has left.
 
 use super::Evaluation;
 use super::frame::Frame;

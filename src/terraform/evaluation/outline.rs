@@ -118,7 +118,7 @@ impl Evaluation {
         })
     }
 
-    /// Gives the nodes their edges, and adds the errors that no object can mend.
+    /// Gives the nodes their edges, and adds the errors that no object can fix.
     fn trace_edges(&mut self, nodes: &mut [Node], errors: &mut Errors) {
         self.cells.clear();
         self.found = Found::default();

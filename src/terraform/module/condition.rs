@@ -57,7 +57,7 @@ impl Condition {
         self.violation(scope)
     }
 
-    /// Evaluates it, without judging the result.
+    /// Evaluates it, without checking the result.
     pub(crate) fn validate(&self, scope: &dyn Scope) -> Result<()> {
         typed(&self.condition, &Type::Bool, scope)?;
         typed(&self.message, &Type::String, scope).map(drop)

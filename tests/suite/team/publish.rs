@@ -53,7 +53,7 @@ fn a_file_that_pravo_has_not_read_is_never_overwritten() {
     estate.world.write("_pravo.cue", SETTING);
     estate.apply();
 
-    // Terraform applies from the same file while pravo is at work.
+    // Terraform applies from the same file while pravo is running.
     let theirs = after_terraform(on_disk(&estate));
     estate.world.write("theirs.json", theirs.to_string());
     estate.world.write(

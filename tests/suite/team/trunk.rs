@@ -55,7 +55,7 @@ fn a_job_applies_what_is_free_and_then_reverts_the_running_one_on_any_store() {
     edit(&estate, &text(1, 2));
     has(
         &estate.ends(0, "plan"),
-        "is at work on a; this plan does not know the result",
+        "is working on a; this plan does not know the result",
     );
     has(
         &estate.ends(4, &format!("{APPLY} -sequence=3")),
@@ -311,7 +311,7 @@ fn a_saved_plan_says_whom_it_waits_for() {
     let second = started_until(
         &estate,
         "apply saved -lock-timeout=5m",
-        "which is at work on a.",
+        "which is working on a.",
     );
     estate.world.write("go", "");
     assert_eq!((ended(first).0, ended(second).0), (0, 3));
@@ -331,7 +331,7 @@ fn a_replacement_that_is_half_done_refuses_only_those_who_need_it() {
     estate.rules = json!([]);
 
     let printed = estate.ends(0, &format!("{APPLY} -replace=other"));
-    has(&printed, "is at work on a, user");
+    has(&printed, "is working on a, user");
     has(&estate.ends(0, "plan"), "No changes for now");
     estate.ends(4, &format!("{APPLY} -replace=user"));
     edit(&estate, &with("size: 2"));

@@ -19,7 +19,7 @@ pub struct PreviewedTurn<'a> {
 }
 
 impl PreviewedTurn<'_> {
-    /// Marks the job as the newest. Returns true if an older one is at work, or has been since the
+    /// Marks the job as the newest. Returns true if an older one is running, or has been since the
     /// preview, so that the root has to be planned again. `rules` are the declared policies.
     ///
     /// # Errors

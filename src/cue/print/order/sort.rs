@@ -35,7 +35,7 @@ pub(super) fn by_pairs<'n>(
         .collect()
 }
 
-/// Sorts as far as no circle is in the way.
+/// Sorts as far as no cycle is in the way.
 fn without_cycles<'n>(
     count: usize,
     pairs: &mut Vec<(usize, usize)>,

@@ -149,7 +149,7 @@ impl Folder<'_> {
         }
     }
 
-    /// Fails if `publish_tfstate` can't be obeyed, or would give away the secrets of a state.
+    /// Fails if `publish_tfstate` is not supported, or would give away the secrets of a state.
     pub(crate) fn refuse_to_publish(&self, backend: &Backend, state: &State) -> Result<(), Error> {
         let obstacle = if state.is_sealed() || self.storage.wants_seal() {
             "the state is sealed, and Terraform's file would hold its secrets in the clear"

@@ -12,7 +12,7 @@ pub(super) enum Sources {
         /// The directories in which a further file would count.
         directories: BTreeSet<PathBuf>,
     },
-    /// The read has failed, and only another source file or link can mend that.
+    /// The read has failed, and only another source file or link can fix that.
     AnySource,
     Unknown,
 }

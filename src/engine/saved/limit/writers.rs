@@ -11,7 +11,7 @@ use pravo_store::Records;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The time before a plan at which a job may have begun, and still be at work.
+/// The time before a plan at which a job may have begun, and still be running.
 const LONGEST_JOB: Duration = Duration::from_secs(24 * 3600);
 
 /// The number of transactions that are read at once.

@@ -173,7 +173,7 @@ fn warn_of_lost_policies(context: &Context, state: &State) -> Result<(), Error> 
     let names = Vec::from_iter(in_force.map(|it| it.addr.as_str()));
     if !names.is_empty() {
         context.warn(&format!(
-            "a state file has no policies, so {} will not judge the plans that are made from it",
+            "a state file has no policies, so {} will not check the plans that are made from it",
             pravo_plan::some_of(&names)
         ));
     }

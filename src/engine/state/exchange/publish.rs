@@ -124,7 +124,7 @@ impl Folder<'_> {
                     error = error.with_causes(failure.diagnostics());
                 }
                 format!(
-                    "once that is mended, any {} writes the file",
+                    "once that is fixed, any {} writes the file",
                     self.command("apply")
                 )
             }

@@ -19,7 +19,7 @@ pub struct Transaction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TransactionStatus {
-    /// Its command is still at work.
+    /// Its command is still running.
     Running,
     /// Its command is gone, and did not record an end.
     Interrupted,

@@ -79,8 +79,8 @@ pub(super) fn pull(
             Err(Failure::Unauthorized) => {
                 let host = &location.host;
                 let problem = match credentials {
-                    RegistryAuth::Anonymous => "the registry wants a login",
-                    _ => "the registry refused your login, which may have expired",
+                    RegistryAuth::Anonymous => "the registry needs credentials",
+                    _ => "the registry refused your credentials, which may have expired",
                 };
                 return Err(InstallError::Unavailable(format!(
                     "{location}: {problem}; run \"cue login {host}\" or \"docker login {host}\""

@@ -1,7 +1,7 @@
 //! Reads only the types of a stored schema that a run uses. The schema of a large provider has
 //! tens of megabytes, and building all of it would cost more than the rest of a small plan.
 //!
-//! Each resource and data source is stored on a line of its own, so the others can be passed over
+//! Each resource and data source is stored on a line of its own, so the others can be skipped
 //! without parsing them. The file of an earlier release is one line, and is only slower to read.
 
 use super::{FORMAT, StoredSchema, broken, read_schema};

@@ -18,7 +18,7 @@ pub struct Server {
     pub kind: String,
     /// True if the backend names one state, and has no choice of workspaces.
     pub has_one_state: bool,
-    /// The reason why pravo can't obey the settings, if there is one.
+    /// The reason why pravo does not support the settings, if there is one.
     #[serde(skip)]
     pub refusal: Option<String>,
     /// The headers to send with each request.
@@ -113,7 +113,7 @@ impl fmt::Debug for Server {
 }
 
 /// Returns the state file of the default workspace, if the backend is a server and its place is
-/// complete. Its path is its URL without a login or a query, or `HOST/ORGANIZATION/WORKSPACE`.
+/// complete. Its path is its URL without credentials or a query, or `HOST/ORGANIZATION/WORKSPACE`.
 pub(super) fn locate(kind: &str, settings: &Written<'_>, names: &Names) -> Option<Tfstate> {
     let (path, has_one_state) = match kind {
         "http" => (names.get("address")?.split('?').next()?.to_owned(), true),

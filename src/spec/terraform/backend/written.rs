@@ -157,7 +157,7 @@ fn is_set(value: &Data) -> bool {
     }
 }
 
-/// Refuses each setting and variable that pravo would not obey, since it may say where the state
+/// Refuses each setting and variable that pravo does not support, since it may say where the state
 /// is, who can read it, or how it is encrypted.
 pub(super) fn check_supported(
     kind: &str,
@@ -176,7 +176,7 @@ fn is_checked_on_load(kind: &str) -> bool {
     kind == "local" || Cloud::of_backend(kind).is_some()
 }
 
-/// Refuses the first setting or variable that pravo would not obey.
+/// Refuses the first setting or variable that pravo does not support.
 pub(super) fn check_all(written: &Written<'_>) -> Result<(), String> {
     check_written_names(written)?;
 
@@ -191,7 +191,7 @@ pub(super) fn check_all(written: &Written<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Refuses each setting of a backend that is misspelt, or that pravo would not obey.
+/// Refuses each setting of a backend that is misspelt, or that pravo does not support.
 ///
 /// # Errors
 /// Returns a sentence that names the first one.

@@ -218,7 +218,7 @@ impl Evaluator {
         is_checked && !self.unwanted_fields(trial).is_empty()
     }
 
-    /// Returns a conflict in a trial or in one of its plain fields. No later choice can mend it.
+    /// Returns a conflict in a trial or in one of its plain fields. No later choice can fix it.
     pub(super) fn early_error(&mut self, trial: VId) -> ErrId {
         let own = self.own_error(trial, Wait::NONE);
         if self.errors.is_fatal(own) {

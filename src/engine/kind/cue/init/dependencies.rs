@@ -7,7 +7,7 @@ use pravo_install::Installer;
 use pravo_install::modules::cue::{self, CueModuleRequest, Settings};
 
 /// Installs all dependencies. If one fails that this root does not import, that is only a warning:
-/// it may belong to another root of the module, whose team has other logins.
+/// it may belong to another root of the module, whose team has other credentials.
 pub(super) fn install(context: &Context, installer: &Installer<'_>) -> Result<(), Error> {
     let options = context.load_options();
     let listed = options.dependencies();
