@@ -130,7 +130,10 @@ impl Terminal {
         }
 
         let is_repeated = self.has_shown_plan && matches!(event, Event::StateIsEmpty { .. });
-        if let Some(line) = lines::remark(event).filter(|_| !self.ui.quiet && !is_repeated) {
+        if let Some(line) = lines::remark(event)
+            && !self.ui.quiet
+            && !is_repeated
+        {
             self.ui.note(&line);
         }
         if let Some(text) = steps::text(event) {

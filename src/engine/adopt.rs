@@ -135,7 +135,9 @@ impl Project {
                 result => break result,
             }
         };
-        if let Some(lack) = lacks(&job, has_schemas).filter(|_| only_looks) {
+        if let Some(lack) = lacks(&job, has_schemas)
+            && only_looks
+        {
             context.warn(&format!(
                 "the translation is not fully checked, because {lack}"
             ));

@@ -295,7 +295,9 @@ impl Run {
         }
         options.last_check = self.last_check(options.later.is_some(), will_change);
 
-        if let Some((folder, backend)) = self.folder().filter(|_| !self.is_temporary) {
+        if let Some((folder, backend)) = self.folder()
+            && !self.is_temporary
+        {
             folder.note_place(backend, self.locker.state())?;
         }
 

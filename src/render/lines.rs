@@ -113,7 +113,9 @@ fn whole_list<'a>(differ: &mut Differ, glyph: Glyph, items: &'a [Data], slot: Sl
         depth, head, tail, ..
     } = slot;
     let flat: Option<Vec<String>> = items.iter().map(one_line).collect();
-    if let Some(flat) = flat.filter(|_| !differ.masks_element(items, slot)) {
+    if let Some(flat) = flat
+        && !differ.masks_element(items, slot)
+    {
         let line = format!("{head}[{}]{tail}", flat.join(", "));
         if 4 + 4 * depth + line.chars().count() <= WIDTH {
             let suffix = differ.suffix(slot.path);

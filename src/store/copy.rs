@@ -87,7 +87,8 @@ impl State {
             return Err(Error::Unfit {
                 backend: backend.location().to_owned(),
                 problem: format!(
-                    "has {part}, which {} lacks, so it may be the better copy; choose an empty location, or overwrite it with -force",
+                    "has {part}, which {} lacks, so it may be the better copy; choose an empty location, \
+                 or overwrite it with -force",
                     self.location()
                 ),
             });

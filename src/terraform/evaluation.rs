@@ -365,7 +365,9 @@ impl Evaluation {
     /// Marks the parts of a node's object that seem to repeat a secret. Values that are computed
     /// from them are hidden too.
     pub fn suspect(&mut self, address: &Address, paths: &[AttributePath]) {
-        if let Some(object) = self.objects.get_mut(address).filter(|_| !paths.is_empty()) {
+        if let Some(object) = self.objects.get_mut(address)
+            && !paths.is_empty()
+        {
             for path in paths {
                 *object = mark_at(object, &path.0, Marks::SUSPECTED);
             }

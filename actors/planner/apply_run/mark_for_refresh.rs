@@ -58,9 +58,8 @@ impl Neighbours {
 
         let mut this = Self::default();
         for (job, change) in changes.iter().enumerate() {
-            if let Some(record) = records
-                .get(&change.address)
-                .filter(|_| loses_object(change))
+            if let Some(record) = records.get(&change.address)
+                && loses_object(change)
             {
                 this.add_loss(graph, job, change, record);
             }

@@ -78,7 +78,9 @@ pub(super) fn count(
         let age = index.map_or(&graph.default_age, |index| &graph.nodes[index].age);
         if age.is_older(record.refreshed_at, findings.now) {
             summary.not_read += 1;
-            if let Some(read_at) = record.refreshed_at.filter(|_| managed) {
+            if let Some(read_at) = record.refreshed_at
+                && managed
+            {
                 oldest = oldest.max(findings.now.since(read_at));
             }
         } else {

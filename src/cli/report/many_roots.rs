@@ -179,7 +179,9 @@ impl ManyRoots {
         self.emit(root, report.applied.iter().flat_map(events::of_applied));
         self.diagnostics(root, report.diagnostics());
 
-        if let Some(applied) = report.applied.as_ref().filter(|_| report.error.is_none()) {
+        if let Some(applied) = report.applied.as_ref()
+            && report.error.is_none()
+        {
             let transaction = applied
                 .transaction
                 .as_ref()

@@ -79,10 +79,8 @@ impl HandoverObjects {
             if change.destroys_object() {
                 objects.destroyed.extend(object());
             }
-            if let Some(after) = change
-                .after
-                .as_ref()
-                .filter(|_| change.action == Action::Create)
+            if let Some(after) = change.after.as_ref()
+                && change.action == Action::Create
             {
                 let created = Created {
                     values: Arc::clone(after),

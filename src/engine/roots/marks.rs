@@ -144,7 +144,9 @@ impl Previews<'_> {
         let mut is_cut_off = vec![false; reports.len()];
         for index in parallel::order(edges) {
             let first = edges[index].iter().find(|it| is_cut_off[**it]);
-            if let Some(first) = first.filter(|_| reports[index].status == Status::Blocked) {
+            if let Some(first) = first
+                && reports[index].status == Status::Blocked
+            {
                 match self.number_in_mark(index) {
                     Ok(Some(number)) if number > own => reports[index].status = Status::Superseded,
                     Ok(_) => {

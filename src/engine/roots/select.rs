@@ -89,7 +89,9 @@ impl FoundRoots {
             .iter()
             .filter(|it| it.project.is_terraform())
             .count();
-        if let Some(name) = options.workspace.as_ref().filter(|_| folders == 0) {
+        if let Some(name) = options.workspace.as_ref()
+            && folders == 0
+        {
             return unused("-workspace", name);
         }
         if options.state_file.is_some() {

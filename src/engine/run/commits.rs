@@ -33,7 +33,9 @@ pub(super) fn load(of_commit: &Context) -> Result<Option<CachedConfig>, Error> {
     }
 
     let has_cue = !of_commit.is_folder() || root.join(pravo_spec::terraform::CUE_FILE).exists();
-    if let Some(snapshot) = of_commit.snapshot.as_ref().filter(|_| has_cue) {
+    if let Some(snapshot) = of_commit.snapshot.as_ref()
+        && has_cue
+    {
         snapshot.write_all(reach_of_cue(snapshot, &of_commit.root));
     }
 

@@ -64,7 +64,9 @@ impl Run {
         let has_skipped_rules = self.skipped_rules().iter().any(|it| rules.contains(it));
         let checker = self.session().policy_checker(plan, earlier, rules);
         let mut result = checker.verdict();
-        if let Some(last) = result.refusals.last_mut().filter(|_| has_skipped_rules) {
+        if let Some(last) = result.refusals.last_mut()
+            && has_skipped_rules
+        {
             last.add_help(
                 "if the policy was not in force at the commit before this one, run the job of that \
                  commit first",

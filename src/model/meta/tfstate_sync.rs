@@ -195,7 +195,9 @@ impl TfstateSync {
         let oldest = digests
             .iter()
             .position(|it| Some(it) != present.map(|it| &it.sha256));
-        if let Some(oldest) = oldest.filter(|_| digests.len() > KEPT_DIGESTS) {
+        if let Some(oldest) = oldest
+            && digests.len() > KEPT_DIGESTS
+        {
             digests.remove(oldest);
         }
     }

@@ -81,7 +81,9 @@ impl DeposedPair<'_> {
     /// Returns true if the read of the old object found the new one. A read need not report every
     /// attribute, so only those that the type requires can tell two objects with one `id` apart.
     pub fn is_one_object(&self, block: &Block) -> bool {
-        if let Some((found, new)) = self.identities.filter(|_| self.is_same_instance) {
+        if let Some((found, new)) = self.identities
+            && self.is_same_instance
+        {
             return found == new && self.may_be_one_object();
         }
         let tells = |name: &&String| {

@@ -154,7 +154,9 @@ impl Locker {
             plan.take_over(claim, summary, &records);
         }
         let last = plan.progress.applied.values().map(|done| done.at).max();
-        if let Some(at) = last.filter(|_| summary.ends_with(&plan.progress)) {
+        if let Some(at) = last
+            && summary.ends_with(&plan.progress)
+        {
             plan.status = PlanStatus::Applied(at);
         } else if self.clock.now() >= summary.expires {
             plan.status = PlanStatus::Expired;

@@ -183,8 +183,9 @@ impl Evaluation {
                     .inside(|| self.describe(instance, item))
                     .at(span.clone()),
             );
-        } else if let Some(objects) =
-            objects.filter(|_| edges.undecided.is_empty() && !waits_for_caller)
+        } else if let Some(objects) = objects
+            && edges.undecided.is_empty()
+            && !waits_for_caller
         {
             let is_hopeless = || {
                 !objects.iter().any(|it| it.has_unknown())

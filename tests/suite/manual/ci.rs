@@ -67,9 +67,9 @@ fn read_workflow(world: &World, name: &str) -> Value {
     let mut workflow: Value =
         serde_json::from_str(&world.ok(&["cue", "export", "workflow.yml"])).unwrap();
 
-    if name == "github/pravo.yml" {
+    if matches!(name, "github/pravo.yml" | "github/roots.yml") {
         workflow["jobs"]["plan"] =
-            read_workflow(world, "github/pravo-plan.yml")["jobs"]["plan"].take();
+            read_workflow(world, &name.replace(".yml", "-plan.yml"))["jobs"]["plan"].take();
     }
     workflow
 }
@@ -260,10 +260,7 @@ fn a_trunk_on_gitlab_ends_at_its_newest_commit() {
 #[test]
 #[ignore = "needs git; .ci/run runs it"]
 fn many_roots_end_at_their_newest_commit() {
-    let mut project = Project::new("github/pravo.yml");
-    let read = |name| super::yaml_in(&project.world, "docs/guides/roots.md", name);
-    project.workflow = read("pravo.yml");
-    project.workflow["jobs"]["plan"] = read("pravo-plan.yml")["jobs"]["plan"].take();
+    let project = Project::new("github/roots.yml");
     let text = project.world.read("repo/infra/main.tf");
     let (backend, _) = text.split_once("resource").unwrap();
     let (_, config) = backend.split_once("\"s3\" ").unwrap();

@@ -130,7 +130,9 @@ fn other_file(context: &Context) -> Result<Option<&str>, Failure> {
         return Ok(Some(file));
     };
 
-    if let Some(backup) = flags.backup_out.as_ref().filter(|_| !flags.is_dry_run) {
+    if let Some(backup) = flags.backup_out.as_ref()
+        && !flags.is_dry_run
+    {
         std::fs::copy(&existing, root.join(backup))
             .map_err(|error| Failure::new(format!("cannot write {}: {error}", backup.display())))?;
     }

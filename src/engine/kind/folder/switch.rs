@@ -320,11 +320,8 @@ impl Switch<'_> {
             }
         }
 
-        if let Some(file) = backend
-            .place
-            .tfstate
-            .as_ref()
-            .filter(|_| backend.is_published)
+        if let Some(file) = backend.place.tfstate.as_ref()
+            && backend.is_published
         {
             context.warn(&format!(
                 "{file} is written by the next {} in the workspace {}; run that before Terraform \

@@ -219,7 +219,9 @@ pub(crate) fn of(context: &Context) -> Result<String, Error> {
 
 /// Warns if a saved plan is about to be applied to another workspace than the current one.
 pub(crate) fn warn_of_other_selection(context: &Context) -> Result<(), Error> {
-    if let Some(planned) = context.planned.as_ref().filter(|_| context.is_folder()) {
+    if let Some(planned) = context.planned.as_ref()
+        && context.is_folder()
+    {
         let current = selected(context)?;
         if current != planned.workspace {
             context.warn_once(format!(

@@ -237,7 +237,9 @@ impl Calls {
         for call in &self.list {
             for input in &call.module.inputs {
                 let path = call.path_to(view, &[INPUTS, &input.name]);
-                if let Some(advice) = input.deprecated.as_ref().filter(|_| view.exists(&path)) {
+                if let Some(advice) = input.deprecated.as_ref()
+                    && view.exists(&path)
+                {
                     let warning = Diagnostic::warning(format!(
                         "{} is deprecated: {advice}",
                         view.text(&path)

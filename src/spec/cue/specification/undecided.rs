@@ -102,7 +102,9 @@ impl<'a> OpenContainers<'a> {
         };
         let unknown = view.ev.unknown_value(v, None);
         let position = unknown.and_then(|_| view.position(v));
-        if let Some(unknown) = unknown.filter(|_| !self.is_plain(path)) {
+        if let Some(unknown) = unknown
+            && !self.is_plain(path)
+        {
             let reason = self.reasons.of_unknown(unknown);
             let wait = self.wait(path, reason, Some(unknown));
             self.add(path, wait, position);

@@ -17,7 +17,9 @@ pub(super) const MAX_DEPTH: usize = 256;
 pub(super) fn kinds(view: &mut View) -> Vec<(Path, String)> {
     let (mut found, mut stack) = (Vec::new(), vec![(Path::new(), view.root())]);
     while let Some((path, v)) = stack.pop() {
-        if let Some(kind) = kind(view, v).filter(|_| !path.is_empty()) {
+        if let Some(kind) = kind(view, v)
+            && !path.is_empty()
+        {
             found.push((path, kind));
             continue;
         }

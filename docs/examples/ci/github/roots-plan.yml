@@ -1,0 +1,22 @@
+# Previews all roots for each pull request. docs/guides/roots.md explains it.
+name: plan
+on: pull_request
+permissions:
+  contents: read
+  id-token: write
+jobs:
+  plan:
+    if: github.event.pull_request.head.repo.full_name == github.repository
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    permissions: {contents: read, id-token: write, pull-requests: write}
+    steps:
+      - uses: actions/checkout@v7
+        with: {ref: "${{ github.event.pull_request.head.sha }}", fetch-depth: 0}
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.PLAN_ROLE }}", aws-region: eu-west-1}
+      - run: pravo init -all
+      - run: pravo plan -all -base origin/main -format markdown > plan.md
+      - run: test ! -s plan.md || gh pr comment "$URL" --body-file plan.md
+        if: ${{ !cancelled() }}
+        env: {GH_TOKEN: "${{ github.token }}", URL: "${{ github.event.pull_request.html_url }}"}

@@ -1,0 +1,18 @@
+# Applies all roots for each merge. docs/guides/roots.md explains it.
+name: apply
+on:
+  push:
+    branches: [main]
+permissions:
+  contents: read
+  id-token: write
+jobs:
+  apply:
+    runs-on: ubuntu-latest
+    container: registry.example.com/tools/pravo
+    steps:
+      - uses: actions/checkout@v7
+      - uses: aws-actions/configure-aws-credentials@v5
+        with: {role-to-assume: "${{ vars.APPLY_ROLE }}", aws-region: eu-west-1}
+      - run: pravo init -all
+      - run: exec pravo apply -all -auto-approve -sequence "$GITHUB_RUN_NUMBER" -lock-timeout 1h
